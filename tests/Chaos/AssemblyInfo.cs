@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 
-// One lab at a time: servers, clients and faults share the machine, and the deadlines are meant for one of each.
-[assembly: CollectionBehavior(DisableTestParallelization = true)]
+// Labs mostly wait, each in a network of its own: all classes run side by side.
+[assembly: CollectionBehavior(MaxParallelThreads = 5)]
 
 [assembly: SupportedOSPlatform("linux")]

@@ -8,8 +8,8 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Chaos.Tests;
 
 /// <summary>
-/// Three datacenters of two, one and one servers, far from each other. Clients of each work with all of them through any server, while
-/// servers die and links are cut; and two datacenters keep copies of the first one's keys.
+/// Three datacenters of two, one and one servers, far from each other. Clients of each work with all of them through any agent, while
+/// agents die and links are cut; and two datacenters keep copies of the first one's keys.
 /// </summary>
 public sealed class DatacenterTests(ITestOutputHelper output)
 {
@@ -24,14 +24,14 @@ public sealed class DatacenterTests(ITestOutputHelper output)
     public async Task Datacenters_serve_each_other_through_random_faults()
     {
         int seed = RunSettings.Seed;
-        TimeSpan duration = RunSettings.Duration(runs: 1);
+        TimeSpan duration = RunSettings.Duration(runs: 1, usually: TimeSpan.FromMinutes(2));
         var diary = new Diary(output, "datacenters");
         await diary.Tell(async () =>
         {
             diary.Note(string.Create(CultureInfo.InvariantCulture, $"seed {seed}, {duration.TotalSeconds:F0} s"));
             using LabWan wan = await LabWan.StartAsync(s_sizes, diary);
             ClientLoad[] loads =
-                [.. wan.Datacenters.Select((datacenter, index) => new ClientLoad(wan.Servers, diary, seed + index, datacenter, registerClients: 3))];
+                [.. wan.Datacenters.Select((datacenter, index) => new ClientLoad(wan.Agents, diary, seed + index, datacenter, registerClients: 3))];
             using var stop = new CancellationTokenSource();
             Task copying = CopyAsync(wan, seed, stop.Token);
             await FaultsAsync(wan, loads, new Random(seed), duration);
@@ -42,15 +42,14 @@ public sealed class DatacenterTests(ITestOutputHelper output)
             await copying;
             for (int index = 0; index < loads.Length; index++)
             {
-                LabHttp[] ways = [.. wan.Servers.Select(server => new LabHttp(server.Address, s_patience, wan.Datacenters[index]))];
+                LabHttp[] ways = [.. wan.Agents.Select(server => new LabHttp(server.Address, s_patience, wan.Datacenters[index]))];
                 await FinalChecks.EverythingIsThere(ways, loads[index], diary);
                 foreach (LabHttp way in ways) way.Dispose();
                 loads[index].Dispose();
             }
 
-            FinalChecks.LogsAreClean(wan.Servers);
+            FinalChecks.LogsAreClean(wan.Agents);
         });
-        await Remains.None();
     }
 
     private static async Task FaultsAsync(LabWan wan, ClientLoad[] loads, Random random, TimeSpan duration)
@@ -58,7 +57,7 @@ public sealed class DatacenterTests(ITestOutputHelper output)
         TimeSpan end = wan.Diary.Now + duration;
         while (wan.Diary.Now < end)
         {
-            LabServer victim = wan.Servers[random.Next(wan.Servers.Count)];
+            LabServer victim = wan.Agents[random.Next(wan.Agents.Count)];
             int one = random.Next(wan.Datacenters.Count);
             int other = (one + 1 + random.Next(wan.Datacenters.Count - 1)) % wan.Datacenters.Count;
             int kind = random.Next(5);
@@ -97,9 +96,9 @@ public sealed class DatacenterTests(ITestOutputHelper output)
     private static async Task CopyAsync(LabWan wan, int seed, CancellationToken stop)
     {
         string source = wan.Datacenters[0];
-        LabServer[] destinations = [.. wan.Servers.Where(server => wan.Places[server.Index] > 0)];
+        LabServer[] destinations = [.. wan.Agents.TakeLast(wan.Datacenters.Count - 1)];
         LabHttp[] agents = [.. destinations.Select(static server => new LabHttp(server.Address, s_patience))];
-        using var writer = new LabHttp(wan.Servers[^1].Address, s_patience, source);
+        using var writer = new LabHttp(wan.Agents[^1].Address, s_patience, source);
         using var end = new CancellationTokenSource();
         Task[] copies = [.. agents.Select(agent => new KeyReplicator(agent, source, Shared).RunAsync(end.Token))];
         var random = new Random(seed);

@@ -41,7 +41,6 @@ public sealed class LeaderTests(ITestOutputHelper output)
 
             FinalChecks.LogsAreClean(cluster.Servers);
         });
-        await Remains.None();
     }
 
     [LabFact]
@@ -68,7 +67,6 @@ public sealed class LeaderTests(ITestOutputHelper output)
             RaftState after = (await leader.RaftAsync())!;
             Assert.Equal((true, term), (after.Leads, after.Term));
         });
-        await Remains.None();
     }
 
     [LabFact]
@@ -97,7 +95,6 @@ public sealed class LeaderTests(ITestOutputHelper output)
             leader.Disk.GoOn();
             await FinalChecks.AllWell(cluster, load);
         });
-        await Remains.None();
     }
 
     [LabFact]
@@ -120,7 +117,6 @@ public sealed class LeaderTests(ITestOutputHelper output)
             leader.Disk.Free();
             await FinalChecks.AllWell(cluster, load);
         });
-        await Remains.None();
     }
 
     /// <summary>Writes more than the space that a log may have set aside, until the server says no or leads no more.</summary>

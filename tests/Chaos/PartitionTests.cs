@@ -84,7 +84,6 @@ public sealed class PartitionTests(ITestOutputHelper output)
             diary.Note("healed");
             await FinalChecks.AllWell(cluster, load);
         });
-        await Remains.None();
     }
 
     /// <summary>Clients that ask servers without a leader wait long for nothing: the wish is modest.</summary>

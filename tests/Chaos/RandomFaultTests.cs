@@ -23,7 +23,7 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
     public async Task Servers_agree_through_random_faults(int servers)
     {
         int seed = RunSettings.Seed;
-        TimeSpan duration = RunSettings.Duration(Runs);
+        TimeSpan duration = RunSettings.Duration(Runs, usually: TimeSpan.FromSeconds(24));
         var diary = new Diary(output, string.Create(CultureInfo.InvariantCulture, $"random-{servers}"));
         await diary.Tell(async () =>
         {
@@ -41,6 +41,5 @@ public sealed class RandomFaultTests(ITestOutputHelper output)
                 throw new InvalidOperationException($"seed {seed}: {fault.Message}", fault);
             }
         });
-        await Remains.None();
     }
 }

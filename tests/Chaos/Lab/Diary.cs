@@ -26,6 +26,9 @@ internal sealed class Diary
         _kept.Add(_file);
     }
 
+    /// <summary>In the names of the networks and folders of this test, and of no other.</summary>
+    public string Lab { get; } = LabNetwork.NewName();
+
     public TimeSpan Now => _watch.Elapsed;
 
     public void Note(string what)
@@ -53,12 +56,13 @@ internal sealed class Diary
         lock (_gate) _kept.Add(file);
     }
 
-    /// <summary>Runs a test; when it fails, its failure says where its files are.</summary>
+    /// <summary>Runs a test, which must leave nothing behind; when it fails, its failure says where its files are.</summary>
     public async Task Tell(Func<Task> test)
     {
         try
         {
             await test();
+            await Remains.None(Lab);
             if (Environment.GetEnvironmentVariable(Variable) is { Length: > 0 }) Save();
         }
         catch (Exception fault)

@@ -14,7 +14,7 @@ internal sealed class LabCluster : IDisposable
     private LabCluster(int servers, Diary diary)
     {
         Diary = diary;
-        _network = LabNetwork.Create(servers);
+        _network = LabNetwork.Create(diary.Lab, servers);
         _silent = new SilentService(_network.Home);
     }
 
@@ -128,13 +128,12 @@ internal sealed class LabCluster : IDisposable
         foreach (LabServer server in Servers) server.Dispose();
         _silent.Dispose();
         _network.Dispose();
-        if (Directory.Exists(Sweep.ImageFolder)) Directory.Delete(Sweep.ImageFolder, recursive: true);
     }
 
     private string Config(int servers, string more)
     {
         IEnumerable<string> addresses = Enumerable.Range(0, servers).Select(index => $"\"{Network.Address(index)}\"");
-        string own = $"\"bootstrap_expect\":{servers},\"retry_join\":[{string.Join(',', addresses)}],\"retry_interval\":\"1s\","
+        string own = $"\"server\":true,\"bootstrap_expect\":{servers},\"retry_join\":[{string.Join(',', addresses)}],\"retry_interval\":\"1s\","
             + "\"performance\":{\"raft_multiplier\":1,\"rpc_hold_timeout\":\"2s\"},\"disable_update_check\":true,\"log_level\":\"debug\","
             + $"\"telemetry\":{{\"statsite_address\":\"{_silent.Address}\"}},"
             + $"\"checks\":[{{\"name\":\"silent\",\"http\":\"http://{_silent.Address}/\",\"interval\":\"1s\",\"timeout\":\"30s\"}}]";

@@ -8,10 +8,10 @@ namespace Consul.Fast.Chaos.Tests.Lab;
 /// </summary>
 internal sealed class LabDisk : IDisposable
 {
-    private readonly string _image;
+    private static readonly string s_memory = Directory.Exists("/dev/shm") ? "/dev/shm" : System.IO.Path.GetTempPath();
     private bool _stalled;
 
-    private LabDisk(string path, string image) => (Path, _image) = (path, image);
+    private LabDisk(string path) => Path = path;
 
     /// <summary>Where it is mounted.</summary>
     public string Path { get; }
@@ -21,21 +21,20 @@ internal sealed class LabDisk : IDisposable
     /// <param name="path">An empty folder, which becomes the root of the disk.</param>
     public static LabDisk Create(string path, int megabytes)
     {
-        Directory.CreateDirectory(Sweep.ImageFolder);
         Directory.CreateDirectory(path);
-        var disk = new LabDisk(path, System.IO.Path.Combine(Sweep.ImageFolder, $"{Guid.NewGuid():N}.img"));
+        string image = System.IO.Path.Combine(s_memory, $"consul-fast-{Guid.NewGuid():N}.img");
         try
         {
-            using (FileStream file = File.Create(disk._image)) file.SetLength((long)megabytes << 20);
+            using (FileStream file = File.Create(image)) file.SetLength((long)megabytes << 20);
             // No journal: it would be written while the disk is stalled for those who write.
-            Tool.Run("mkfs.ext4", "-q", "-F", "-m", "0", "-O", "^has_journal", "-E", "nodiscard,lazy_itable_init=1", disk._image);
-            Tool.Run("mount", "-o", "loop", disk._image, path);
-            return disk;
+            Tool.Run("mkfs.ext4", "-q", "-F", "-m", "0", "-O", "^has_journal", "-E", "nodiscard,lazy_itable_init=1", image);
+            Tool.Run("mount", "-o", "loop", image, path);
+            return new LabDisk(path);
         }
-        catch
+        finally
         {
-            disk.Dispose();
-            throw;
+            // Its content lives as long as it is mounted.
+            File.Delete(image);
         }
     }
 
@@ -73,6 +72,5 @@ internal sealed class LabDisk : IDisposable
     {
         if (_stalled) Tool.TryRun(out _, "fsfreeze", "--unfreeze", Path);
         Tool.TryRun(out _, "umount", "-l", Path);
-        File.Delete(_image);
     }
 }

@@ -37,11 +37,12 @@ internal sealed partial class LabDistance : IDisposable
         _ways = new Channel<(long, byte[])>[servers, servers];
         for (int from = 0; from < servers; from++)
         {
+            string device = NameOf(network, from);
             for (int to = 0; to < servers; to++)
             {
                 TimeSpan delay = delayOf(from, to);
                 if (from == to || delay == TimeSpan.Zero) continue;
-                Tool.Run("ip", "-n", network.Namespace(from), "route", "add", network.Address(to), "dev", NameOf(from), "src", network.Address(from));
+                Tool.Run("ip", "-n", network.Namespace(from), "route", "add", network.Address(to), "dev", device, "src", network.Address(from));
                 var way = Channel.CreateBounded<(long, byte[])>(new BoundedChannelOptions(QueuedMax) { FullMode = BoundedChannelFullMode.DropWrite });
                 _ways[from, to] = way;
                 int end = to;
@@ -49,7 +50,7 @@ internal sealed partial class LabDistance : IDisposable
             }
 
             int begin = from;
-            var reader = new Thread(() => Read(begin, delayOf)) { IsBackground = true, Name = NameOf(from) };
+            var reader = new Thread(() => Read(begin, delayOf)) { IsBackground = true, Name = device };
             reader.Start();
         }
     }
@@ -62,18 +63,18 @@ internal sealed partial class LabDistance : IDisposable
         _stop.Dispose();
     }
 
-    private static string NameOf(int server) => string.Create(CultureInfo.InvariantCulture, $"cft{Environment.ProcessId % 1_000_000}n{server}");
+    private static string NameOf(LabNetwork network, int server) => $"{network.Namespace(server)}t";
 
     private static SafeFileHandle Open(LabNetwork network, int server)
     {
         SafeFileHandle handle = File.OpenHandle(Device, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
         byte[] request = new byte[RequestBytes];
-        Encoding.ASCII.GetBytes(NameOf(server), request);
+        Encoding.ASCII.GetBytes(NameOf(network, server), request);
         BitConverter.TryWriteBytes(request.AsSpan(NameBytes), PacketsOnly);
         if (Control(handle, AttachDevice, request) != 0)
             throw new InvalidOperationException($"{Device}: error {Marshal.GetLastPInvokeError().ToString(CultureInfo.InvariantCulture)}");
-        Tool.Run("ip", "link", "set", NameOf(server), "netns", network.Namespace(server));
-        Tool.Run("ip", "-n", network.Namespace(server), "link", "set", NameOf(server), "up");
+        Tool.Run("ip", "link", "set", NameOf(network, server), "netns", network.Namespace(server));
+        Tool.Run("ip", "-n", network.Namespace(server), "link", "set", NameOf(network, server), "up");
         return handle;
     }
 

@@ -15,21 +15,31 @@ internal sealed class LabNetwork : IDisposable
     private const string DropPriority = "5";
     private const string LocalPriority = "10";
 
-    private readonly string _bridge = Prefix + Environment.ProcessId.ToString(CultureInfo.InvariantCulture);
+    private static readonly Lock s_subnets = new();
+    private static int s_labs;
+
     private readonly string _subnet = FreeSubnet();
     private readonly int _servers;
     private readonly HashSet<(int From, int To)> _dropped = [];
 
-    private LabNetwork(int servers) => _servers = servers;
+    private LabNetwork(string name, int servers) => (Name, _servers) = (name, servers);
 
-    public static LabNetwork Create(int servers)
+    /// <summary>That of the bridge; all other parts begin with it.</summary>
+    public string Name { get; }
+
+    /// <summary>The id of the process and a letter: names of devices are short.</summary>
+    public static string NewName() =>
+        string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Environment.ProcessId}{(char)('a' + (Interlocked.Increment(ref s_labs) % 26))}");
+
+    public static LabNetwork Create(string name, int servers)
     {
-        var network = new LabNetwork(servers);
+        using Lock.Scope choosing = s_subnets.EnterScope();
+        var network = new LabNetwork(name, servers);
         try
         {
-            Tool.Run("ip", "link", "add", network._bridge, "type", "bridge");
-            Tool.Run("ip", "addr", "add", $"{network._subnet}.1/24", "dev", network._bridge);
-            Tool.Run("ip", "link", "set", network._bridge, "up");
+            Tool.Run("ip", "link", "add", name, "type", "bridge");
+            Tool.Run("ip", "addr", "add", $"{network._subnet}.1/24", "dev", name);
+            Tool.Run("ip", "link", "set", name, "up");
             for (int server = 0; server < servers; server++) network.AddNamespace(server);
             return network;
         }
@@ -45,7 +55,7 @@ internal sealed class LabNetwork : IDisposable
 
     public string Address(int server) => string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{server + 11}");
 
-    public string Namespace(int server) => string.Create(CultureInfo.InvariantCulture, $"{_bridge}n{server}");
+    public string Namespace(int server) => string.Create(CultureInfo.InvariantCulture, $"{Name}n{server}");
 
     /// <summary>From now on nothing that one server sends reaches another one.</summary>
     public void Drop(int from, int to)
@@ -77,7 +87,7 @@ internal sealed class LabNetwork : IDisposable
             Tool.TryRun(out _, "ip", "netns", "del", Namespace(server));
         }
 
-        Tool.TryRun(out _, "ip", "link", "del", _bridge);
+        Tool.TryRun(out _, "ip", "link", "del", Name);
     }
 
     private void AddNamespace(int server)
@@ -86,7 +96,7 @@ internal sealed class LabNetwork : IDisposable
         string cable = $"{name}c";
         Tool.Run("ip", "netns", "add", name);
         Tool.Run("ip", "link", "add", cable, "type", "veth", "peer", "name", "eth0", "netns", name);
-        Tool.Run("ip", "link", "set", cable, "master", _bridge, "up");
+        Tool.Run("ip", "link", "set", cable, "master", Name, "up");
         Tool.Run("ip", "-n", name, "addr", "add", $"{Address(server)}/24", "dev", "eth0");
         Tool.Run("ip", "-n", name, "link", "set", "eth0", "up");
         Tool.Run("ip", "-n", name, "link", "set", "lo", "up");

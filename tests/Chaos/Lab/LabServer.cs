@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>One server: a process in a namespace of its own, with a disk of its own, that can be started again and again.</summary>
+/// <summary>One server or client agent: a process in a namespace of its own, with a disk of its own, that can be started again and again.</summary>
 internal sealed class LabServer : IDisposable
 {
     /// <summary>Name of the folder on which the disk is mounted.</summary>
@@ -26,7 +26,7 @@ internal sealed class LabServer : IDisposable
         Name = string.Create(CultureInfo.InvariantCulture, $"s{index + 1}");
         Address = network.Address(index);
         _namespace = network.Namespace(index);
-        _folder = Leftovers.NewFolder(Name);
+        _folder = Leftovers.NewFolder($"{network.Name}-{Name}");
         _configFile = Path.Combine(_folder, "config.json");
         File.WriteAllText(_configFile, config);
         Http = new LabHttp(Address, TimeSpan.FromSeconds(2));
@@ -62,7 +62,7 @@ internal sealed class LabServer : IDisposable
     {
         string[] agent =
         [
-            ProgramFile.FullPath, "agent", "-server", $"-node={Name}", $"-bind={Address}", $"-client={Address}",
+            ProgramFile.FullPath, "agent", $"-node={Name}", $"-bind={Address}", $"-client={Address}",
             $"-data-dir={Path.Combine(Disk.Path, "data")}", $"-config-file={_configFile}",
         ];
         // Each program becomes the next one: the process started here is the server.

@@ -3,27 +3,30 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>Datacenters of one or more servers each, far from each other, joined in the WAN.</summary>
+/// <summary>Datacenters of one or more servers and a client agent each, far from each other, joined in the WAN.</summary>
 internal sealed class LabWan : IDisposable
 {
-    private const int DiskMegabytes = 100;
+    /// <summary>Room for the writes of hours; what is not used costs nothing.</summary>
+    private const int DiskMegabytes = 4000;
     private readonly LabDistance _distance;
-    private readonly List<LabServer> _servers = [];
+    private readonly List<LabServer> _agents = [];
+    private bool _disposed;
 
     private LabWan(int[] sizes, Diary diary)
     {
         Diary = diary;
         Datacenters = [.. sizes.Select(static (_, index) => string.Create(CultureInfo.InvariantCulture, $"dc{index + 1}"))];
-        int[] places = [.. sizes.SelectMany(static (size, datacenter) => Enumerable.Repeat(datacenter, size))];
-        Network = LabNetwork.Create(places.Length);
+        int[] servers = [.. sizes.SelectMany(static (size, datacenter) => Enumerable.Repeat(datacenter, size))];
+        int[] places = [.. servers, .. Enumerable.Range(0, sizes.Length)];
+        Network = LabNetwork.Create(diary.Lab, places.Length);
         try
         {
             // Ten milliseconds to the neighbour, twenty to the one after it.
             _distance = new LabDistance(Network, places.Length, (from, to) => TimeSpan.FromMilliseconds(10 * Math.Abs(places[from] - places[to])));
             for (int index = 0; index < places.Length; index++)
             {
-                _servers.Add(new LabServer(index, Network, Config(places, index), DiskMegabytes));
-                diary.Keep(_servers[index].LogFile);
+                _agents.Add(new LabServer(index, Network, Config(servers, places[index], isServer: index < servers.Length), DiskMegabytes));
+                diary.Keep(_agents[index].LogFile);
             }
         }
         catch
@@ -39,11 +42,12 @@ internal sealed class LabWan : IDisposable
 
     public LabNetwork Network { get; }
 
-    public IReadOnlyList<LabServer> Servers => _servers;
+    /// <summary>The servers, and then the client agents, both in the order of the datacenters.</summary>
+    public IReadOnlyList<LabServer> Agents => _agents;
 
     public IReadOnlyList<string> Datacenters { get; }
 
-    /// <summary>The datacenter of each server, from 0.</summary>
+    /// <summary>The datacenter of each agent, from 0.</summary>
     public IReadOnlyList<int> Places { get; }
 
     /// <param name="sizes">How many servers each datacenter has.</param>
@@ -55,7 +59,7 @@ internal sealed class LabWan : IDisposable
         AppDomain.CurrentDomain.ProcessExit += (_, _) => wan.Dispose();
         try
         {
-            foreach (LabServer server in wan.Servers) server.Start();
+            foreach (LabServer server in wan.Agents) server.Start();
             await wan.WaitForAllAsync(TimeSpan.FromMinutes(2));
             return wan;
         }
@@ -67,10 +71,10 @@ internal sealed class LabWan : IDisposable
         }
     }
 
-    /// <summary>Waits until every server answers for every datacenter.</summary>
+    /// <summary>Waits until every agent answers for every datacenter.</summary>
     public async Task WaitForAllAsync(TimeSpan deadline)
     {
-        foreach (LabServer server in Servers)
+        foreach (LabServer server in Agents)
         {
             using var patient = new LabHttp(server.Address, TimeSpan.FromSeconds(10));
             foreach (string datacenter in Datacenters)
@@ -93,9 +97,9 @@ internal sealed class LabWan : IDisposable
     /// <summary>Cuts the servers of a datacenter off from those of another one, in both directions.</summary>
     public void Cut(int one, int other)
     {
-        foreach (LabServer from in Servers)
+        foreach (LabServer from in Agents)
         {
-            foreach (LabServer to in Servers)
+            foreach (LabServer to in Agents)
             {
                 (int, int) pair = (Places[from.Index], Places[to.Index]);
                 if (pair == (one, other) || pair == (other, one)) Network.Drop(from.Index, to.Index);
@@ -105,19 +109,22 @@ internal sealed class LabWan : IDisposable
 
     public void Dispose()
     {
-        foreach (LabServer server in _servers) server.Dispose();
+        if (_disposed) return;
+        _disposed = true;
+        foreach (LabServer server in _agents) server.Dispose();
         _distance?.Dispose();
         Network.Dispose();
-        if (Directory.Exists(Sweep.ImageFolder)) Directory.Delete(Sweep.ImageFolder, recursive: true);
     }
 
-    private string Config(int[] places, int index)
+    /// <param name="servers">The datacenter of each server.</param>
+    private string Config(int[] servers, int place, bool isServer)
     {
         string Addresses(Func<int, bool> chosen) => string.Join(
-            ',', Enumerable.Range(0, places.Length).Where(chosen).Select(server => $"\"{Network.Address(server)}\""));
-        return $"{{\"datacenter\":\"{Datacenters[places[index]]}\",\"bootstrap_expect\":{places.Count(place => place == places[index])},"
-            + $"\"retry_join\":[{Addresses(server => places[server] == places[index])}],\"retry_interval\":\"1s\","
-            + $"\"retry_join_wan\":[{Addresses(server => places[server] != places[index])}],\"retry_interval_wan\":\"1s\","
+            ',', Enumerable.Range(0, servers.Length).Where(chosen).Select(server => $"\"{Network.Address(server)}\""));
+        string ofServer = $"\"server\":true,\"bootstrap_expect\":{servers.Count(each => each == place)},"
+            + $"\"retry_join_wan\":[{Addresses(server => servers[server] != place)}],\"retry_interval_wan\":\"1s\",";
+        return $"{{\"datacenter\":\"{Datacenters[place]}\",{(isServer ? ofServer : "")}"
+            + $"\"retry_join\":[{Addresses(server => servers[server] == place)}],\"retry_interval\":\"1s\","
             + "\"performance\":{\"raft_multiplier\":2},\"autopilot\":{\"cleanup_dead_servers\":false},"
             + "\"disable_update_check\":true,\"log_level\":\"debug\"}";
     }

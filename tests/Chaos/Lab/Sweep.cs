@@ -9,13 +9,6 @@ namespace Consul.Fast.Chaos.Tests.Lab;
 /// </summary>
 internal static partial class Sweep
 {
-    private const string ImagePrefix = "consul-fast-chaos-";
-    private static readonly string s_memory = Directory.Exists("/dev/shm") ? "/dev/shm" : Path.GetTempPath();
-
-    /// <summary>Where this run keeps the content of its disks.</summary>
-    public static string ImageFolder { get; } =
-        Path.Combine(s_memory, ImagePrefix + Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
-
     public static void DeadRuns()
     {
         Tool.TryRun(out string namespaces, "ip", "netns", "list");
@@ -28,11 +21,6 @@ internal static partial class Sweep
         foreach (Match bridge in BridgeName().Matches(links))
         {
             if (IsDead(bridge.Groups["id"].Value)) Tool.TryRun(out _, "ip", "link", "del", bridge.Groups["name"].Value);
-        }
-
-        foreach (string images in Directory.GetDirectories(s_memory, ImagePrefix + "*"))
-        {
-            if (IsDead(Path.GetFileName(images)[ImagePrefix.Length..])) Directory.Delete(images, recursive: true);
         }
     }
 
@@ -81,10 +69,10 @@ internal static partial class Sweep
     private static bool IsDead(string id) =>
         int.TryParse(id, CultureInfo.InvariantCulture, out int number) && !Directory.Exists($"/proc/{number}");
 
-    [GeneratedRegex($@"{LabNetwork.Prefix}(?<id>\d+)n\d+")]
+    [GeneratedRegex($@"{LabNetwork.Prefix}(?<id>\d+)[a-z]n\d+")]
     private static partial Regex NamespaceName();
 
-    [GeneratedRegex($@"(?<name>{LabNetwork.Prefix}(?<id>\d+))[:@]")]
+    [GeneratedRegex($@"(?<name>{LabNetwork.Prefix}(?<id>\d+)[a-z])[:@]")]
     private static partial Regex BridgeName();
 
     [GeneratedRegex(@"/consul-fast-tests-(?<id>\d+)/")]

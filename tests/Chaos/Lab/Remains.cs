@@ -1,0 +1,31 @@
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.Chaos.Tests.Lab;
+
+/// <summary>What a lab must not leave behind: processes, disks, networks.</summary>
+internal static class Remains
+{
+    /// <summary>The kernel takes its time with the last parts of a network.</summary>
+    public static async Task None(string lab)
+    {
+        string links = "";
+        await Until.True(
+            () => Tool.TryRun(out links, "ip", "-o", "link", "show") && !links.Contains(lab, StringComparison.Ordinal), "the network goes");
+        Tool.TryRun(out string namespaces, "ip", "netns", "list");
+        Assert.DoesNotContain(lab, namespaces, StringComparison.Ordinal);
+        Assert.DoesNotContain(lab, File.ReadAllText("/proc/self/mounts"), StringComparison.Ordinal);
+        Assert.DoesNotContain(Directory.GetDirectories("/proc").Select(CommandLine), line => line.Contains(lab, StringComparison.Ordinal));
+    }
+
+    private static string CommandLine(string process)
+    {
+        try
+        {
+            return File.ReadAllText(Path.Combine(process, "cmdline"));
+        }
+        catch (IOException)
+        {
+            return "";
+        }
+    }
+}
