@@ -20,6 +20,9 @@ internal ref struct ByteMapRange<TValue>
     private ByteMapNode<TValue>? _leaf;
     private int _position;
 
+    // Behind the last key of the leaf that has the prefix.
+    private int _end;
+
     public ByteMapRange(ByteMapNode? root, ReadOnlySpan<byte> prefix)
         : this(root, prefix, prefix)
     {
@@ -33,31 +36,25 @@ internal ref struct ByteMapRange<TValue>
         ByteMapNode node = root;
         while (node is ByteMapInner inner)
         {
-            int child = inner.ChildOf(start);
+            int child = inner.Keys.ChildOf(start);
             Push(inner, child);
             node = inner.Items[child];
         }
 
         _leaf = (ByteMapNode<TValue>)node;
-        _position = node.LowerBound(start, out _) - 1;
+        _position = node.Keys.LowerBound(start, out _) - 1;
+        _end = node.Keys.EndOf(prefix, _position + 1);
     }
 
     public readonly ByteMapEntry<TValue> Current => new(_leaf!.Keys[_position], _leaf.Items[_position]);
 
     public readonly ByteMapRange<TValue> GetEnumerator() => this;
 
-    public bool MoveNext()
-    {
-        if (_leaf is null) return false;
-        _position++;
-        if (_position >= _leaf.Count && !NextLeaf()) return false;
-        if (_leaf.Keys[_position].AsSpan().StartsWith(_prefix)) return true;
-        _leaf = null;
-        return false;
-    }
+    public bool MoveNext() => ++_position < _end || NextLeaf();
 
     private bool NextLeaf()
     {
+        if (_leaf is null || _end < _leaf.Count) return false;
         while (_height > 0)
         {
             ByteMapInner parent = _inners[_height - 1];
@@ -78,7 +75,8 @@ internal ref struct ByteMapRange<TValue>
 
             _leaf = (ByteMapNode<TValue>)node;
             _position = 0;
-            return true;
+            _end = node.Keys.EndOf(_prefix, 0);
+            return _end > 0;
         }
 
         _leaf = null;

@@ -1,0 +1,133 @@
+using System.Buffers.Binary;
+
+namespace Consul.Fast.Storage.Tables;
+
+/// <summary>
+/// The keys of a <see cref="ByteMapNode"/>, in order. Copies of the node share them until a key comes or goes, so that most nodes on
+/// the path of a write copy their items alone.
+/// </summary>
+/// <remarks>
+/// Each key is an object of its own, and reading one costs a cache miss. So a number is held for each: the eight bytes behind
+/// those that all keys share. A search compares these, and looks at a key only where they are equal.
+/// </remarks>
+internal sealed class ByteMapKeys(long owner)
+{
+    private long _owner = owner;
+    private int _shared;
+    private Places<ulong> _heads;
+    private Places<byte[]> _keys;
+
+    public int Count { get; private set; }
+
+    public byte[] this[int position] => _keys[position];
+
+    public ByteMapKeys EditableBy(long owner)
+    {
+        if (_owner == owner) return this;
+        var copy = (ByteMapKeys)MemberwiseClone();
+        copy._owner = owner;
+        return copy;
+    }
+
+    /// <summary>Position of the first key that is not less than <paramref name="key"/>.</summary>
+    public int LowerBound(ReadOnlySpan<byte> key, out bool found)
+    {
+        ReadOnlySpan<byte> shared = _keys[0].AsSpan(0, _shared);
+        if (key.StartsWith(shared)) return Search(key, out found);
+        found = false;
+        return key.SequenceCompareTo(shared) < 0 ? 0 : Count;
+    }
+
+    /// <summary>Position of the child that holds <paramref name="key"/> if anything does.</summary>
+    public int ChildOf(ReadOnlySpan<byte> key)
+    {
+        int position = LowerBound(key, out bool found);
+        return found || position == 0 ? position : position - 1;
+    }
+
+    /// <summary>Position of a key that begins with what all keys share; for others only <paramref name="found"/> is right.</summary>
+    public int Search(ReadOnlySpan<byte> key, out bool found)
+    {
+        ReadOnlySpan<ulong> heads = _heads[..Count];
+        ulong head = HeadOf(key, _shared);
+        int low = 0;
+        // Without branches, so that the processor reads ahead.
+        foreach (ulong each in heads) low += each < head ? 1 : 0;
+        int high = low;
+        while (high < heads.Length && heads[high] == head) high++;
+        while (low < high)
+        {
+            int middle = (low + high) >>> 1;
+            int order = _keys[middle].AsSpan().SequenceCompareTo(key);
+            if (order == 0)
+            {
+                found = true;
+                return middle;
+            }
+
+            if (order < 0) low = middle + 1;
+            else high = middle;
+        }
+
+        found = false;
+        return low;
+    }
+
+    /// <summary>Position behind the keys from <paramref name="position"/> on that start with <paramref name="prefix"/>.</summary>
+    public int EndOf(ReadOnlySpan<byte> prefix, int position)
+    {
+        if (position < Count && _keys[Count - 1].AsSpan().StartsWith(prefix)) return Count;
+        while (position < Count && _keys[position].AsSpan().StartsWith(prefix)) position++;
+        return position;
+    }
+
+    /// <summary>Replaces a key by one that keeps the order.</summary>
+    public void Set(int position, byte[] key)
+    {
+        _keys[position] = key;
+        if (Count > 1 && key.AsSpan().CommonPrefixLength(_keys[position == 0 ? 1 : 0]) >= _shared) _heads[position] = HeadOf(key, _shared);
+        else ReadHeads();
+    }
+
+    public void Insert(int position, byte[] key)
+    {
+        _keys.OpenGap(position, Count);
+        _heads.OpenGap(position, Count);
+        Count++;
+        Set(position, key);
+    }
+
+    public void RemoveRun(int position, int length)
+    {
+        _keys.CloseGap(position, length, Count);
+        _heads.CloseGap(position, length, Count);
+        Count -= length;
+    }
+
+    public void Append(ByteMapKeys other, int start)
+    {
+        ReadOnlySpan<byte[]> keys = other._keys[start..other.Count];
+        keys.CopyTo(_keys[Count..]);
+        Count += keys.Length;
+        ReadHeads();
+    }
+
+    private void ReadHeads()
+    {
+        _shared = _keys[0].AsSpan().CommonPrefixLength(_keys[Count - 1]);
+        for (int i = 0; i < Count; i++) _heads[i] = HeadOf(_keys[i], _shared);
+    }
+
+    /// <summary>Eight bytes as a number in their order; zeros stand for those behind the end.</summary>
+    private static ulong HeadOf(ReadOnlySpan<byte> key, int start)
+    {
+        int length = key.Length - start;
+        if (length >= sizeof(ulong)) return BinaryPrimitives.ReadUInt64BigEndian(key[start..]);
+        if (length <= 0) return 0;
+        int missing = 8 * (sizeof(ulong) - length);
+        if (key.Length >= sizeof(ulong)) return BinaryPrimitives.ReadUInt64BigEndian(key[^sizeof(ulong)..]) << missing;
+        ulong head = 0;
+        foreach (byte each in key[start..]) head = (head << 8) | each;
+        return head << missing;
+    }
+}
