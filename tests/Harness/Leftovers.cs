@@ -41,6 +41,19 @@ internal static class Leftovers
 
     private static void Sweep(string root)
     {
+        try
+        {
+            EndProcesses(root);
+            Directory.Delete(root, recursive: true);
+        }
+        catch (Exception fault) when (fault is IOException or ArgumentException or UnauthorizedAccessException)
+        {
+            // Another run sweeps there too, or a file system is still mounted; the next run tries again.
+        }
+    }
+
+    private static void EndProcesses(string root)
+    {
         foreach (string file in Directory.GetFiles(root, ProcessFile, SearchOption.AllDirectories))
         {
             string commandLine = $"/proc/{File.ReadAllText(file)}/cmdline";
@@ -48,15 +61,6 @@ internal static class Leftovers
             using Process process = Process.GetProcessById(int.Parse(File.ReadAllText(file), CultureInfo.InvariantCulture));
             process.Kill();
             process.WaitForExit(TimeSpan.FromSeconds(5));
-        }
-
-        try
-        {
-            Directory.Delete(root, recursive: true);
-        }
-        catch (IOException)
-        {
-            // A file system is still mounted there; the next run tries again.
         }
     }
 }

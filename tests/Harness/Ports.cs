@@ -7,19 +7,42 @@ namespace Consul.Fast.Tests.Harness;
 internal static class Ports
 {
     private const int First = 12_000;
-    private const int Last = 30_000;
-    private static int s_next = First + (Environment.ProcessId * 97 % (Last - First));
+    private const int Shares = 6;
+    private const int ShareSize = 3_400;
 
-    /// <summary>A port free for TCP and UDP; not given out again by this process before all others were.</summary>
+    /// <summary>Test processes that run side by side have a share each, for as long as they hold the socket that is named after it.</summary>
+    private static readonly Socket s_claim = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private static readonly int s_first = First + (ClaimShare() * ShareSize);
+    private static int s_next;
+
+    /// <summary>A port free for TCP and UDP; not given out again before all others of this process were.</summary>
     public static int Free()
     {
-        for (int attempt = 0; attempt < Last - First; attempt++)
+        for (int attempt = 0; attempt < ShareSize; attempt++)
         {
-            int port = First + ((Interlocked.Increment(ref s_next) - First) % (Last - First));
+            int port = s_first + (Interlocked.Increment(ref s_next) % ShareSize);
             if (CanBind(port, SocketType.Stream, ProtocolType.Tcp) && CanBind(port, SocketType.Dgram, ProtocolType.Udp)) return port;
         }
 
         throw new InvalidOperationException("No loopback port is free.");
+    }
+
+    private static int ClaimShare()
+    {
+        for (int share = 0; share < Shares; share++)
+        {
+            try
+            {
+                s_claim.Bind(new UnixDomainSocketEndPoint($"\0consul-fast-test-ports-{share}"));
+                return share;
+            }
+            catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
+            {
+                // Another process has it.
+            }
+        }
+
+        throw new InvalidOperationException($"More than {Shares} test processes need ports.");
     }
 
     private static bool CanBind(int port, SocketType type, ProtocolType protocol)
