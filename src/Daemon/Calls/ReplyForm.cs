@@ -55,6 +55,15 @@ internal static class ReplyForm
             (ref reader) => MsgPackCollections.ReadList(ref reader, read) ?? Unset.List<T>(),
             Unset.List<T>());
 
+    /// <summary>A <see cref="List"/> of the state's own rows, for which many may wait.</summary>
+    public static ReplyForm<IReadOnlyList<T>> SharedList<T>(
+        string key, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read)
+        where T : class => Value<IReadOnlyList<T>>(
+            key,
+            new SharedListWriter<T>(write).Write,
+            (ref reader) => MsgPackCollections.ReadList(ref reader, read) ?? Unset.List<T>(),
+            Unset.List<T>());
+
     /// <summary>A list of the one row that was found; nil for null.</summary>
     public static ReplyForm<T?> Row<T>(string key, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read)
         where T : class => Value<T?>(

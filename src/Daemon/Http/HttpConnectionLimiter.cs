@@ -61,12 +61,11 @@ internal sealed class HttpConnectionLimiter(int limit)
     /// <summary>Tells a client that it has too many connections.</summary>
     public static async Task RefuseAsync(ConnectionContext connection)
     {
-        using var budget = new CancellationTokenSource(WriteBudget);
         try
         {
-            await connection.Transport.Output.WriteAsync(Refusal, budget.Token);
+            await connection.Transport.Output.WriteAsync(Refusal).AsTask().WaitAsync(WriteBudget);
         }
-        catch (OperationCanceledException)
+        catch (TimeoutException)
         {
             connection.Abort(new ConnectionAbortedException("no time to refuse the connection"));
         }

@@ -98,7 +98,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
         try
         {
             if (EndPoint is IPEndPoint) socket.NoDelay = true;
-            return _isEncrypted ? new HttpsConnection(socket) : new DirectConnection(socket, _connections);
+            return _isEncrypted ? new HttpsConnection(socket) : new DirectConnection(socket, _connections) { LocalEndPoint = EndPoint };
         }
         catch (SocketException)
         {

@@ -193,7 +193,7 @@ internal sealed partial class HttpExchange
         {
             Task started = StartHead(length);
             // Nothing is sent by starting, so it never waits; if it should, the buffered way is right as well.
-            if (started.IsCompletedSuccessfully) output = _features.Get<IHttpResponseBodyFeature>()!.Writer;
+            if (started.IsCompletedSuccessfully) output = _responseBody.Writer;
             else throw new InvalidOperationException("the head of an answer could not be written", started.Exception);
         }
 
@@ -212,7 +212,7 @@ internal sealed partial class HttpExchange
         bool gzip = AcceptsGzip;
         if (gzip) Headers.ContentEncoding = "gzip";
         await StartHead(null);
-        Stream stream = _features.Get<IHttpResponseBodyFeature>()!.Stream;
+        Stream stream = _responseBody.Stream;
         return gzip ? new GZipStream(stream, CompressionLevel.Fastest, leaveOpen: true) : stream;
     }
 
@@ -223,10 +223,12 @@ internal sealed partial class HttpExchange
     internal ValueTask CompleteAsync()
     {
         if (_started) return default;
+        if (TakesItsTime && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount))
+            (_shared, _isSharedGzip) = (GzipBody.Shared(_body.WrittenSpan), true);
         if (!_shared.IsEmpty) return CompleteSharedAsync();
         if (Compresses(_body.WrittenCount)) return CompleteGzipAsync();
         Task started = StartHead(_body.WrittenCount);
-        PipeWriter writer = _features.Get<IHttpResponseBodyFeature>()!.Writer;
+        PipeWriter writer = _responseBody.Writer;
         if (!started.IsCompletedSuccessfully || _body.WrittenCount > PieceBytes)
             return CompletePiecesAsync(started, writer, _body.WrittenMemory);
         if (_body.WrittenCount > 0 && !HttpMethods.IsHead(Method))
@@ -244,7 +246,7 @@ internal sealed partial class HttpExchange
         if (_isSharedGzip) Headers.ContentEncoding = "gzip";
         Task started = StartHead(_isSharedGzip ? null : _shared.Length);
         if (HttpMethods.IsHead(Method)) return new ValueTask(started);
-        PipeWriter writer = _features.Get<IHttpResponseBodyFeature>()!.Writer;
+        PipeWriter writer = _responseBody.Writer;
         if (!started.IsCompletedSuccessfully || _shared.Length > SharedAtOnceBytes) return CompletePiecesAsync(started, writer, _shared);
         _shared.Span.CopyTo(writer.GetSpan(_shared.Length));
         writer.Advance(_shared.Length);
@@ -268,11 +270,10 @@ internal sealed partial class HttpExchange
         var compressed = new PooledBuffer();
         try
         {
-            await using (var output = new BufferStream(compressed))
-            await using (var gzip = new GZipStream(output, CompressionLevel.Fastest)) gzip.Write(_body.WrittenSpan);
+            GzipBody.Write(_body.WrittenSpan, compressed);
             Headers.ContentEncoding = "gzip";
             await StartHead(null);
-            PipeWriter writer = _features.Get<IHttpResponseBodyFeature>()!.Writer;
+            PipeWriter writer = _responseBody.Writer;
             if (!HttpMethods.IsHead(Method)) await writer.WriteAsync(compressed.WrittenMemory);
         }
         finally
@@ -290,7 +291,7 @@ internal sealed partial class HttpExchange
         IHeaderDictionary headers = _response.Headers;
         if (_contentType is not null) headers.ContentType = _contentType;
         headers.ContentLength = length;
-        return _features.Get<IHttpResponseBodyFeature>()!.StartAsync();
+        return _responseBody.StartAsync();
     }
 
     private void SetAnswer(int status, string? contentType)

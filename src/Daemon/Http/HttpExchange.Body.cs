@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -50,7 +49,7 @@ internal sealed partial class HttpExchange
     {
         Text(StatusCodes.Status413PayloadTooLarge, text);
         await CompleteAsync();
-        await _features.Get<IHttpResponseBodyFeature>()!.Writer.FlushAsync();
+        await _responseBody.Writer.FlushAsync();
         using var enough = new CancellationTokenSource(RefusedBodyTime);
         try
         {

@@ -22,6 +22,7 @@ internal sealed partial class HttpExchange
     private IFeatureCollection _features = null!;
     private IHttpRequestFeature _request = null!;
     private IHttpResponseFeature _response = null!;
+    private IHttpResponseBodyFeature _responseBody = null!;
     private HttpOptions _options = null!;
     private Route? _route;
 
@@ -117,11 +118,15 @@ internal sealed partial class HttpExchange
     /// <summary>Starts with the next request of the connection.</summary>
     internal void Begin(IFeatureCollection features, HttpOptions options)
     {
-        _features = features;
-        _request = features.Get<IHttpRequestFeature>()!;
-        _response = features.Get<IHttpResponseFeature>()!;
-        // An exchange belongs to one connection.
-        _refusals ??= features.Get<RefusalWriter>();
+        if (!ReferenceEquals(_features, features))
+        {
+            _features = features;
+            _request = features.Get<IHttpRequestFeature>()!;
+            _response = features.Get<IHttpResponseFeature>()!;
+            _responseBody = features.Get<IHttpResponseBodyFeature>()!;
+            _refusals = features.Get<RefusalWriter>();
+        }
+
         if (_refusals is not null) _refusals.IsAnswering = true;
         _options = options;
         _target = _request.RawTarget;
@@ -140,9 +145,6 @@ internal sealed partial class HttpExchange
         _route = null;
         _target = "";
         if (_refusals is not null) _refusals.IsAnswering = false;
-        _features = null!;
-        _request = null!;
-        _response = null!;
         ResetAnswer();
     }
 

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Net.Tls;
-using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -35,6 +34,7 @@ internal sealed class HttpServer : IAsyncDisposable
     private readonly HttpConnectionLimiter _limiter;
     private readonly ILogger _logger;
     private readonly HttpsHandshakes _handshakes;
+    private readonly DirectServer _direct;
     private readonly KestrelServer _server;
     private readonly List<ListenOptions> _listeners = [];
 
@@ -47,7 +47,8 @@ internal sealed class HttpServer : IAsyncDisposable
         _application = new HttpApplication(routes, options, logger, meter);
         _limiter = new HttpConnectionLimiter(options.MaxConnectionsPerClient);
         _handshakes = new HttpsHandshakes(tls ?? TlsContext.None, options.HandshakeTimeout, logger);
-        _server = new KestrelServer(Options.Create(ServerOptions()), new HttpListenerFactory(logger), NullLoggerFactory.Instance);
+        _direct = new DirectServer(_application, _limiter, HeadMax, logger);
+        _server = new KestrelServer(Options.Create(ServerOptions()), _direct, NullLoggerFactory.Instance);
     }
 
     /// <summary>Addresses that are listened on, with the ports that port 0 became. Empty before the start.</summary>
@@ -101,12 +102,13 @@ internal sealed class HttpServer : IAsyncDisposable
     public async Task StopAsync(CancellationToken cancellation)
     {
         HttpLog.Stopping(_logger);
-        await _server.StopAsync(cancellation);
+        await Task.WhenAll(_server.StopAsync(cancellation), _direct.StopAsync(cancellation));
     }
 
     public ValueTask DisposeAsync()
     {
         _server.Dispose();
+        _direct.Abort();
         return default;
     }
 
@@ -140,13 +142,8 @@ internal sealed class HttpServer : IAsyncDisposable
     private void Configure(ListenOptions listener)
     {
         listener.Protocols = HttpProtocols.Http1;
-        listener.Use(next => connection => ServeAsync((DirectConnection)connection, next));
         _listeners.Add(listener);
     }
-
-    private Task ServeAsync(DirectConnection connection, ConnectionDelegate next) => connection.TryEnter(_limiter)
-        ? connection.ServeAsync(_application, HeadMax, next)
-        : HttpConnectionLimiter.RefuseAsync(connection);
 
     private void ConfigureHttps(ListenOptions listener)
     {

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.IO.Compression;
 using System.Text.Json;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Json;
@@ -98,20 +97,7 @@ internal sealed class ListAnswerCache<T>
         }
     }
 
-    private static byte[] Compress(Answer answer)
-    {
-        var buffer = new PooledBuffer();
-        try
-        {
-            using (var output = new BufferStream(buffer))
-            using (var gzip = new GZipStream(output, CompressionLevel.Fastest)) gzip.Write(answer.Text.Ready);
-            return buffer.WrittenSpan.ToArray();
-        }
-        finally
-        {
-            buffer.Clear();
-        }
-    }
+    private static byte[] Compress(Answer answer) => GzipBody.Of(answer.Text.Ready);
 
     private sealed class Answer(T[] items)
     {

@@ -18,6 +18,9 @@ internal static partial class HttpLog
     [LoggerMessage(5202, LogLevel.Error, "Request handler failed, closing the connection: method={Method} url={Url} from={From}")]
     public static partial void HandlerFailed(ILogger logger, Exception exception, string method, string url, string from);
 
+    [LoggerMessage(5212, LogLevel.Error, "Connection failed: from={From}")]
+    public static partial void ConnectionFailed(ILogger logger, Exception exception, EndPoint? from);
+
     [LoggerMessage(5203, LogLevel.Information, "Started HTTP server: address={Address} network={Network}")]
     public static partial void Started(ILogger logger, string address, string network);
 

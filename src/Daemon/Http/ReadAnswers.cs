@@ -90,7 +90,12 @@ internal static class ReadAnswers
     public static string? KeyOf(ServiceSpecificRequest request)
     {
         if (!request.UseCache)
-            return request.Connect || request.Ingress || request.TagFilter || IsNarrowed(request) ? null : request.ServiceName;
+        {
+            if (!(request.Connect || request.Ingress || request.TagFilter || IsNarrowed(request))) return request.ServiceName;
+            // Those who wait are woken together.
+            if (request.MinQueryIndex == 0) return null;
+        }
+
         string narrowing = CacheKeys.NarrowingOf(request);
         return narrowing.Length + request.Token.Length + request.Datacenter.Length == 0
             ? request.ServiceName : string.Join('\n', request.ServiceName, request.Datacenter, request.Token, narrowing);

@@ -30,7 +30,7 @@ internal static class CatalogMethods
 
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<Node>> ListNodes = new(
         "Catalog.ListNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
-        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.List("Nodes", NodeCodec.Write, NodeCodec.Read))
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.SharedList("Nodes", NodeCodec.Write, NodeCodec.Read))
     {
         Access = new("node:read") { Filter = static (filter, nodes) => filter.Nodes(nodes) },
     };
@@ -60,7 +60,7 @@ internal static class CatalogMethods
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceInstance>> ServiceNodes = new(
         "Catalog.ServiceNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
-        ReplyForm.List("ServiceNodes", ServiceInstanceCodec.Write, ServiceInstanceCodec.Read))
+        ReplyForm.SharedList("ServiceNodes", ServiceInstanceCodec.Write, ServiceInstanceCodec.Read))
     {
         Access = new("node:read, service:read")
         {

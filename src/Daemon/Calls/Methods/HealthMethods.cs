@@ -9,7 +9,7 @@ internal static class HealthMethods
     public static readonly ServiceMethod<ChecksInStateRequest, IReadOnlyList<HealthCheck>> ChecksInState = new(
         "Health.ChecksInState", MethodRoute.Read, RpcScheduling.ThreadPool,
         ChecksInStateRequestCodec.Write, ChecksInStateRequestCodec.Read,
-        ReplyForm.List("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
+        ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
     {
         Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
     };
@@ -17,7 +17,7 @@ internal static class HealthMethods
     public static readonly ServiceMethod<NodeSpecificRequest, IReadOnlyList<HealthCheck>> NodeChecks = new(
         "Health.NodeChecks", MethodRoute.Read, RpcScheduling.ThreadPool,
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
-        ReplyForm.List("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
+        ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
     {
         Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
     };
@@ -25,7 +25,7 @@ internal static class HealthMethods
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<HealthCheck>> ServiceChecks = new(
         "Health.ServiceChecks", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
-        ReplyForm.List("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
+        ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
     {
         Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
         Check = static request => request.TagFilter ? "Tag filtering is not supported" : null,
@@ -34,7 +34,7 @@ internal static class HealthMethods
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> ServiceNodes = new(
         "Health.ServiceNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
-        ReplyForm.List("Nodes", CheckServiceNodeCodec.Write, CheckServiceNodeCodec.Read))
+        ReplyForm.SharedList("Nodes", CheckServiceNodeCodec.Write, CheckServiceNodeCodec.Read))
     {
         Access = new("node:read, service:read")
         {

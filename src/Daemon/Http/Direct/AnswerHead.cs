@@ -141,7 +141,7 @@ internal sealed class AnswerHead : HeaderLines
         for (int i = 0; i < _count; i++)
         {
             string name = _lines[i].Key;
-            if (ReferenceEquals(name, key) || name.Equals(key, StringComparison.OrdinalIgnoreCase)) return i;
+            if (name.Length == key.Length && name.Equals(key, StringComparison.OrdinalIgnoreCase)) return i;
         }
 
         return -1;

@@ -4,7 +4,6 @@ using System.Net.Sockets;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 
@@ -17,12 +16,16 @@ namespace Consul.Fast.Daemon.Http.Direct;
 /// <param name="transports">Makes the connection that the web server reads.</param>
 internal sealed class DirectConnection(Socket socket, SocketConnectionContextFactory transports) : ConnectionContext
 {
-    private ReadOnlyMemory<byte> _unread;
     private ConnectionContext? _inner;
     private IDuplexPipe? _transport;
     private IFeatureCollection? _features;
     private IDictionary<object, object?>? _items;
     private HttpConnectionLimiter? _limiter;
+
+    public Socket Socket => socket;
+
+    /// <summary>What the web server reads first.</summary>
+    public ReadOnlyMemory<byte> Unread { get; set; }
 
     /// <summary>Made when the web server takes over, or somebody else writes to the client.</summary>
     public override IDuplexPipe Transport
@@ -49,8 +52,6 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
 
     public override EndPoint? RemoteEndPoint { get; set; } = socket.RemoteEndPoint;
 
-    public override EndPoint? LocalEndPoint { get; set; } = socket.LocalEndPoint;
-
     /// <summary>Counts for its client until it is disposed; false when the client has too many.</summary>
     public bool TryEnter(HttpConnectionLimiter limiter)
     {
@@ -59,34 +60,6 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
         if (!limiter.TryEnter(client.Address)) return false;
         _limiter = limiter;
         return true;
-    }
-
-    /// <summary>Answers what is plain, then hands over or ends.</summary>
-    /// <param name="headMax">The longest head that the web server would take.</param>
-    public async Task ServeAsync(IHttpApplication<HttpExchange> application, int headMax, ConnectionDelegate next)
-    {
-        bool isOver;
-        var session = new DirectSession(this, socket, application, headMax);
-        CancellationToken stop = Features.Get<IConnectionLifetimeNotificationFeature>()?.ConnectionClosedRequested ?? default;
-        using (stop.UnsafeRegister(static session => ((DirectSession)session!).Stop(), session))
-        {
-            try
-            {
-                isOver = await session.AnswerAllAsync();
-            }
-            catch (Exception gone) when (CloseReason.IsLoss(gone))
-            {
-                isOver = true;
-            }
-
-            if (!isOver) _unread = session.Unread.ToArray();
-            session.Release();
-        }
-
-        if (isOver) return;
-        // The next one may last for days.
-        session = null;
-        await next(this);
     }
 
     public override void Abort(ConnectionAbortedException abortReason) => Abort();
@@ -110,7 +83,7 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
         socket.Blocking = true;
         _inner = transports.Create(socket);
         Features.Set(_inner.Features.Get<IMemoryPoolFeature>());
-        IDuplexPipe unread = _unread.IsEmpty ? _inner.Transport : new ResumedTransport(_unread, _inner.Transport);
+        IDuplexPipe unread = Unread.IsEmpty ? _inner.Transport : new ResumedTransport(Unread, _inner.Transport);
         var transport = new FairTransport(unread, socket);
         Features.Set(transport.Refusals);
         return transport;

@@ -121,11 +121,7 @@ internal sealed class DirectExchange(DirectSession session, DirectConnection con
 
     public void OnCompleted(Func<object, Task> callback, object state) => throw Fixed();
 
-    void IHttpRequestLifetimeFeature.Abort()
-    {
-        session.Abort();
-        connection.Abort();
-    }
+    void IHttpRequestLifetimeFeature.Abort() => session.Abort();
 
     IEnumerator<KeyValuePair<Type, object>> IEnumerable<KeyValuePair<Type, object>>.GetEnumerator() =>
         Enumerable.Empty<KeyValuePair<Type, object>>().GetEnumerator();

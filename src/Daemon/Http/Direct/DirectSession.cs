@@ -1,6 +1,5 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Hosting.Server;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -13,8 +12,9 @@ internal sealed class DirectSession
     /// <summary>Answers to a client that sends many requests at once leave together, up to this size.</summary>
     private const int UnsentMax = 64 * 1024;
 
+    private readonly DirectConnection _connection;
     private readonly Socket _socket;
-    private readonly IHttpApplication<HttpExchange> _application;
+    private readonly HttpApplication _application;
     private readonly int _headMax;
     private readonly DirectInput _input;
     private readonly AnswerWriter _output;
@@ -25,17 +25,18 @@ internal sealed class DirectSession
     private volatile bool _isAborted;
 
     /// <param name="headMax">A longer head is for the web server to refuse.</param>
-    public DirectSession(DirectConnection connection, Socket socket, IHttpApplication<HttpExchange> application, int headMax)
+    public DirectSession(DirectConnection connection, HttpApplication application, int headMax)
     {
-        _socket = socket;
+        _connection = connection;
+        _socket = connection.Socket;
         _application = application;
         _headMax = headMax;
-        _input = new DirectInput(socket);
-        _output = new AnswerWriter(socket);
+        _input = new DirectInput(_socket);
+        _output = new AnswerWriter(_socket);
         _exchange = new DirectExchange(this, connection, _output);
         _head = _exchange.Request;
         // A call that would have to wait returns instead.
-        socket.Blocking = false;
+        _socket.Blocking = false;
     }
 
     /// <summary>What has come and is not answered.</summary>
@@ -112,7 +113,11 @@ internal sealed class DirectSession
     }
 
     /// <summary>Drops the connection in the middle of a request.</summary>
-    public void Abort() => _isAborted = true;
+    public void Abort()
+    {
+        _isAborted = true;
+        _connection.Abort();
+    }
 
     /// <summary>Fires when the client of the present request goes away.</summary>
     public CancellationToken WatchClient() => _input.Watch(_head.WholeLength);

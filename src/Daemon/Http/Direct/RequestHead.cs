@@ -39,7 +39,7 @@ internal sealed class RequestHead : HeaderLines
     private static readonly SearchValues<byte> s_value = SearchValues.Create([.. Printable(""), (byte)' ', (byte)'\t']);
 
     private byte[] _buffer = [];
-    private Line[] _lines = new Line[8];
+    private Line[] _lines = new Line[4];
     private int _start;
     private int _count;
     private bool _hasHost;
@@ -152,7 +152,7 @@ internal sealed class RequestHead : HeaderLines
         int blanks = value.IndexOfAnyExcept((byte)' ', (byte)'\t');
         value = blanks < 0 ? default : value[blanks..].TrimEnd(" \t"u8);
         if (!IsPlain(name, value)) return false;
-        if (_count == _lines.Length) Array.Resize(ref _lines, LinesMax);
+        if (_count == _lines.Length) Array.Resize(ref _lines, 2 * _count);
         ref Line kept = ref _lines[_count++];
         kept.Start = (ushort)start;
         kept.NameLength = (ushort)colon;

@@ -117,11 +117,8 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         return string.IsNullOrEmpty(text) || Coercions.TryFlag(text, out passing, out _);
     }
 
-    private static IReadOnlyList<CheckServiceNode> OnlyPassing(IReadOnlyList<CheckServiceNode> instances)
-    {
-        int failing = instances.Count(instance => !IsPassing(instance));
-        return failing == 0 ? instances : [.. instances.Where(IsPassing)];
-    }
+    private static IReadOnlyList<CheckServiceNode> OnlyPassing(IReadOnlyList<CheckServiceNode> instances) =>
+        instances.All(IsPassing) ? instances : [.. instances.Where(IsPassing)];
 
     private static bool IsPassing(CheckServiceNode instance)
     {

@@ -115,6 +115,30 @@ public sealed class DirectSessionTests
         await stopped;
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Stopping_server_waits_for_a_running_request_until_its_patience_ends(bool isPatient)
+    {
+        var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var change = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await using HttpTestServer server = await StartAsync(routes => routes.Add("/wait", "GET", async exchange =>
+        {
+            begun.SetResult();
+            await change.Task.WaitAsync(exchange.Aborted);
+            exchange.Text(StatusCodes.Status200OK, "changed");
+        }));
+        using Socket client = await server.ConnectAsync();
+        await client.SendAsync("GET /wait HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray());
+        await begun.Task.WaitAsync(TimeSpan.FromSeconds(20));
+
+        Task stopped = server.Server.StopAsync(new CancellationToken(canceled: !isPatient));
+        if (isPatient) change.SetResult();
+
+        Assert.Equal(isPatient ? ["changed"] : [], Bodies(Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client))));
+        await stopped.WaitAsync(TimeSpan.FromSeconds(20));
+    }
+
     private static Task<HttpTestServer> StartAsync(Action<RouteTable>? map = null) => HttpTestServer.StartAsync(routes =>
     {
         map?.Invoke(routes);

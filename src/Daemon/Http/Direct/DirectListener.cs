@@ -1,0 +1,39 @@
+using System.Net;
+using System.Threading.Channels;
+using Microsoft.AspNetCore.Connections;
+
+namespace Consul.Fast.Daemon.Http.Direct;
+
+/// <summary>An address as the web server sees it: only those connections arrive that have sent a request which is not plain.</summary>
+internal sealed class DirectListener : IConnectionListener
+{
+    // Bounded by the connections that the process may have.
+    private readonly Channel<ConnectionContext> _handedOver = Channel.CreateUnbounded<ConnectionContext>();
+    private readonly IConnectionListener _sockets;
+    private readonly Task _accepting;
+
+    public DirectListener(IConnectionListener sockets, DirectServer server)
+    {
+        _sockets = sockets;
+        _accepting = AcceptAllAsync(server);
+    }
+
+    public EndPoint EndPoint => _sockets.EndPoint;
+
+    public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default) =>
+        await _handedOver.Reader.WaitToReadAsync(cancellationToken) ? await _handedOver.Reader.ReadAsync(cancellationToken) : null;
+
+    public async ValueTask UnbindAsync(CancellationToken cancellationToken = default)
+    {
+        await _sockets.UnbindAsync(cancellationToken);
+        await _accepting;
+    }
+
+    public ValueTask DisposeAsync() => _sockets.DisposeAsync();
+
+    private async Task AcceptAllAsync(DirectServer server)
+    {
+        while (await _sockets.AcceptAsync() is DirectConnection connection) _ = server.ServeAsync(connection, _handedOver.Writer);
+        _handedOver.Writer.Complete();
+    }
+}

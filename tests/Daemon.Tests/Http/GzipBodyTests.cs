@@ -1,0 +1,25 @@
+using System.IO.Compression;
+using System.Text;
+using Consul.Fast.Daemon.Http;
+
+namespace Consul.Fast.Daemon.Tests.Http;
+
+public sealed class GzipBodyTests
+{
+    [Fact]
+    public void Equal_bodies_in_a_row_are_compressed_once_and_others_never_get_their_bytes()
+    {
+        HashSet<byte[]> made = [];
+        for (int i = 0; i < 1000; i++)
+        {
+            string body = $"{new string('x', 2000)}{i / 100}";
+            byte[] gzip = GzipBody.Shared(Encoding.ASCII.GetBytes(body));
+            made.Add(gzip);
+            using var reader = new StreamReader(new GZipStream(new MemoryStream(gzip), CompressionMode.Decompress));
+            Assert.Equal(body, reader.ReadToEnd());
+        }
+
+        // Collections and other tests come in between.
+        Assert.InRange(made.Count, 10, 300);
+    }
+}
