@@ -1,18 +1,11 @@
 using System.Globalization;
+using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
 /// <summary>What the connections do.</summary>
 internal enum Work
 {
-    /// <summary>Read one key.</summary>
-    Get,
-    /// <summary>Read one key raw: no JSON.</summary>
-    Raw,
-    /// <summary>Write keys of a range of the connection's own.</summary>
-    Put,
-    /// <summary>Any path given by <c>-path</c>.</summary>
-    Path,
     /// <summary>All connections wait for one key, which is then changed again and again; times are from change to answer.</summary>
     Watch,
     /// <summary>All connections subscribe to one service whose instances then change one by one; times are from change to event.</summary>
@@ -29,17 +22,22 @@ internal enum Work
     RpcBulk,
     /// <summary>Connections that make one call and then keep its stream; times are from dialling to the answer.</summary>
     RpcIdle,
+    /// <summary>Each connection is a client agent with a service, a check, a session and five blocking queries.</summary>
+    Clients,
 }
 
 /// <summary>The command line: <c>-name=value</c>.</summary>
 internal sealed record LoadOptions
 {
     public const string Usage = """
-        usage: load [-work=get|raw|put|path|watch|subscribe|tokens] [-address=127.0.0.1:8500] [-connections=64] [-pipeline=1] [-seconds=5]
-                    [-value=512] [-path=/v1/…] [-rounds=20] [-rpc=8300] [-token=SECRET] [-pid=N]
+        What `consul-fast bench` does not measure: waiting clients, and the port of the servers.
+
+        usage: load [-work=watch|subscribe|tokens] [-address=127.0.0.1:8500] [-connections=64] [-value=512] [-rounds=20] [-rpc=8300]
+                    [-token=SECRET] [-pid=N]
+               load -work=clients [-address=127.0.0.1:8300] [-connections=1] [-seconds=5] [-rounds=20] [-pid=N] [-kill=N -next=HOST]
                load -work=rpc-ping|rpc-get|rpc-put|rpc-bulk|rpc-idle [-address=127.0.0.1:8300] [-connections=1] [-streams=64]
                     [-seconds=5] [-value=512] [-pid=N]
-          -pipeline   requests in flight on each connection
+          -kill       process id of the server, which is killed in the end; the clients go on with the server at -next
           -streams    calls in flight on each connection
           -value      bytes of a written or read value
           -rounds     changes of the watched key or service; tokens that are made
@@ -54,18 +52,21 @@ internal sealed record LoadOptions
 
     public string Host { get; private set; } = "127.0.0.1";
     public int Port => _port ?? (IsRpc ? 8300 : 8500);
-    public Work Work { get; private set; } = Work.Get;
+    public Work Work { get; private set; } = Work.Watch;
     public bool IsRpc => Work >= Work.RpcPing;
     public int Connections => _connections ?? (IsRpc ? 1 : 64);
     public int Streams => _streams ?? (Work is Work.RpcBulk or Work.RpcIdle ? 1 : 64);
-    public int Pipeline { get; private set; } = 1;
+    public int Victim { get; private set; }
     public TimeSpan Duration { get; private set; } = TimeSpan.FromSeconds(5);
     public int ValueBytes { get; private set; } = 512;
-    public string Path { get; private set; } = "/v1/status/leader";
+    public string NextHost { get; private set; } = "";
     public int Rounds { get; private set; } = 20;
     public int RpcPort { get; private set; } = 8300;
     public string Token { get; private set; } = "";
-    public int[] ProcessIds { get; private set; } = [];
+    public long[] ProcessIds { get; private set; } = [];
+
+    /// <summary>What the named processes use now; null when none is named.</summary>
+    public ServerUse? Use() => ProcessIds.Length == 0 ? null : ServerUse.Of(ProcessIds);
 
     public static bool TryParse(string[] args, out LoadOptions options, out string error)
     {
@@ -79,7 +80,8 @@ internal sealed record LoadOptions
             return false;
         }
 
-        return true;
+        if (options.Victim > 0 != options.NextHost.Length > 0) error = "-kill and -next go together";
+        return error.Length == 0;
     }
 
     private bool TrySet(string name, string value)
@@ -92,9 +94,9 @@ internal sealed record LoadOptions
             case "work" when Enum.TryParse(value.Replace("-", "", StringComparison.Ordinal), ignoreCase: true, out Work work):
                 Work = work;
                 return true;
-            case "path":
-                (Work, Path) = (Work.Path, value);
-                return value.StartsWith('/');
+            case "next":
+                NextHost = value;
+                return System.Net.IPAddress.TryParse(value, out _);
             case "pid":
                 ProcessIds = [.. value.Split(',').Select(Number)];
                 return ProcessIds.All(id => id > 0);
@@ -106,7 +108,7 @@ internal sealed record LoadOptions
                 return Number(value) > 0;
             case "connections": return (_connections = Number(value)) > 0;
             case "streams": return (_streams = Number(value)) > 0;
-            case "pipeline": return (Pipeline = Number(value)) > 0;
+            case "kill": return (Victim = Number(value)) > 0;
             case "value": return (ValueBytes = Number(value)) >= 0;
             case "rounds": return (Rounds = Number(value)) > 0;
             case "rpc": return (RpcPort = Number(value)) > 0;

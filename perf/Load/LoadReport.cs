@@ -23,6 +23,9 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
     /// <summary>The same for each token.</summary>
     public double? TokenBytes { get; init; }
 
+    /// <summary>The part of the server's time between a change and its last answer.</summary>
+    public TimeSpan? WakingCpu { get; init; }
+
     public string Describe()
     {
         var text = new StringBuilder();
@@ -39,6 +42,7 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
         if (requests == 0) return text.ToString();
         text.Append(CultureInfo.InvariantCulture, $"\nclient {ClientCpu.TotalMicroseconds / requests,10:F1} µs CPU per request");
         if (ServerCpu is { } cpu) text.Append(CultureInfo.InvariantCulture, $"\nserver {cpu.TotalMicroseconds / requests,10:F1} µs CPU per request");
+        if (WakingCpu is { } waking) text.Append(CultureInfo.InvariantCulture, $"\nserver {waking.TotalMicroseconds / requests,10:F1} µs of them to wake");
         if (ConnectionBytes is { } bytes) text.Append(CultureInfo.InvariantCulture, $"\nserver {bytes,10:F0} bytes per connection");
         if (TokenBytes is { } kept) text.Append(CultureInfo.InvariantCulture, $"\nserver {kept,10:F0} bytes per token with its policy");
         return text.ToString();

@@ -5,7 +5,7 @@ namespace Consul.Fast.Perf.Load;
 /// <summary>Runs loops side by side and measures them together with the processes involved.</summary>
 internal sealed class Meter(LoadOptions options)
 {
-    private readonly TimeSpan? _serverCpu = ServerProcess.Cpu(options.ProcessIds);
+    private readonly TimeSpan? _serverCpu = options.Use()?.Cpu;
     private readonly TimeSpan _clientCpu = Environment.CpuUsage.TotalTime;
     private readonly long _begin = Stopwatch.GetTimestamp();
 
@@ -28,7 +28,7 @@ internal sealed class Meter(LoadOptions options)
         recorders.Sum(recorder => recorder.Failures),
         Elapsed,
         [.. recorders.SelectMany(recorder => recorder.Latencies).Order()],
-        ServerProcess.Cpu(options.ProcessIds) - _serverCpu,
+        options.Use()?.Cpu - _serverCpu,
         Environment.CpuUsage.TotalTime - _clientCpu);
 }
 

@@ -6,6 +6,13 @@ if (!LoadOptions.TryParse(args, out LoadOptions options, out string error))
     return 1;
 }
 
-LoadReport report = options.IsRpc ? await RpcRun.ExecuteAsync(options) : await LoadRun.ExecuteAsync(options);
+LoadReport report = await (options.Work switch
+{
+    Work.Watch => WatchRun.ExecuteAsync(options),
+    Work.Subscribe => SubscriptionRun.ExecuteAsync(options),
+    Work.Tokens => TokenRun.ExecuteAsync(options),
+    Work.Clients => ClientsRun.ExecuteAsync(options),
+    _ => RpcRun.ExecuteAsync(options),
+});
 await Console.Out.WriteLineAsync(report.Describe());
 return report.Failures == 0 ? 0 : 1;

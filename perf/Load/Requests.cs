@@ -21,17 +21,6 @@ internal static class Requests
     public static byte[] Put(string path, string body) =>
         Encoding.ASCII.GetBytes($"PUT {path} HTTP/1.1\r\nHost: load\r\n{Header(Token)}Content-Length: {body.Length}\r\n\r\n{body}");
 
-    /// <summary>The requests that one connection repeats in turn.</summary>
-    public static byte[][] Of(LoadOptions options, int connection) => options.Work switch
-    {
-        Work.Get => [Get($"/v1/kv/{Key}")],
-        Work.Raw => [Get($"/v1/kv/{Key}?raw")],
-        Work.Path => [Get(options.Path)],
-        // Each write changes its key: what changes nothing is answered without the log.
-        Work.Put => [.. Enumerable.Range(0, 200).Select(i => Put($"/v1/kv/load/{connection}/{i % 100}?flags={i}", options.ValueBytes))],
-        _ => throw new ArgumentOutOfRangeException(nameof(options)),
-    };
-
     private static string Header(string token) => token.Length == 0 ? "" : $"X-Consul-Token: {token}\r\n";
 
     /// <summary>Bytes that do not compress to nothing.</summary>

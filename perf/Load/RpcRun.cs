@@ -78,7 +78,7 @@ internal sealed class RpcRun : IAsyncDisposable
     private async Task<LoadReport> IdleAsync()
     {
         await PingAsync(-1);
-        long? before = ServerProcess.Memory(_options.ProcessIds);
+        long? before = _options.Use()?.Memory;
         var meter = new Meter(_options);
         var recorder = new Recorder();
         for (int i = 0; i < _options.Connections; i++)
@@ -89,7 +89,7 @@ internal sealed class RpcRun : IAsyncDisposable
 
         LoadReport report = meter.Report(recorder);
         await Task.Delay(s_settle);
-        return report with { ConnectionBytes = (double?)(ServerProcess.Memory(_options.ProcessIds) - before) / _options.Connections };
+        return report with { ConnectionBytes = (double?)(_options.Use()?.Memory - before) / _options.Connections };
     }
 
     private Task<LoadReport> RunAsync(Func<int, Meter, Recorder, Task> loop) =>

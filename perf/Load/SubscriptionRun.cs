@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
@@ -16,15 +17,14 @@ internal static class SubscriptionRun
 
     public static async Task<LoadReport> ExecuteAsync(LoadOptions options)
     {
-        using var writer = new HttpConnection();
-        await writer.ConnectAsync(options.Host, options.Port);
+        using BenchConnection writer = await HttpConnection.OpenAsync(options);
         for (int i = 0; i < Instances; i++) await RegisterAsync(writer, i, 0);
         var subscribers = new SubscriberConnection[options.Connections];
-        long? before = ServerProcess.Memory(options.ProcessIds);
+        long? before = options.Use()?.Memory;
         for (int i = 0; i < subscribers.Length; i++)
             subscribers[i] = await SubscriberConnection.OpenAsync(options.Host, options.RpcPort, "load", Instances + 1);
         await Task.Delay(s_settle);
-        long? asleep = ServerProcess.Memory(options.ProcessIds);
+        long? asleep = options.Use()?.Memory;
         var meter = new Meter(options);
         var recorder = new Recorder();
         for (int round = 0; round < options.Rounds; round++)
@@ -41,15 +41,13 @@ internal static class SubscriptionRun
         return report with { ConnectionBytes = (double?)(asleep - before) / subscribers.Length };
     }
 
-    private static async Task RegisterAsync(HttpConnection writer, int number, int version)
+    private static async Task RegisterAsync(BenchConnection writer, int number, int version)
     {
         string instance = $$$"""
             {"Node":"load{{{number}}}","Address":"10.0.0.1",
             "Service":{"Service":"load","ID":"load","Port":80,"Meta":{"version":"{{{version}}}"}},
             "Check":{"CheckID":"load","Name":"load","Status":"passing","ServiceID":"load"}}
             """;
-        await writer.SendAsync(Requests.Put("/v1/catalog/register", instance));
-        (int status, _) = await writer.ReceiveAsync();
-        if (status != 200) throw new InvalidOperationException($"The agent answered {status} to a registration.");
+        await writer.AskAsync(Requests.Put("/v1/catalog/register", instance));
     }
 }

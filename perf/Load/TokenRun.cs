@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
@@ -10,11 +11,11 @@ internal static class TokenRun
 
     public static async Task<LoadReport> ExecuteAsync(LoadOptions options)
     {
-        long? before = ServerProcess.Memory(options.ProcessIds);
+        long? before = options.Use()?.Memory;
         var meter = new Meter(options);
         var recorder = new Recorder();
-        using var connection = new HttpConnection();
-        await connection.ConnectAsync(options.Host, options.Port);
+        using BenchConnection connection = await HttpConnection.OpenAsync(options);
+        await connection.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}", options.ValueBytes));
         for (int round = 0; round < options.Rounds; round++)
         {
             string name = $"load-{round}";
@@ -29,13 +30,13 @@ internal static class TokenRun
             foreach (byte[] request in requests)
             {
                 long begin = Stopwatch.GetTimestamp();
-                await connection.SendAsync(request);
-                recorder.Add(begin, (await connection.ReceiveAsync()).Status == 200);
+                await connection.AskAsync(request);
+                recorder.Add(begin, succeeded: true);
             }
         }
 
         LoadReport report = meter.Report(recorder);
         await Task.Delay(s_settle);
-        return report with { TokenBytes = (double?)(ServerProcess.Memory(options.ProcessIds) - before) / options.Rounds };
+        return report with { TokenBytes = (double?)(options.Use()?.Memory - before) / options.Rounds };
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
@@ -10,41 +11,38 @@ internal static class WatchRun
 
     public static async Task<LoadReport> ExecuteAsync(LoadOptions options)
     {
-        using var writer = new HttpConnection();
-        await writer.ConnectAsync(options.Host, options.Port);
-        ulong index = await CurrentIndexAsync(writer);
-        long? before = ServerProcess.Memory(options.ProcessIds);
+        using BenchConnection writer = await HttpConnection.OpenAsync(options);
+        await writer.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}", options.ValueBytes));
+        ulong index = (await writer.AskAsync(Requests.Get($"/v1/kv/{Requests.Key}"))).Index;
+        long? before = options.Use()?.Memory;
         long? asleep = null;
-        HttpConnection[] watchers = await LoadRun.ConnectAsync(options);
+        var watchers = new BenchConnection[options.Connections];
+        for (int i = 0; i < watchers.Length; i++) watchers[i] = await HttpConnection.OpenAsync(options);
         var meter = new Meter(options);
         var recorder = new Recorder();
+        TimeSpan? waking = TimeSpan.Zero;
         for (int round = 0; round < options.Rounds; round++)
         {
             byte[] query = Requests.Get($"/v1/kv/{Requests.Key}?index={index}&wait=60s");
-            foreach (HttpConnection watcher in watchers) await watcher.SendAsync(query);
+            foreach (BenchConnection watcher in watchers) await watcher.SendAsync(query, default);
             await Task.Delay(s_settle);
-            asleep ??= ServerProcess.Memory(options.ProcessIds);
+            asleep ??= options.Use()?.Memory;
+            waking -= options.Use()?.Cpu;
             long begin = Stopwatch.GetTimestamp();
-            await writer.SendAsync(Requests.Put($"/v1/kv/{Requests.Key}?flags={round + 1}", options.ValueBytes));
-            await writer.ReceiveAsync();
+            await writer.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}?flags={round + 1}", options.ValueBytes));
             ulong reached = index;
-            foreach (HttpConnection watcher in watchers)
+            foreach (BenchConnection watcher in watchers)
             {
-                (int status, reached) = await watcher.ReceiveAsync();
+                (int status, reached, _) = await watcher.ReceiveAsync(default);
                 recorder.Add(begin, status == 200 && reached > index);
             }
 
+            waking += options.Use()?.Cpu;
             index = reached;
         }
 
         LoadReport report = meter.Report(recorder);
-        foreach (HttpConnection watcher in watchers) watcher.Dispose();
-        return report with { ConnectionBytes = (double?)(asleep - before) / watchers.Length };
-    }
-
-    private static async Task<ulong> CurrentIndexAsync(HttpConnection connection)
-    {
-        await connection.SendAsync(Requests.Get($"/v1/kv/{Requests.Key}"));
-        return (await connection.ReceiveAsync()).Index;
+        foreach (BenchConnection watcher in watchers) watcher.Dispose();
+        return report with { ConnectionBytes = (double?)(asleep - before) / watchers.Length, WakingCpu = waking };
     }
 }

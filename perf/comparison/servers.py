@@ -1,0 +1,100 @@
+"""The programs that are compared, each on addresses of the loopback interface and in a folder of its own."""
+import contextlib, itertools, json, os, pathlib, signal, subprocess, sys, tempfile, time, urllib.request
+
+INSTANCES = 100
+_hosts = itertools.cycle(range(1, 255))
+_web = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+
+
+def until(what, condition, pause=0.05):
+    deadline = time.monotonic() + 60
+    while time.monotonic() < deadline:
+        with contextlib.suppress(OSError):
+            if condition():
+                return
+        time.sleep(pause)
+    sys.exit(f"waited a minute for {what}")
+
+
+class Process(contextlib.AbstractContextManager):
+    def __init__(self):
+        self.host = f"127.0.83.{next(_hosts)}"
+        self.url = f"http://{self.host}:8500"
+        self._folder = tempfile.TemporaryDirectory()
+        self.folder = pathlib.Path(self._folder.name)
+
+    def start(self, *words):
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("CONSUL_")}
+        self.begin = time.monotonic()
+        self._process = subprocess.Popen(words, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.pid = self._process.pid
+
+    def call(self, path, body=None):
+        data = json.dumps(body).encode() if isinstance(body, dict) else body
+        with _web.open(urllib.request.Request(self.url + path, data, method="GET" if data is None else "PUT"), timeout=120) as answer:
+            return answer.read()
+
+    def cpu(self):
+        """Seconds, user and system."""
+        fields = pathlib.Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
+        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+
+    def megabytes(self, kind="VmRSS"):
+        return int(pathlib.Path(f"/proc/{self.pid}/status").read_text().split(kind + ":")[1].split()[0]) * 1024 / 1e6
+
+    def __exit__(self, *_):
+        self._process.send_signal(signal.SIGKILL)
+        self._process.wait()
+        self._folder.cleanup()
+
+
+class Agent(Process):
+    def __init__(self, program, *flags):
+        super().__init__()
+        limits = {"http_max_conns_per_client": 15000, "rpc_max_conns_per_client": 15000}
+        settings = self.folder / "settings.json"
+        settings.write_text(json.dumps({"disable_update_check": True, "limits": limits, "performance": {"raft_multiplier": 2}}))
+        self.start(program, "agent", f"-node={self.host.replace('.', '-')}", f"-data-dir={self.folder}/data", f"-bind={self.host}",
+                   f"-client={self.host}", f"-config-file={settings}", "-log-level=ERROR", *flags)
+
+    def fill(self):
+        """Some services with one instance each, and one with many."""
+        for number in range(INSTANCES):
+            for service in ("web", f"service-{number}"):
+                self.call("/v1/catalog/register", {
+                    "Node": f"node-{number}", "Address": f"10.0.0.{number}",
+                    "Service": {"ID": service, "Service": service, "Port": 80, "Tags": ["v1"]},
+                    "Check": {"Name": service, "Status": "passing", "ServiceID": service}})
+
+
+@contextlib.contextmanager
+def cluster(program, size):
+    """Gives the servers, the leader first."""
+    with contextlib.ExitStack() as stack:
+        servers = []
+        for _ in range(size):
+            joins = [f"-retry-join={server.host}" for server in servers]
+            servers.append(stack.enter_context(Agent(program, "-server", f"-bootstrap-expect={size}", "-retry-interval=1s", *joins)))
+        for server in servers:
+            until(f"the server on {server.host}", lambda: server.call("/v1/kv/ready", b"yes"))
+        leader = json.loads(servers[0].call("/v1/status/leader")).split(":")[0]
+        yield sorted(servers, key=lambda server: server.host != leader)
+
+
+class Nginx(Process):
+    """Answers a constant as long as the answer with a key: what the machine asks for HTTP alone."""
+
+    def __init__(self):
+        super().__init__()
+        (self.folder / "nginx.conf").write_text(
+            f"daemon off; master_process off; pid {self.folder}/pid; events {{}} http {{ access_log off; keepalive_requests 100000000;"
+            f" server {{ listen {self.host}:8500; return 200 {'x' * 900}; }} }}")
+        self.start("nginx", "-e", "stderr", "-c", self.folder / "nginx.conf")
+
+
+class Etcd(Process):
+    def __init__(self):
+        super().__init__()
+        peer = f"http://{self.host}:8300"
+        self.start("etcd", f"--data-dir={self.folder}/data", f"--listen-client-urls={self.url}", f"--advertise-client-urls={self.url}",
+                   f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}")

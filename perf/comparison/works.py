@@ -1,0 +1,177 @@
+"""What is measured. Each section takes the options and the programs, ours first, and yields the rows of its table, the head first."""
+import concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
+from .servers import Agent, Etcd, Nginx, cluster, until
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+OURS = pathlib.Path(os.environ.get("CONSUL_FAST_BINARY", ROOT / "artifacts/publish/consul-fast"))
+CPU = "ServerCpuMicrosecondsPerRequest"
+KEY = "/v1/kv/key"
+# For each size of the cluster: the work, the server that is asked (0 leads), and the flags of bench.
+REQUESTS = {
+    1: [("read a key", 0, ["-work=get"]),
+        ("write a key of 512 bytes", 0, ["-work=put"]),
+        ("list 100 services", 0, ["-work=path", "-path=/v1/catalog/services"]),
+        ("health of a service with 100 instances", 0, ["-work=path", "-path=/v1/health/service/web?passing"])],
+    3: [("three servers: read at a follower (`?stale`)", 1, ["-work=path", f"-path={KEY}?stale"]),
+        ("three servers: read through a follower", 1, ["-work=get"]),
+        ("three servers: `?consistent` read", 0, ["-work=path", f"-path={KEY}?consistent"]),
+        ("three servers: write", 0, ["-work=put"])],
+}
+
+
+def run(*words):
+    done = subprocess.run(words, capture_output=True, text=True)
+    if done.returncode != 0:
+        sys.exit(done.stdout + done.stderr)
+    return done.stdout
+
+
+def project(name, *flags):
+    return run("dotnet", "run", "--project", ROOT / "perf" / name, "-c", "Release", "--no-build", "--", *flags)
+
+
+def number(pattern, text):
+    """The number that stands where the pattern has #."""
+    return float(re.search(pattern.replace("#", r"\s*(-?[\d.]+)"), text)[1])
+
+
+def bench(servers, seconds, *flags, asked=0):
+    ids = ",".join(str(server.pid) for server in servers)
+    return json.loads(run(OURS, "bench", f"-http-addr={servers[asked].url}", f"-pid={ids}", f"-duration={seconds}s", "-format=json", *flags))
+
+
+def latency(result, share):
+    return f"{result['LatencyMicroseconds'][share] / 1000:.1f} ms"
+
+
+def in_turn(options, *measures):
+    """Of each measure the round with the least CPU time."""
+    rounds = [[measure() for measure in measures] for _ in range(options.rounds)]
+    return [min(results, key=lambda result: result[CPU]) for results in zip(*rounds)]
+
+
+def requests(options, programs):
+    yield ["work", "CPU", "p99", "Consul: CPU", "p99", "times cheaper"]
+    for size, works in REQUESTS.items():
+        with contextlib.ExitStack() as stack:
+            clusters = [stack.enter_context(cluster(program, size)) for program in programs]
+            for servers in clusters:
+                servers[0].call(KEY, bytes(512))
+                servers[0].fill()
+            for work, asked, flags in works:
+                results = in_turn(options, *[lambda each=each: bench(each, options.seconds, *flags, asked=asked) for each in clusters])
+                cells = [cell for result in results for cell in (f"{result[CPU]:.1f} µs", latency(result, "P99"))]
+                yield [work, *cells, *[f"{other[CPU] / results[0][CPU]:.1f}" for other in results[1:]]]
+
+
+def grpc(etcd, seconds, method, message):
+    body = etcd.folder / "message"
+    body.write_bytes(struct.pack(">BI", 0, len(message)) + message)
+    before = etcd.cpu()
+    text = run("h2load", "-c64", "-m1", f"-D{seconds}", "-d", body, "-H", "content-type: application/grpc", f"{etcd.url}/etcdserverpb.KV/{method}")
+    if number(r"\(#\) data", text) == 0:
+        sys.exit(f"etcd refused {method}:\n{text}")
+    return {CPU: (etcd.cpu() - before) * 1e6 / number("# succeeded", text)}
+
+
+def others(options, programs):
+    yield ["work", "CPU", "beside", "its CPU", "ours to its"]
+    with cluster(programs[0], 1) as servers:
+        def row(work, flag, name, measure):
+            ours, its = in_turn(options, lambda: bench(servers, options.seconds, flag), measure)
+            return [work, f"{ours[CPU]:.1f} µs", name, f"{its[CPU]:.1f} µs", f"{ours[CPU] / its[CPU]:.2f}"]
+
+        if shutil.which("nginx"):
+            with Nginx() as nginx:
+                until("nginx", lambda: nginx.call("/"))
+                yield row("read a key", "-work=get", "nginx, a constant", lambda: bench([nginx], options.seconds, "-work=path", f"-path={KEY}"))
+        if shutil.which("etcd") and shutil.which("h2load"):
+            with Etcd() as etcd:
+                until("etcd", lambda: b"true" in etcd.call("/health"))
+                name = f"etcd {json.loads(etcd.call('/version'))['etcdserver']}, gRPC"
+                # Protobuf: field 1 is the key, field 2 the value.
+                key, value = b"\x0a\x03key", b"\x12\x80\x04" + os.urandom(512)
+                yield row("write a key", "-work=put", name, lambda: grpc(etcd, options.seconds, "Put", key + value))
+                yield row("read a key", "-work=get", name, lambda: grpc(etcd, options.seconds, "Range", key))
+
+
+def side_by_side(measure):
+    """Makes a section of what yields pairs of a name and a figure for one program."""
+    def section(options, programs):
+        yield ["", "Consul.Fast", "Consul"]
+        columns = [dict(measure(options, program)) for program in programs]
+        for name in columns[0]:
+            yield [name, *[column[name] for column in columns]]
+    return section
+
+
+@side_by_side
+def waiting(options, program):
+    with cluster(program, 1) as (server,):
+        text = project("Load", "-work=watch", f"-address={server.host}:8500", "-connections=5000", "-rounds=10", f"-pid={server.pid}")
+        yield "memory for each of 5 000 blocking queries, with its connection", f"{number('# bytes per connection', text) / 1000:.1f} KB"
+        yield "CPU to wake and answer each", f"{number('# µs of them', text):.0f} µs"
+        starts = []
+        for _ in range(5):
+            with Agent(program) as client:
+                until("the client agent", lambda: client.call("/v1/agent/members"), pause=0.002)
+                starts.append(time.monotonic() - client.begin)
+        yield "a client agent, from its start to the first answer", f"{statistics.median(starts) * 1000:.0f} ms"
+        with Agent(program, f"-join={server.host}") as client:
+            time.sleep(options.seconds)
+            yield "its memory at rest; without pages of files", f"{client.megabytes():.0f} MB; {client.megabytes('RssAnon'):.0f} MB"
+
+
+def clients(options, programs):
+    yield ["10 000 clients at the leader of three servers", "Consul.Fast"]
+    with cluster(programs[0], 3) as (leader, follower, _):
+        text = project("Load", "-work=clients", f"-address={leader.host}:8300", "-connections=10000", "-seconds=30", "-rounds=5",
+                       f"-pid={leader.pid}", f"-kill={leader.pid}", f"-next={follower.host}")
+    yield ["50 000 registrations", f"{number('# s for', text)} s"]
+    yield ["the leader's CPU while nothing changes", f"{number('# % of', text)} % of a core"]
+    yield ["its memory", f"{number('# MB', text):.0f} MB"]
+    yield ["a change has reached all, the slowest of five", f"{number('p100#', text) / 1e6:.2f} s"]
+    yield ["the leader is killed: all have registered again", f"{number('# s from', text)} s"]
+    yield ["sessions or registrations lost", f"{number('# failed', text):.0f}"]
+
+
+def while_saving(server, pause, *measures):
+    """Runs the measures at once, while one snapshot after the other is saved."""
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        running = [pool.submit(measure) for measure in measures]
+        while concurrent.futures.wait(running, pause).not_done:
+            server.call("/v1/snapshot")
+        return [each.result() for each in running]
+
+
+def archive(keys):
+    with tempfile.NamedTemporaryFile() as file:
+        project("State", f"-keys={keys}", "-value=512", "-rounds=1", f"-archive={file.name}")
+        return pathlib.Path(file.name).read_bytes()
+
+
+@side_by_side
+def snapshots(options, program):
+    saved = archive(130_000)
+    with cluster(program, 1) as servers:
+        begin = time.monotonic()
+        servers[0].call("/v1/snapshot", saved)
+        yield (f"an archive of {len(saved) / 1e6:.0f} MB restored; the peak of memory",
+               f"{time.monotonic() - begin:.1f} s; {servers[0].megabytes('VmHWM'):.0f} MB")
+        write = lambda: bench(servers, 2 * options.seconds, "-work=put")
+        alone, (saving,) = write(), while_saving(servers[0], 0, write)
+        yield "55 000 writes over 64 connections, by their rate", f"{55_000 / alone['RequestsPerSecond']:.1f} s"
+        yield "their p99; while that state is saved again and again", f"{latency(alone, 'P99')}; {latency(saving, 'P99')}"
+
+
+def pauses(options, programs):
+    yield [f"{options.minutes:g} minutes, 130 000 keys saved every 10 s", "p99", "p99.9", "longest"]
+    works = {"5 000 reads a second": ["-work=get", "-rate=5000"], "1 000 writes a second": ["-work=put", "-rate=1000"]}
+    with cluster(programs[0], 1) as servers:
+        servers[0].call("/v1/snapshot", archive(130_000))
+        results = while_saving(servers[0], 10, *[lambda flags=flags: bench(servers, 60 * options.minutes, *flags) for flags in works.values()])
+    for work, result in zip(works, results):
+        yield [work, *[latency(result, share) for share in ("P99", "P99.9", "Max")]]
+
+
+SECTIONS = {"requests": requests, "others": others, "waiting": waiting, "clients": clients, "snapshots": snapshots, "pauses": pauses}
