@@ -114,7 +114,7 @@ internal sealed class WatchCommand : ClientCommand
         async Task HandleAsync(WatchResult result)
         {
             string? error = null;
-            if (command is null) Print(result, context.Out);
+            if (command is null) context.Out.WriteLine(CliJson.Text(JsonElement.Parse(result.Json.Span).WriteTo));
             else error = await command.HandleAsync(result);
             if (error is not null) exitCode = context.Fail(error);
             if (command is null || error is not null) await stop.CancelAsync();
@@ -123,16 +123,5 @@ internal sealed class WatchCommand : ClientCommand
         void ReportError(string error, TimeSpan retry) => context.Error.WriteLine(
             $"{DateTime.UtcNow:yyyy-MM-ddTHH:mm:ss.fffZ} [ERROR] watch.watch: Watch errored: "
             + $"type={plan.Type} error={LogValue.FormatForText(error)} retry={LogValue.FormatForText(retry)}");
-    }
-
-    private static void Print(WatchResult result, TextWriter output)
-    {
-        using var buffer = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(buffer, CliJson.Indented(' ', 4)))
-        {
-            JsonElement.Parse(result.Json.Span).WriteTo(writer);
-        }
-
-        output.WriteLine(System.Text.Encoding.UTF8.GetString(buffer.ToArray()));
     }
 }

@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 
@@ -43,25 +42,18 @@ internal sealed class ApiShape(params (string Name, string? Missing)[] fields)
         ("Hash", Null), ("CreateIndex", Number), ("ModifyIndex", Number));
 
     /// <summary>One object, or a list of them.</summary>
-    public string Print(JsonElement value)
+    public string Print(JsonElement value) => CliJson.Text(writer =>
     {
-        using var output = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(output, CliJson.Indented(' ', 4)))
+        if (value.ValueKind != JsonValueKind.Array)
         {
-            if (value.ValueKind != JsonValueKind.Array)
-            {
-                Write(writer, value);
-            }
-            else
-            {
-                writer.WriteStartArray();
-                foreach (JsonElement item in value.EnumerateArray()) Write(writer, item);
-                writer.WriteEndArray();
-            }
+            Write(writer, value);
+            return;
         }
 
-        return Encoding.UTF8.GetString(output.ToArray());
-    }
+        writer.WriteStartArray();
+        foreach (JsonElement item in value.EnumerateArray()) Write(writer, item);
+        writer.WriteEndArray();
+    });
 
     private void Write(Utf8JsonWriter writer, JsonElement value)
     {

@@ -32,12 +32,7 @@ internal sealed record ExplanationReport(
         return text.ToString();
     }
 
-    public string ToJson()
-    {
-        using var output = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(output, CliJson.Indented(' ', 4))) Write(writer);
-        return Encoding.UTF8.GetString(output.ToArray());
-    }
+    public string ToJson() => CliJson.Text(Write);
 
     private void Write(Utf8JsonWriter writer)
     {

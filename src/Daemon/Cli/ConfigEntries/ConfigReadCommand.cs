@@ -1,4 +1,3 @@
-using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Storage.ConfigEntries;
@@ -45,14 +44,11 @@ internal sealed class ConfigReadCommand() : ConfigEntryCommand("read")
             if (moved.Value.ValueKind != JsonValueKind.Null) members.Insert(before + 1, moved);
         }
 
-        using var text = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(text, CliJson.Indented(' ', 4)))
+        return CliJson.Text(writer =>
         {
             writer.WriteStartObject();
             foreach (JsonProperty member in members) member.WriteTo(writer);
             writer.WriteEndObject();
-        }
-
-        return Encoding.UTF8.GetString(text.ToArray());
+        });
     }
 }

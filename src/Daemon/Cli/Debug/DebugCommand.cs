@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
@@ -147,22 +146,16 @@ internal sealed class DebugCommand : ClientCommand
         }
     }
 
-    private byte[] Index(string version, string[] targets)
+    private byte[] Index(string version, string[] targets) => DebugSource.Json(json =>
     {
-        using var text = new MemoryStream();
-        using (var json = new Utf8JsonWriter(text, CliJson.Indented('\t', 1)))
-        {
-            json.WriteStartObject();
-            json.WriteNumber("Version", 1);
-            json.WriteString("AgentVersion", version);
-            json.WriteString("Interval", GoDuration.Format(_interval.Value));
-            json.WriteString("Duration", GoDuration.Format(_duration.Value));
-            json.WriteStartArray("Targets");
-            foreach (string target in targets) json.WriteStringValue(target);
-            json.WriteEndArray();
-            json.WriteEndObject();
-        }
-
-        return text.ToArray();
-    }
+        json.WriteStartObject();
+        json.WriteNumber("Version", 1);
+        json.WriteString("AgentVersion", version);
+        json.WriteString("Interval", GoDuration.Format(_interval.Value));
+        json.WriteString("Duration", GoDuration.Format(_duration.Value));
+        json.WriteStartArray("Targets");
+        foreach (string target in targets) json.WriteStringValue(target);
+        json.WriteEndArray();
+        json.WriteEndObject();
+    });
 }

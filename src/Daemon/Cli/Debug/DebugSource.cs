@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
@@ -20,8 +21,6 @@ internal enum DebugForm
 /// <param name="Prefix">What stands before the error when there is no content.</param>
 internal sealed record DebugSource(string File, string Path, DebugForm Form, (string Name, string Value) Parameter, string Prefix = "")
 {
-    private static readonly JsonWriterOptions s_layout = CliJson.Indented('\t', 1);
-
     /// <summary>Asks the agent and writes the file. Null on success, otherwise the error.</summary>
     /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
     public async Task<string?> CaptureAsync(ConsulClient client, string folder, CancellationToken cancellation)
@@ -32,7 +31,7 @@ internal sealed record DebugSource(string File, string Path, DebugForm Form, (st
         string path = $"{folder}/{File}";
         if (Form == DebugForm.AsSent) return await WriteAsync(path, reply.Body);
         if (!JsonInput.TryParse(reply.Body, out JsonElement value, out string error)) return Prefix + error;
-        return await WriteAsync(path, Indent(value));
+        return await WriteAsync(path, Json(Form == DebugForm.SortedJson ? writer => WriteSorted(writer, value) : value.WriteTo));
     }
 
     public static async Task<string?> WriteAsync(string path, ReadOnlyMemory<byte> content)
@@ -48,17 +47,8 @@ internal sealed record DebugSource(string File, string Path, DebugForm Form, (st
         }
     }
 
-    private byte[] Indent(JsonElement value)
-    {
-        using var text = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(text, s_layout))
-        {
-            if (Form == DebugForm.SortedJson) WriteSorted(writer, value);
-            else value.WriteTo(writer);
-        }
-
-        return text.ToArray();
-    }
+    /// <summary>The content of a file in JSON.</summary>
+    public static byte[] Json(Action<Utf8JsonWriter> write) => Encoding.UTF8.GetBytes(CliJson.Text(write, '\t', 1));
 
     private static void WriteSorted(Utf8JsonWriter writer, JsonElement value)
     {

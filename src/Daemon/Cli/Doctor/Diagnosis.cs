@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -54,8 +53,6 @@ internal sealed class Diagnosis
             [.. _findings.Select(static each => new DoctorFinding(each.Area, each.Severity, each.Message, each.Remedy))],
             [.. _unseen.Select(static each => new DoctorGap(each.Area, each.Reason))],
             [.. _seen]);
-        using var output = new MemoryStream();
-        using (var json = new Utf8JsonWriter(output, CliJson.Indented(' ', 4))) RecordJson.Write(json, report);
-        return Encoding.UTF8.GetString(output.ToArray());
+        return CliJson.Text(writer => RecordJson.Write(writer, report));
     }
 }

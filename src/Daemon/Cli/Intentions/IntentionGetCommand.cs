@@ -61,7 +61,8 @@ internal sealed class IntentionGetCommand() : IntentionCommand("get")
         rows.AddRange(intention.Members("Meta").Select(static pair => (string[])[$"Meta[{pair.Name}]:", pair.Value.Text()]));
         rows.Add(["Created At:", TimeOf(intention.Text("CreatedAt"))]);
         string table = TextTable.Columns(rows);
-        return intention.Items("Permissions").Any() ? $"{table}\nPermissions:\n{Indented(intention.Field("Permissions"))}" : table;
+        return intention.Items("Permissions").Any()
+            ? $"{table}\nPermissions:\n{CliJson.Text(intention.Field("Permissions").WriteTo, size: 2)}" : table;
     }
 
     /// <summary>In the zone of this machine, with its short name.</summary>
@@ -72,12 +73,5 @@ internal sealed class IntentionGetCommand() : IntentionCommand("get")
         TimeSpan offset = utc == default ? TimeSpan.Zero : zone.GetUtcOffset(utc);
         string name = offset == TimeSpan.Zero ? "UTC" : zone.IsDaylightSavingTime(utc) ? zone.DaylightName : zone.StandardName;
         return string.Create(CultureInfo.InvariantCulture, $"{utc + offset:dddd, dd-MMM-yy HH:mm:ss} {name}");
-    }
-
-    private static string Indented(JsonElement permissions)
-    {
-        using var output = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(output, CliJson.Indented(' ', 2))) permissions.WriteTo(writer);
-        return Encoding.UTF8.GetString(output.ToArray());
     }
 }

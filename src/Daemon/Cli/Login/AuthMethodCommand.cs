@@ -28,7 +28,7 @@ internal abstract class AuthMethodCommand : ObjectCommand
         }
 
         output.WriteLine("Config:");
-        output.Write(method.Field("Config") is { ValueKind: JsonValueKind.Object } config ? Indented(config, 2) : "null");
+        output.Write(method.Field("Config") is { ValueKind: JsonValueKind.Object } config ? CliJson.Text(config.WriteTo, size: 2) : "null");
     }
 
     protected static ByteArrayContent Body(AclAuthMethod method)

@@ -45,16 +45,9 @@ internal abstract class ObjectCommand : ClientCommand
         output.WriteLine($"{indent}Modify Index: {item.Number("ModifyIndex")}");
     }
 
-    protected static string Indented(JsonElement value, int size)
-    {
-        using var json = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(json, CliJson.Indented(' ', size))) value.WriteTo(writer);
-        return System.Text.Encoding.UTF8.GetString(json.ToArray());
-    }
-
     private string Write(StringWriter pretty, JsonElement root, Action<TextWriter, JsonElement, bool> write)
     {
-        if (_format.Value != Pretty) return Indented(root, 4);
+        if (_format.Value != Pretty) return CliJson.Text(root.WriteTo);
         write(pretty, root, _meta.Value);
         return pretty.ToString();
     }

@@ -30,18 +30,11 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
         if (client is null) return ExitCode.Error;
         Reply reply = await client.GetAsync("/v1/operator/autopilot/state", new QueryText().AddIf(Shared.Stale, "stale"));
         bool json = _format.Value == "json";
-        if (!reply.TryRead(root => json ? Indent(root) : Describe(root), out string? text, out string error))
+        if (!reply.TryRead(root => json ? CliJson.Text(root.WriteTo) : Describe(root), out string? text, out string error))
             return context.Fail($"Error querying Autopilot state: {error}");
         if (!json && _format.Value != "pretty") return context.Fail($"Unknown format: {_format.Value}");
         context.Out.WriteLine(text);
         return ExitCode.Success;
-    }
-
-    private static string Indent(JsonElement root)
-    {
-        using var text = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(text, CliJson.Indented(' ', 4))) root.WriteTo(writer);
-        return Encoding.UTF8.GetString(text.ToArray());
     }
 
     private static string Describe(JsonElement root)

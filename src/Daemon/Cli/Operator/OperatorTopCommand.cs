@@ -46,7 +46,8 @@ internal sealed class OperatorTopCommand : OperatorCommand
         var query = new QueryText().Add("seconds", _seconds.Value.ToString(CultureInfo.InvariantCulture));
         Reply reply = await client.GetAsync("/v1/agent/top", query, context.Cancellation);
         bool json = _format.Value == "json";
-        if (!reply.TryRead(root => json ? Indent(root) : Describe(root, (int)_limit.Value), out string? text, out string error))
+        int limit = (int)_limit.Value;
+        if (!reply.TryRead(root => json ? CliJson.Text(root.WriteTo) : Describe(root, limit), out string? text, out string error))
             return context.Fail($"Error counting requests: {error}");
         context.Out.WriteLine(text);
         return ExitCode.Success;
@@ -73,12 +74,5 @@ internal sealed class OperatorTopCommand : OperatorCommand
         }
 
         return text.ToString();
-    }
-
-    private static string Indent(JsonElement root)
-    {
-        using var text = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(text, CliJson.Indented(' ', 4))) root.WriteTo(writer);
-        return Encoding.UTF8.GetString(text.ToArray());
     }
 }
