@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Passing when a server answers an HTTP/2 ping over TLS.</summary>
+/// <summary>Passing when a server answers an HTTP/2 ping, over TLS unless the definition says otherwise.</summary>
 internal sealed class H2PingCheck(CheckEnvironment environment, CheckType type)
     : PeriodicCheck(environment, type, TimeSpan.FromSeconds(10))
 {
@@ -25,7 +25,7 @@ internal sealed class H2PingCheck(CheckEnvironment environment, CheckType type)
         try
         {
             if (!Dialer.TrySplit(Type.H2Ping, out string host, out int port, out string error)) throw new DialException(error);
-            ProbeTls tls = Environment.Tls.Of(Type, SslApplicationProtocol.Http2);
+            ProbeTls? tls = Type.H2PingUseTls is false ? null : Environment.Tls.Of(Type, SslApplicationProtocol.Http2);
             connection = await Connection.OpenAsync(new Route(host, port, Tls: tls), deadline).ConfigureAwait(false);
             await connection.Stream.WriteAsync(Opening.ToArray(), deadline.Token).ConfigureAwait(false);
             await WaitForAckAsync(connection.Stream, deadline.Token).ConfigureAwait(false);

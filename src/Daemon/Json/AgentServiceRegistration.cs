@@ -29,7 +29,7 @@ internal sealed record AgentServiceConnect(
 internal sealed record AgentServiceCheck(
     [property: Inline("CheckID", "Name", "Notes", "Status", "ScriptArgs", IfSet = true)]
     [property: Inline("HTTP", "Method", "Body", "DisableRedirects", "Header", "TCP", "TCPUseTLS", "UDP", IfSet = true)]
-    [property: Inline("H2PING", "GRPC", "GRPCUseTLS", IfSet = true)]
+    [property: Inline("H2PING", "H2PingUseTLS", "GRPC", "GRPCUseTLS", IfSet = true)]
     [property: Inline("TLSServerName", "TLSSkipVerify", "DockerContainerID", "Shell", "AliasNode", "AliasService", IfSet = true)]
     [property: Inline("Interval", "Timeout", "TTL", "DeregisterCriticalServiceAfter", IfSet = true)]
     [property: Inline("SuccessBeforePassing", "FailuresBeforeWarning", "FailuresBeforeCritical", "OutputMaxSize", IfSet = true)]

@@ -30,6 +30,10 @@ public sealed record CheckType
     [Field("H2PING")]
     public string H2Ping { get; init; } = "";
 
+    /// <summary>False for HTTP/2 without TLS; null counts as true.</summary>
+    [Field("H2PingUseTLS", Aliases = ["h2ping_use_tls"], FileKey = "h2ping_use_tls", OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public bool? H2PingUseTls { get; init; }
+
     public SortedMap<IReadOnlyList<string>?>? Header { get; init; }
 
     public string Method { get; init; } = "";

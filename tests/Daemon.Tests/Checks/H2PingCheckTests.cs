@@ -42,6 +42,18 @@ public sealed class H2PingCheckTests : IDisposable
     }
 
     [Fact]
+    public async Task Ping_goes_without_TLS_when_the_definition_says_so()
+    {
+        Task<CheckResult> running = RunAsync(skipVerify: false, useTls: false);
+        using TcpClient client = await _listener.AcceptTcpClientAsync().WaitAsync(TimeSpan.FromSeconds(30));
+        var opening = new byte[24 + 9 + 9 + 8];
+        await client.GetStream().ReadExactlyAsync(opening);
+        Assert.StartsWith("PRI * HTTP/2.0", System.Text.Encoding.ASCII.GetString(opening), StringComparison.Ordinal);
+        await client.GetStream().WriteAsync((byte[])[0, 0, 8, 6, 1, 0, 0, 0, 0, .. opening.AsSpan(42, 8)]);
+        Assert.Equal("passing", (await running).Status);
+    }
+
+    [Fact]
     public async Task Closed_connection_is_a_failed_ping()
     {
         _ = ServeAsync(SslApplicationProtocol.Http2, static _ => Task.CompletedTask);
@@ -59,10 +71,11 @@ public sealed class H2PingCheckTests : IDisposable
         Assert.StartsWith($"Failed to dial to {_listener.LocalEndpoint}: ", result.Output, StringComparison.Ordinal);
     }
 
-    private Task<CheckResult> RunAsync(bool skipVerify) => _harness.RunOnceAsync(new H2PingCheck(_harness.Environment, new CheckType
+    private Task<CheckResult> RunAsync(bool skipVerify, bool? useTls = null) => _harness.RunOnceAsync(new H2PingCheck(_harness.Environment, new CheckType
     {
         CheckId = "c",
         H2Ping = _listener.LocalEndpoint.ToString()!,
+        H2PingUseTls = useTls,
         TlsSkipVerify = skipVerify,
         IntervalNs = 20 * GoDuration.Millisecond,
     }));

@@ -15,6 +15,13 @@ internal abstract class BlockFields
 
     public abstract bool Flag(string key, string? alias = null);
 
+    /// <summary>Null when the key is not set.</summary>
+    public bool? OptionalFlag(string key)
+    {
+        bool value = Flag(key);
+        return Has(key) ? value : null;
+    }
+
     /// <param name="key">The key.</param>
     /// <param name="alias">Another spelling.</param>
     /// <param name="value">The result when the key is not set.</param>

@@ -25,6 +25,9 @@ internal static partial class DebugConfigDefinitions
     private static DebugGroup ServiceDefinition(ServiceDefinition service) =>
         new([.. ServiceDefinitionFields(service).Settings, ("EnterpriseMeta", Group())]);
 
+    private static DebugGroup CheckType(CheckType check) =>
+        CheckTypeFields(check with { H2PingUseTls = check.H2PingUseTls ?? check.H2Ping.Length > 0 });
+
     private static ServiceDefinition Effective(ServiceDefinition service, int outputMaxSize) => service with
     {
         Token = Hidden,

@@ -44,6 +44,7 @@ internal static class BlockReaderCode
         string read = type switch
         {
             { Shape: Shape.Text } => $"fields.Text({names})",
+            { Shape: Shape.Flag, IsNullable: true } => $"fields.OptionalFlag(\"{field.FileKey}\")",
             { Shape: Shape.Flag } => $"fields.Flag({names})",
             _ when field.IsDuration => $"fields.DurationNs({names})",
             { Shape: Shape.Int64 } => $"fields.Int({names})",

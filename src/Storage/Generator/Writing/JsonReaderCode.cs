@@ -51,6 +51,7 @@ internal static class JsonReaderCode
         {
             { Shape: Shape.Text } when field.Options.GoType.Length > 0 => $"fields.Named(\"{field.Options.GoType}\", {names})",
             { Shape: Shape.Text } => $"fields.String({names})",
+            { Shape: Shape.Flag, IsNullable: true } => $"fields.Has({names}) ? fields.Bool({names}) : null",
             { Shape: Shape.Flag } => $"fields.Bool({names})",
             _ when field.IsDuration => $"fields.DurationNs({names})",
             { Shape: Shape.Int32 } => $"fields.Int32({names})",
