@@ -11,7 +11,7 @@ internal static class AgentStats
     /// <summary>The agent's own groups together with those of its parts, ordered by name.</summary>
     public static async Task<IReadOnlyList<StatGroup>> AllAsync(LocalAgent agent, IAgentControl control) =>
     [
-        .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build()).Append(Runtime())
+        .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build()).Append(Runtime()).Concat(Refused(agent))
             .OrderBy(static group => group.Name, StringComparer.Ordinal),
     ];
 
@@ -22,6 +22,14 @@ internal static class AgentStats
         new("checks", Text(agent.State.Checks().Count)),
         new("services", Text(agent.State.Services().Count)),
     ]);
+
+    /// <summary>There is no such group while the catalog takes everything.</summary>
+    private static StatGroup[] Refused(LocalAgent agent)
+    {
+        List<KeyValuePair<string, string>> refusals = agent.State.Refusals();
+        if (agent.Syncer.Refusal is { } whole) refusals.Add(new("everything", whole));
+        return refusals.Count == 0 ? [] : [new StatGroup("catalog_refuses", refusals)];
+    }
 
     private static StatGroup Build() => new("build",
     [

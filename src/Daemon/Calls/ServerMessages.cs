@@ -31,6 +31,15 @@ public sealed record ServerReport
     public ulong LastIndex { get; init; }
 
     public ulong LastTerm { get; init; }
+
+    /// <summary>The id of the cluster that its log belongs to; empty while it knows none.</summary>
+    public string Cluster { get; init; } = "";
+
+    /// <summary>Its cluster was recovered without it.</summary>
+    public bool GivenUp { get; init; }
+
+    /// <summary>It leads, the mesh is on, and its certificate authority cannot sign.</summary>
+    public bool AuthorityDown { get; init; }
 }
 
 /// <summary>A server of the datacenter as another one finds it.</summary>

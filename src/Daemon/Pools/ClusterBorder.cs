@@ -28,8 +28,9 @@ internal sealed class ClusterBorder(ClusterIdentity own, Func<IReadOnlyList<Memb
         foreach (Member member in members)
         {
             // A dead one may belong to an earlier cluster that was bootstrapped again.
-            if (member.Status == MemberStatus.Alive && IsForeign(member, cluster))
-                return $"Member '{member.Name}' part of wrong cluster '{member.Tag(ServerTags.ClusterTag)}' (expected '{cluster}')";
+            if (member.Status != MemberStatus.Alive || !IsForeign(member, cluster)) continue;
+            own.Meet(member.Tag(ServerTags.ClusterTag));
+            return $"Member '{member.Name}' part of wrong cluster '{member.Tag(ServerTags.ClusterTag)}' (expected '{cluster}')";
         }
 
         return null;
@@ -71,6 +72,7 @@ internal sealed class ClusterBorder(ClusterIdentity own, Func<IReadOnlyList<Memb
             return;
         }
 
+        own.Meet(member.Tag(ServerTags.ClusterTag));
         if (!wasForeign) PoolLog.ForeignServer(logger, member.Name, member.Tag(ServerTags.ClusterTag), view.Cluster);
         if (isKnown && !wasForeign) told.Add(happened with { Kind = MemberEventKind.Reap });
     }

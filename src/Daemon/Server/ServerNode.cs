@@ -149,7 +149,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
             request => others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), loggers);
         replication.AddTo(local);
         new ConnectCaService(connect, acl.Queries, authority).AddTo(local);
-        AddRecovery(local, cluster, tls, logger);
+        AddRecovery(local, cluster, tls, authority, logger);
         AclServices.AddTo(local, acl, config.Node.DataDir, aclLogger);
         _routes = new ServerRoutes(
             config, this, gate, _servers, others, local, new GuardedSnapshots(_snapshots, Tokens), Pool, dialer, logger);
@@ -186,9 +186,9 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         commands, _config.Node.DevMode ? CoordinatePeriodDev : CoordinatePeriod, Time, loggers.CreateLogger("agent.server.coordinate"));
 
     /// <summary>What works without a leader.</summary>
-    private void AddRecovery(MethodTable local, ClusterIdentity cluster, TlsContext tls, ILogger logger)
+    private void AddRecovery(MethodTable local, ClusterIdentity cluster, TlsContext tls, CertificateAuthority authority, ILogger logger)
     {
-        var survey = new ServerSurvey(this, _config, _lan, Pool, tls);
+        var survey = new ServerSurvey(this, _config, _lan, Pool, tls, cluster, authority);
         survey.AddTo(local);
         new MajorityRecovery(this, survey, _raft.GoOnAloneAsync, cluster, _lan, logger).AddTo(local);
     }

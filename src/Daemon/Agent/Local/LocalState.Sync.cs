@@ -164,6 +164,27 @@ internal sealed partial class LocalState
         lock (_gate) return _node.Revision == told.Revision && _node.Refuse(error);
     }
 
+    /// <summary>What the servers refuse, as <c>node</c>, <c>service ID</c> or <c>check ID</c>, with their errors.</summary>
+    public List<KeyValuePair<string, string>> Refusals()
+    {
+        List<KeyValuePair<string, string>> found = [];
+        lock (_gate)
+        {
+            if (_node.Refusal is not null) found.Add(new("node", _node.Refusal));
+            foreach ((string id, ServiceEntry entry) in _services)
+            {
+                if (entry.Refusal is not null) found.Add(new($"service {id}", entry.Refusal));
+            }
+
+            foreach ((string id, CheckEntry entry) in _checks)
+            {
+                if (entry.Refusal is not null) found.Add(new($"check {id}", entry.Refusal));
+            }
+        }
+
+        return found;
+    }
+
     /// <summary>The servers have accepted <paramref name="work"/>.</summary>
     public void Synced(SyncWork work)
     {

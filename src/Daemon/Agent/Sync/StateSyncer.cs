@@ -31,6 +31,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     private int _changesWanted;
     private int _fullWanted;
     private int _pauses;
+    private volatile string? _refusal;
 
     private enum Event
     {
@@ -41,6 +42,9 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
 
     /// <summary>A change was announced that the loop has not looked at yet.</summary>
     internal bool IsChangeWaiting => Volatile.Read(ref _changesWanted) != 0;
+
+    /// <summary>Why the servers refused the last full sync as a whole; null when they did not, or could not be asked.</summary>
+    public string? Refusal => _refusal;
 
     /// <summary>Something local has changed.</summary>
     public void TriggerChanges() => Trigger(ref _changesWanted);
@@ -96,7 +100,9 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
     {
         // Whatever has changed until here is part of the full sync.
         Volatile.Write(ref _fullWanted, 0);
-        if (await sync.SyncFullAsync(stop).ConfigureAwait(false) is not { } error) return true;
+        string? error = await sync.SyncFullAsync(stop).ConfigureAwait(false);
+        _refusal = error is null || CatalogRefusal.IsOutage(error) ? null : error;
+        if (error is null) return true;
         logger.FullSyncFailed(error);
         return false;
     }

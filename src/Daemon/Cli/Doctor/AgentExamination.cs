@@ -1,9 +1,10 @@
 using System.Text.Json;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>The agent that was asked: its settings, and its certificates, which may be others than those for the servers.</summary>
+/// <summary>The agent that was asked: its settings, what the catalog does not take from it, and its own certificates.</summary>
 internal static class AgentExamination
 {
     public static async Task RunAsync(ConsulClient client, Diagnosis diagnosis)
@@ -23,6 +24,9 @@ internal static class AgentExamination
                 string message = $"{key} of {settings.Node} was changed and counts after a restart only";
                 diagnosis.Warn("settings", message, "systemctl restart consul-fast");
             }
+
+            foreach ((string what, string reason) in settings.Refused)
+                diagnosis.Critical("services", $"the catalog refuses {what} of {settings.Node}: {reason}", RemedyFor(what, reason));
         }
         else
         {
@@ -35,18 +39,25 @@ internal static class AgentExamination
             ServerExamination.LookAtCertificate(settings?.Node ?? "this agent", DateTimeOffset.UtcNow.AddSeconds(seconds), diagnosis);
     }
 
+    private static string RemedyFor(string what, string reason) =>
+        !AccessErrors.IsRefusal(reason) ? ""
+        : what is "node" or "everything" ? "consul-fast acl set-agent-token agent TOKEN"
+        : "consul-fast services register -token=TOKEN FILE";
+
     private static double[] ReadEnd(JsonElement root) =>
     [
         .. root.Items("Gauges").Where(static gauge => gauge.Text("Name").EndsWith("agent.tls.cert.expiry", StringComparison.Ordinal))
             .Select(static gauge => gauge.Field("Value").Real()).Take(1),
     ];
 
-    private sealed record Settings(string Node, string[] WithoutEffect, string[] WaitForRestart)
+    private sealed record Settings(string Node, string[] WithoutEffect, string[] WaitForRestart, (string What, string Reason)[] Refused)
     {
         public static Settings Read(JsonElement root)
         {
             JsonElement stats = root.Field("Stats").Field("configuration");
-            return new Settings(root.Field("Config").Text("NodeName"), List(stats, "without_effect"), List(stats, "wait_for_restart"));
+            return new Settings(
+                root.Field("Config").Text("NodeName"), List(stats, "without_effect"), List(stats, "wait_for_restart"),
+                [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))]);
         }
 
         private static string[] List(JsonElement stats, string name) => stats.Text(name).Split(", ", StringSplitOptions.RemoveEmptyEntries);

@@ -20,8 +20,9 @@ internal sealed class DoctorCommand : ClientCommand
 
           Looks at a running cluster through one of its agents: the quorum and who is
           missing, disks, clocks, certificates, gossip keys, versions, services that
-          stay although nothing serves them, and settings of this agent that have no
-          effect. Each finding comes with the command that mends it, where there is one.
+          stay although nothing serves them, what the catalog refuses of this agent, and
+          its settings that have no effect. Each finding comes with the command that mends
+          it, where there is one.
 
           The exit code is 0 when all is well, 2 when something was found, and 1 when
           nothing was found but not everything could be looked at.

@@ -31,6 +31,7 @@ internal static class ServerExamination
             return;
         }
 
+        if (FindGivenUp(servers, diagnosis)) return;
         foreach (string area in s_areas) diagnosis.Look(area);
         LookAtQuorum(servers, diagnosis);
         Server[] present = [.. servers.Where(static each => each.Error.Length == 0)];
@@ -50,11 +51,34 @@ internal static class ServerExamination
         diagnosis.Warn("versions", $"the servers run different versions: {list}. Finish the upgrade");
     }
 
+    /// <summary>What such servers say of a quorum is that of a cluster that is no more: nobody must be told to mend it.</summary>
+    private static bool FindGivenUp(Server[] servers, Diagnosis diagnosis)
+    {
+        if (Array.Find(servers, static each => each.GivenUp) is not { } one) return false;
+        foreach (Server server in servers.Where(each => each.Cluster == one.Cluster))
+        {
+            diagnosis.Critical(
+                "quorum",
+                $"{server.Node} was given up by \"operator raft recover\": what it answers is old, and what it writes reaches nobody. "
+                + "If the cluster that went on is well, start this server with an empty data directory",
+                "systemctl stop consul-fast && mv /var/lib/consul-fast /var/lib/consul-fast.old && systemctl start consul-fast");
+        }
+
+        return true;
+    }
+
     private static void LookAtQuorum(Server[] servers, Diagnosis diagnosis)
     {
         Server[] voters = [.. servers.Where(static each => each.Voter)];
         int present = voters.Count(static each => each.Answers), quorum = (voters.Length / 2) + 1;
         bool isLost = present < quorum;
+        if (voters.Length == 0)
+        {
+            const string Message = "no cluster is formed yet: as many servers as bootstrap_expect says have to meet";
+            diagnosis.Critical("quorum", Message, "consul-fast join ADDRESS");
+            return;
+        }
+
         if (isLost)
         {
             diagnosis.Critical(
@@ -63,33 +87,44 @@ internal static class ServerExamination
                 + "Start the others; only if they are lost for good, go on without them",
                 "consul-fast operator raft recover");
         }
-        else if (voters.Length > 0 && !servers.Any(static each => each.Leader.Length > 0))
+        else if (!servers.Any(static each => each.Leader.Length > 0))
         {
             const string Message = "no server leads, although enough answer: their logs say why";
             diagnosis.Critical("quorum", Message, "consul-fast monitor -log-level=DEBUG");
         }
 
-        foreach (Server server in servers)
+        foreach (Server server in servers) LookAtMember(server, isLost, isTight: present == quorum, diagnosis);
+    }
+
+    /// <param name="isLost">Too few servers answer.</param>
+    /// <param name="isTight">Just enough do.</param>
+    private static void LookAtMember(Server server, bool isLost, bool isTight, Diagnosis diagnosis)
+    {
+        string name = server.Node.Length > 0 ? server.Node : server.Id;
+        if (server is { InRaft: false, Status: "alive" })
         {
-            string name = server.Node.Length > 0 ? server.Node : server.Id;
-            if (server is { InRaft: false, Status: "alive" })
-            {
-                diagnosis.Warn(
-                    "quorum", $"{name} is in the pool but no server of Raft yet: it joins once the leader reaches {server.Address}",
-                    "consul-fast operator autopilot state");
-            }
-            else if (server.Answers && server.Error.Length > 0)
-            {
-                diagnosis.CannotSee(name, server.Error);
-            }
-            else if (server is { InRaft: true, Answers: false })
-            {
-                string rest = isLost ? "" : present == quorum ? ", and the next loss stops all writes" : "";
-                string remedy = isLost ? "" : $"consul-fast operator raft remove-peer -id={server.Id}";
-                string choice = isLost ? "Start it" : "Start it, or remove it if it is gone for good";
-                string message = $"{name} does not answer ({server.Error}){rest}. {choice}";
-                diagnosis.Critical("quorum", message, remedy);
-            }
+            diagnosis.Warn(
+                "quorum", $"{name} is in the pool but no server of Raft yet: it joins once the leader reaches {server.Address}",
+                "consul-fast operator autopilot state");
+        }
+        else if (server.Answers && server.Error.Length > 0)
+        {
+            diagnosis.CannotSee(name, server.Error);
+        }
+        else if (server is { InRaft: true, Answers: false })
+        {
+            string rest = isTight ? ", and the next loss stops all writes" : "";
+            string remedy = isLost ? "" : $"consul-fast operator raft remove-peer -id={server.Id}";
+            string choice = isLost ? "Start it" : "Start it, or remove it if it is gone for good";
+            string message = $"{name} does not answer ({server.Error}){rest}. {choice}";
+            diagnosis.Critical("quorum", message, remedy);
+        }
+
+        if (server is { InRaft: true, Answers: true, Voter: false })
+        {
+            diagnosis.Warn(
+                "quorum", $"{name} has no vote, so it makes up for no loss: it gets one after server_stabilization_time in good health",
+                "consul-fast operator autopilot state");
         }
     }
 
@@ -109,6 +144,14 @@ internal static class ServerExamination
             diagnosis.Warn(
                 "clocks", $"the clock of {server.Node} is {GoDuration.Format(ahead.Duration())} {side} that of the server that was asked",
                 "timedatectl set-ntp true");
+        }
+
+        if (server.AuthorityDown)
+        {
+            diagnosis.Critical(
+                "certificates",
+                $"the mesh's certificate authority has not started, so no service gets a certificate: the log of {server.Node} says why",
+                "consul-fast connect ca set-config -config-file=FILE");
         }
 
         if (server.CertificateEnd > 0) LookAtCertificate(server.Node, DateTimeOffset.FromUnixTimeSeconds(server.CertificateEnd), diagnosis);
@@ -131,7 +174,8 @@ internal static class ServerExamination
         return new Server(
             item.Text("ID"), item.Text("Node"), item.Text("Address"), item.Text("Status"), item.Flag("InRaft"), item.Flag("Voter"),
             item.Flag("Answers"), item.Text("Error"), Signed(item, "ClockAhead"), report.Text("Version"), report.Text("Leader"),
-            Signed(report, "DiskBytes"), Signed(report, "DiskFreeBytes"), Signed(report, "CertificateEnd"), report.Number("LastIndex"));
+            Signed(report, "DiskBytes"), Signed(report, "DiskFreeBytes"), Signed(report, "CertificateEnd"), report.Number("LastIndex"),
+            report.Text("Cluster"), report.Flag("GivenUp"), report.Flag("AuthorityDown"));
     }
 
     private static long Signed(JsonElement element, string name) => (long)element.Field(name).Real();
@@ -139,5 +183,5 @@ internal static class ServerExamination
     private sealed record Server(
         string Id, string Node, string Address, string Status, bool InRaft, bool Voter, bool Answers, string Error, long ClockAheadNs,
         string Version, string Leader, long DiskBytes, long DiskFreeBytes, long CertificateEnd,
-        ulong LastIndex);
+        ulong LastIndex, string Cluster, bool GivenUp, bool AuthorityDown);
 }

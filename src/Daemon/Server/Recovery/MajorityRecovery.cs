@@ -61,7 +61,7 @@ internal sealed class MajorityRecovery(
         if (Refusal(members, request.GivenUp) is { } refusal) return RpcResult<string>.Fail(refusal);
         RecoveryLog.Recovering(logger, string.Join(", ", members.Where(static each => !each.Answers).Select(NameOf)));
         ServerCondition first = Newest(members);
-        var goOn = new RaftGoOnRequest { Cluster = ClusterIdentity.NewId(), Token = request.Token };
+        var goOn = new RaftGoOnRequest { Cluster = cluster.NextId(), Token = request.Token };
         foreach (ServerCondition other in all.Where(each => each.Answers && each.Error.Length == 0 && each.Id != first.Id))
         {
             if (await TellAsync(other, goOn) is { } fault) return RpcResult<string>.Fail($"{NameOf(other)} cannot go on: {fault}");

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
@@ -15,7 +16,9 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// Says how this server is, and asks all others of the datacenter for the same: those of Raft and those of the pool. It needs no
 /// leader. Thread safe.
 /// </summary>
-internal sealed class ServerSurvey(IServerContext server, AgentConfig config, IGossipPool lan, RpcPool pool, TlsContext tls)
+internal sealed class ServerSurvey(
+    IServerContext server, AgentConfig config, IGossipPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
+    CertificateAuthority authority)
 {
     /// <summary>Who is silent for longer counts as gone: somebody waits for the answer.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
@@ -24,7 +27,7 @@ internal sealed class ServerSurvey(IServerContext server, AgentConfig config, IG
     private const int CallVersion = 2;
 
     public void AddTo(MethodTable table) => table
-        .Serve(OperatorMethods.ServerReport, _ => new ValueTask<RpcResult<ServerReport>>(RpcResult<ServerReport>.Ok(Report())))
+        .Serve(OperatorMethods.ServerReport, async _ => RpcResult<ServerReport>.Ok(await ReportAsync()))
         .Serve(OperatorMethods.Servers, async request =>
             RpcResult<IReadOnlyList<ServerCondition>>.Ok(await AskAsync(request.Token, request.Cancellation)));
 
@@ -35,6 +38,10 @@ internal sealed class ServerSurvey(IServerContext server, AgentConfig config, IG
         deadline.CancelAfter(s_patience);
         (ServerCondition Known, RpcServerAddress? Address)[] servers = Find();
         ServerCondition[] found = await Task.WhenAll(servers.Select(each => AskAsync(each.Known, each.Address, token, deadline.Token)));
+        // The answers may have told this server what it did not know when it made its own report.
+        foreach (ServerCondition each in found) cluster.Meet(each.Report.Cluster);
+        int own = Array.FindIndex(found, each => each.Id == config.Node.Id);
+        if (own >= 0) found[own] = found[own] with { Report = found[own].Report with { GivenUp = cluster.IsGivenUp } };
         return [.. found.OrderBy(static each => each.Node, StringComparer.Ordinal).ThenBy(static each => each.Id, StringComparer.Ordinal)];
     }
 
@@ -82,7 +89,7 @@ internal sealed class ServerSurvey(IServerContext server, AgentConfig config, IG
     private async Task<ServerCondition> AskAsync(
         ServerCondition known, RpcServerAddress? address, string token, CancellationToken deadline)
     {
-        if (known.Id == config.Node.Id) return known with { Answers = true, Report = Report() };
+        if (known.Id == config.Node.Id) return known with { Answers = true, Report = await ReportAsync() };
         if (address is null) return known with { Error = $"{known.Address} is no address" };
         var request = new DcSpecificRequest { Datacenter = config.Node.Datacenter, Token = token };
         DateTimeOffset asked = server.Time.GetUtcNow();
@@ -114,9 +121,10 @@ internal sealed class ServerSurvey(IServerContext server, AgentConfig config, IG
         return clock < earliest ? clock - earliest : clock > latest ? clock - latest : 0;
     }
 
-    private ServerReport Report()
+    private async Task<ServerReport> ReportAsync()
     {
         RaftStatus status = server.Consensus.Status;
+        bool isAuthorityDown = server.Acl.HasMesh && server.ConsistentReadReady && await authority.ActiveAsync() is null;
         (long size, long free) = Disk(config.Node.DevMode ? "" : config.Node.DataDir);
         return new ServerReport
         {
@@ -129,6 +137,9 @@ internal sealed class ServerSurvey(IServerContext server, AgentConfig config, IG
             LastContact = ServerStats.LastContact(status, server.Time),
             LastIndex = status.LastLogIndex,
             LastTerm = status.LastLogTerm,
+            Cluster = cluster.Id,
+            GivenUp = cluster.IsGivenUp,
+            AuthorityDown = isAuthorityDown,
         };
     }
 
