@@ -37,4 +37,27 @@ public sealed class DoctorTests
         Assert.Equal(1, result.Exit);
         Assert.StartsWith("UNSEEN    everything: no agent answers: ", result.Out, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Service_that_the_catalog_refuses_is_found_until_it_is_taken()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Config = """{"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"root","agent":"root"}},"service":{"name":"web"}}""",
+        });
+        await Until.True(() => SaysAsync(agent, "CRITICAL  services: the catalog refuses service web of n1: Permission denied"), "it is found");
+        (await agent.Api.Put("/v1/agent/service/register?token=root", """{"Name":"web"}""")).Expect(200);
+        await Until.True(async () => !await SaysAsync(agent, "the catalog refuses"), "it is taken");
+    }
+
+    [Fact]
+    public async Task Certificate_authority_that_cannot_start_is_found()
+    {
+        // It waits for a primary datacenter that is not there.
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true},"primary_datacenter":"away"}""" });
+        await Until.True(() => SaysAsync(agent, "CRITICAL  certificates: the mesh's certificate authority has not started"), "it is found");
+    }
+
+    private static async Task<bool> SaysAsync(Agent agent, string text) =>
+        (await agent.Run("doctor", "-token=root")).Out.Contains(text, StringComparison.Ordinal);
 }

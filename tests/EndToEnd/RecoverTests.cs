@@ -47,6 +47,9 @@ public sealed class RecoverTests
         Assert.Equal("2", (await left.Api.Get("/v1/kv/after?raw")).Text);
         Assert.Equal(["s1"], (await ServerGroup.ConfigurationAsync(left)).Keys);
         Assert.DoesNotContain("s2", (await left.Run("members")).Out, StringComparison.Ordinal);
+        await Until.True(
+            async () => (await lost[0].Run("doctor")).Out.Contains("CRITICAL  quorum: s2 was given up", StringComparison.Ordinal), "it knows why");
+        Assert.DoesNotContain("given up", (await left.Run("doctor")).Out, StringComparison.Ordinal);
 
         // Without its data one of them is welcome.
         foreach (Agent server in lost) await group.KillAsync(server);

@@ -55,7 +55,7 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.Contains("\"Key\":\"nowhere\"", read.Text, StringComparison.Ordinal);
         Assert.Equal(409, (await _agent.Api.Put("/v1/txn", """[{"KV":{"Verb":"get-or-empty","Key":"a"}},{"KV":{"Verb":"set","Key":"b"}}]""")).Status);
         CommandResult peering = await _agent.Run("peering", "list");
-        Assert.Equal((1, "Cluster peering is not supported, use WAN federation (retry_join_wan)\n"), (peering.Exit, peering.Error));
+        Assert.Equal((1, "peering must be enabled to use this endpoint: cluster peering is not supported, use WAN federation (retry_join_wan)\n"), (peering.Exit, peering.Error));
     }
 
     [Fact]

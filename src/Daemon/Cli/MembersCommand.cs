@@ -11,6 +11,7 @@ internal sealed class MembersCommand : ClientCommand
     private const string AllSegments = "_all";
 
     private readonly Flag<bool> _detailed;
+    private readonly Flag<string> _filter;
     private readonly Flag<string> _segment;
     private readonly Flag<string> _status;
     private readonly Flag<bool> _wan;
@@ -19,6 +20,7 @@ internal sealed class MembersCommand : ClientCommand
         : base(ClientFlagSets.Client)
     {
         _detailed = Flags.Bool("detailed", "Provides detailed information about nodes.");
+        _filter = Flags.String("filter", "Only members that match this expression, such as 'Tags.role == consul'.");
         _segment = Flags.String("segment", "Only members of this segment. Only Consul Enterprise has segments.", AllSegments);
         _status = Flags.String("status", "If provided, output is filtered to only nodes matching the regular expression for status.", ".*");
         _wan = Flags.Bool("wan", "If the agent is in server mode, this can be used to return the other peers in the WAN pool.");
@@ -41,7 +43,8 @@ internal sealed class MembersCommand : ClientCommand
 
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        var query = new QueryText().AddIf(_wan.Value, "wan", "1").AddIf(!_wan.Value, "segment", _segment.Value);
+        var query = new QueryText().AddIf(_wan.Value, "wan", "1").AddIf(!_wan.Value, "segment", _segment.Value)
+            .AddIf(_filter.Value.Length > 0, "filter", _filter.Value);
         Reply reply = await client.GetAsync("/v1/agent/members", query);
         if (!reply.TryRead(root => root.Items().Select(Read).ToArray(), out Member[]? all, out string error))
         {

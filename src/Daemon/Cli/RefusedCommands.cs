@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Text;
+
 namespace Consul.Fast.Daemon.Cli;
 
 /// <summary>Commands of newer Consul versions for what is not here, with what to use instead.</summary>
@@ -6,8 +8,8 @@ internal static class RefusedCommands
     /// <summary>Why a command line is refused; null for all others.</summary>
     public static string? Reason(string[] arguments) => arguments switch
     {
-        ["peering", ..] => "Cluster peering is not supported, use WAN federation (retry_join_wan)",
-        ["resource", ..] => "The v2 catalog (resources) is not supported. Use the /v1/catalog and /v1/agent endpoints.",
+        ["peering", ..] => Unsupported.PeeringCall,
+        ["resource", ..] => Unsupported.OtherCatalog,
         ["services", "export" or "exported-services", ..] =>
             "Exported services are not supported: they need cluster peering or partitions.",
         _ => null,

@@ -44,7 +44,7 @@ internal sealed class ValidateCommand : FlagCommand
             string[] faults = [.. ServiceRegistration.Faults(loaded.Config.ServiceDefinitions, loaded.Config.CheckDefinitions)];
             if (faults.Length > 0) return context.Fail($"Config validation failed: {ErrorList.Format(faults)}");
             if (_quiet.Value) return ExitCode.Success;
-            foreach (string warning in loaded.Warnings) context.Error.WriteLine(warning);
+            foreach (string warning in loaded.Warnings.Concat(EffectNotes.Of(loaded))) context.Error.WriteLine(warning);
             context.Out.WriteLine("Configuration is valid!");
             return ExitCode.Success;
         }

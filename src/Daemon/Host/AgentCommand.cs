@@ -125,8 +125,7 @@ internal sealed class AgentCommand : ICommand
 
     private static void LogRemarks(LoadedConfig loaded, ILogger logger)
     {
-        foreach (string warning in loaded.Warnings) logger.ConfigWarning(warning);
-        foreach (string key in loaded.NotYetEffective) logger.KeyNotYetEffective(key);
+        foreach (string warning in loaded.Warnings.Concat(EffectNotes.Of(loaded))) logger.ConfigWarning(warning);
     }
 
     private static int Refuse(CommandContext context, string message) => context.Fail($"==> {message}");

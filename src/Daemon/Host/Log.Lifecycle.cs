@@ -10,9 +10,6 @@ internal static partial class LogLifecycle
     [LoggerMessage(5000, LogLevel.Warning, "{Warning}")]
     public static partial void ConfigWarning(this ILogger logger, string warning);
 
-    [LoggerMessage(5001, LogLevel.Warning, "configuration key is not yet effective: key={Key}")]
-    public static partial void KeyNotYetEffective(this ILogger logger, string key);
-
     [LoggerMessage(5020, LogLevel.Warning, "changed configuration takes effect at the next start: key={Key}")]
     public static partial void KeyWaitsForStart(this ILogger logger, string key);
 

@@ -64,8 +64,7 @@ internal sealed class JsonFields
     {
         for (int i = 0; !_lenient && i < _asked.Length && i < _faultAt; i++)
         {
-            if (_asked[i]) continue;
-            Fail(i, $"json: unknown field {GoText.Quote(_properties[i].Name)}");
+            if (!_asked[i] && UnknownField.Fault(_properties[i]) is { } fault) Fail(i, fault);
         }
 
         return Error;

@@ -18,6 +18,7 @@ internal sealed class WatchCommand : ClientCommand
     private readonly Flag<string> _passingOnly;
     private readonly Flag<string> _state;
     private readonly Flag<string> _name;
+    private readonly Flag<string> _filter;
     private readonly Flag<bool> _shell;
 
     public WatchCommand()
@@ -33,6 +34,7 @@ internal sealed class WatchCommand : ClientCommand
             + "Only for the type service. The default is false.");
         _state = Flags.String("state", "The state of the checks to watch. Only for the type checks.");
         _name = Flags.String("name", "The name of the events to watch. Only for the type event.");
+        _filter = Flags.String("filter", "An expression that rows must match. Only for the types services, nodes, service and checks.");
         _shell = Flags.Bool("shell", "Run the command by a shell; the variable SHELL can name another one.", value: true);
     }
 
@@ -90,7 +92,7 @@ internal sealed class WatchCommand : ClientCommand
     private IEnumerable<KeyValuePair<string, object?>> Parameters()
     {
         yield return new("type", _type.Value);
-        foreach (Flag<string> flag in (Flag<string>[])[_key, _prefix, _service, _state, _name])
+        foreach (Flag<string> flag in (Flag<string>[])[_key, _prefix, _service, _state, _name, _filter])
         {
             if (flag.Value.Length > 0) yield return new(flag.Name, flag.Value);
         }

@@ -25,7 +25,14 @@ internal sealed record WatchQuery(string Path, Func<ulong, JsonShape> Shape)
     public string? Fault { get; init; }
 
     /// <summary>Takes the parameters of a type. Raises <see cref="WatchException"/>.</summary>
-    public static WatchQuery Of(string type, WatchParameters parameters) => type switch
+    public static WatchQuery Of(string type, WatchParameters parameters)
+    {
+        WatchQuery query = Unfiltered(type, parameters);
+        return type is "services" or "nodes" or "service" or "checks" && parameters.Text("filter") is { Length: > 0 } filter
+            ? query with { Parameters = [.. query.Parameters, new("filter", filter)] } : query;
+    }
+
+    private static WatchQuery Unfiltered(string type, WatchParameters parameters) => type switch
     {
         "key" => Key(parameters),
         "keyprefix" => Prefix(parameters),

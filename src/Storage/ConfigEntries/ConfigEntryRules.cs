@@ -27,7 +27,17 @@ public static class ConfigEntryRules
     };
 
     /// <summary>The error for a kind that there is not.</summary>
-    public static string InvalidKind(string kind) => $"invalid config entry kind: {kind}";
+    public static string InvalidKind(string kind) => LaterKind(kind) ?? $"invalid config entry kind: {kind}";
+
+    /// <summary>The refusal of a kind that later versions of Consul have; null for all others.</summary>
+    public static string? LaterKind(string kind) => kind switch
+    {
+        "exported-services" or "sameness-group" =>
+            $"Config entry kind \"{kind}\" is not supported: it needs cluster peering or partitions.",
+        "api-gateway" or "bound-api-gateway" or "tcp-route" or "http-route" or "inline-certificate" or "file-system-certificate"
+            or "jwt-provider" or "control-plane-request-limit" => $"Config entry kind \"{kind}\" is not supported.",
+        _ => null,
+    };
 
     /// <summary>The form in which an entry is stored.</summary>
     public static IConfigEntry Normalize(IConfigEntry entry) => entry switch

@@ -38,6 +38,21 @@ public sealed class DoctorCommandTests
             run.Out);
     }
 
+    [Theory]
+    [InlineData("true", "WARNING   quorum: s2 has no vote")]
+    [InlineData("false", "CRITICAL  quorum: no cluster is formed yet")]
+    public async Task Servers_without_a_vote_are_found(string isFormed, string finding)
+    {
+        using StubAgent agent = Healthy($$"""
+            [{"ID":"a","Node":"s1","Status":"alive","InRaft":{{isFormed}},"Voter":{{isFormed}},"Answers":true,{{Report}} },
+            {"ID":"b","Node":"s2","Status":"alive","InRaft":{{isFormed}},"Voter":false,"Answers":true,{{Report}} }]
+            """);
+        CliRun run = await agent.Run("doctor");
+        Assert.Equal(2, run.Exit);
+        Assert.StartsWith(finding, run.Out, StringComparison.Ordinal);
+        Assert.DoesNotContain("recover", run.Out, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Gossip_keys_and_dead_services_are_found()
     {

@@ -3,7 +3,7 @@ namespace Consul.Fast.Daemon.Tests.Config;
 public sealed class SourceTests
 {
     [Theory]
-    [InlineData("ports { xx = 1 }", "failed to parse source: 1 error occurred:\n\t* invalid config key ports.xx\n\n")]
+    [InlineData("ports { xx = 1 }", "failed to parse source: 1 error occurred:\n\t* invalid config key ports.xx (not known here; it may belong to a newer Consul)\n\n")]
     [InlineData("services { EnableTagOverrid = true }", "failed to parse source: 1 error occurred:\n\t* invalid config key services[0].EnableTagOverrid (did you mean enable_tag_override?)\n\n")]
     [InlineData("service \"web\" { }", "failed to parse source: 1 error occurred:\n\t* invalid config key service.web (write name = \"web\" inside the block instead)\n\n")]
     [InlineData("server = \"yes\"", "failed to parse source: 1 error(s) decoding:\n\n* 'server' expected type 'bool', got unconvertible type 'string', value: 'yes' (write true or false, without quotes)")]

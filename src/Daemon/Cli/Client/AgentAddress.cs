@@ -19,6 +19,9 @@ internal sealed record AgentAddress(string Scheme, string Authority, string? Soc
     /// <summary>The scheme for the HTTP client: <c>http</c> also inside TLS that it does not make itself.</summary>
     public string InnerScheme { get; init; } = Scheme;
 
+    /// <summary>The path before <c>/v1/</c>, for an agent behind a reverse proxy. Only an address with a scheme has one.</summary>
+    public string Prefix { get; private init; } = "";
+
     /// <summary>False with the text of the fault for an unknown scheme.</summary>
     public static bool TryRead(ClientSettings settings, out AgentAddress address, out string error)
     {
@@ -30,6 +33,8 @@ internal sealed record AgentAddress(string Scheme, string Authority, string? Soc
         address = scheme == "unix"
             ? new AgentAddress(used, "unix.sock", parts[^1])
             : new AgentAddress(used, parts[^1].TrimEnd('/'), null);
+        if (parts.Length == 2 && address.Authority.IndexOf('/', StringComparison.Ordinal) is > 0 and int slash)
+            address = address with { Authority = address.Authority[..slash], Prefix = QueryText.EscapePath(address.Authority[slash..]) };
         return error.Length == 0;
     }
 
@@ -39,6 +44,7 @@ internal sealed record AgentAddress(string Scheme, string Authority, string? Soc
     /// <summary>The URI to send to. Paths may hold dot segments and doubled slashes and stay as they are written.</summary>
     public Uri UriOf(string target)
     {
+        target = Prefix + target;
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         // These would end the authority, and the rest of it be taken for something else.
         bool whole = Authority.AsSpan().IndexOfAny("/?#@\\") < 0;

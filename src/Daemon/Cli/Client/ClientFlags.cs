@@ -72,6 +72,7 @@ internal sealed class ClientFlags
         ClientKey = Pick(_clientKey, "CONSUL_CLIENT_KEY", context),
         TlsServerName = Pick(_tlsServerName, "CONSUL_TLS_SERVER_NAME", context),
         Datacenter = Datacenter,
+        Partition = context.Environment("CONSUL_PARTITION") ?? "",
         Namespace = _namespace is null ? "" : Pick(_namespace, "CONSUL_NAMESPACE", context),
     };
 

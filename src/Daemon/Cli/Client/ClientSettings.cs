@@ -19,5 +19,6 @@ internal sealed record ClientSettings
     /// <summary>Whether the variables <c>HTTP_PROXY</c> and the like count.</summary>
     public bool UseProxy { get; init; } = true;
     public string Datacenter { get; init; } = "";
+    public string Partition { get; init; } = "";
     public string Namespace { get; init; } = "";
 }

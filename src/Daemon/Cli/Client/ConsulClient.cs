@@ -34,6 +34,12 @@ internal sealed class ConsulClient : IDisposable
     public static bool TryCreate(ClientSettings settings, out ConsulClient? client, out string error)
     {
         client = null;
+        if (settings.Partition is not ("" or "default"))
+        {
+            error = $"CONSUL_PARTITION={settings.Partition}: {Unsupported.Partitions}";
+            return false;
+        }
+
         if (!ClientTls.TryLoad(settings, out ClientTls tls, out error)
             || !AgentAddress.TryRead(settings, out AgentAddress address, out error)
             || !TryReadToken(settings, out string token, out error))

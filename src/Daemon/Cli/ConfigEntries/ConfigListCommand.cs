@@ -1,13 +1,20 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Cli.ConfigEntries;
 
 /// <summary><c>consul config list</c></summary>
-internal sealed class ConfigListCommand() : ConfigEntryCommand("list", needsName: false)
+internal sealed class ConfigListCommand : ConfigEntryCommand
 {
+    private readonly Flag<string> _filter;
+
+    public ConfigListCommand()
+        : base("list", needsName: false) =>
+        _filter = Flags.String("filter", "Only entries that match this expression, such as 'Meta.team == shop'.");
+
     public override string Name => "config list";
 
     public override string Synopsis => "List centralized config entries of a given kind";
@@ -22,7 +29,8 @@ internal sealed class ConfigListCommand() : ConfigEntryCommand("list", needsName
 
     protected override async Task<int> CallAsync(ConsulClient client, CommandContext context)
     {
-        Reply reply = await client.GetAsync($"{Path}/{QueryText.EscapePath(Kind)}");
+        QueryText query = new QueryText().AddIf(_filter.Value.Length > 0, "filter", _filter.Value);
+        Reply reply = await client.GetAsync($"{Path}/{QueryText.EscapePath(Kind)}", query);
         if (!reply.TryRead(static entries => entries.Items().Select(NameOf).ToList(), out List<string>? names, out string error))
             return context.Fail($"Error listing config entries for kind {GoText.Quote(Kind)}: {error}");
         foreach (string name in names) context.Out.WriteLine(name);

@@ -60,8 +60,8 @@ internal static class ServerExamination
             diagnosis.Critical(
                 "quorum",
                 $"{server.Node} was given up by \"operator raft recover\": what it answers is old, and what it writes reaches nobody. "
-                + "If the cluster that went on is well, start this server with an empty data directory",
-                "systemctl stop consul-fast && mv /var/lib/consul-fast /var/lib/consul-fast.old && systemctl start consul-fast");
+                + "If the cluster that went on is well, stop all that were given up, and then start each without its log",
+                "mv /var/lib/consul-fast/raft /var/lib/consul-fast/raft.old && systemctl start consul-fast");
         }
 
         return true;

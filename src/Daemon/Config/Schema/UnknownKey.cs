@@ -10,7 +10,7 @@ internal static class UnknownKey
     private const string OnlyGrpc = "use_auto_cert is only valid in the tls.grpc stanza";
     private const string OnlyServers = "verify_server_hostname is only valid in the tls.defaults and tls.internal_rpc stanzas";
 
-    /// <summary>Keys that early versions had, in files that people still bring.</summary>
+    /// <summary>Keys of earlier and later versions, in files that people bring.</summary>
     private static readonly Dictionary<string, string> Gone = new(StringComparer.OrdinalIgnoreCase)
     {
         ["check.script"] = "\"script\" is gone, use \"args\": args = [\"/bin/sh\", \"-c\", \"...\"]",
@@ -35,25 +35,31 @@ internal static class UnknownKey
         ["grpc.verify_outgoing"] = "verify_outgoing is not valid in the tls.grpc stanza",
         ["grpc.verify_server_hostname"] = OnlyServers,
         ["https.verify_server_hostname"] = OnlyServers,
+        ["check.os_service"] = Unsupported.OsService,
+        ["service.ports"] = Unsupported.SeveralPorts,
+        ["service.locality"] = Unsupported.Locality,
+        ["upstreams.destination_peer"] = Unsupported.Peering,
+        ["upstreams.destination_partition"] = Unsupported.Partitions,
         ["tls.http"] = Nomad,
         ["tls.rpc"] = Nomad,
         ["tls.verify_https_client"] = Nomad,
     };
 
-    /// <summary>The remark in brackets behind the error, with a blank before it; empty when there is nothing to say.</summary>
+    /// <summary>The remark in brackets behind the error, with a blank before it.</summary>
     /// <param name="block">The block in which the key stands.</param>
-    public static string Hint(SchemaNode block, string name, object? value) => Find(block, name, value) is { } hint ? $" ({hint})" : "";
+    public static string Hint(SchemaNode block, string name, object? value) => $" ({Find(block, name, value)})";
 
-    private static string? Find(SchemaNode block, string name, object? value)
+    private static string Find(SchemaNode block, string name, object? value)
     {
         // Definitions have the keys of a check wherever they stand.
         bool isCheck = block.Find("docker_container_id") is not null;
-        string path = isCheck ? $"check.{name}" : block.Name.Length == 0 ? name : $"{block.Name}.{name}";
+        string owner = isCheck ? "check" : block.Find("enable_tag_override") is not null ? "service" : block.Name;
+        string path = owner.Length == 0 ? name : $"{owner}.{name}";
         if (Gone.TryGetValue(path, out string? replacement)) return replacement;
         if (value is ConfigObject && block.Name is "service" or "check") return $"write name = \"{name}\" inside the block instead";
         if (Nearest.To(name, block.Children.Select(static child => child.Name)) is { } near) return $"did you mean {near}?";
         string[] elsewhere = [.. KeyTable.All().Where(key => key.Name == name && !key.Path.Contains('[', StringComparison.Ordinal))
             .Select(static key => key.Path)];
-        return elsewhere.Length == 1 ? $"did you mean {elsewhere[0]}?" : null;
+        return elsewhere.Length == 1 ? $"did you mean {elsewhere[0]}?" : "not known here; it may belong to a newer Consul";
     }
 }

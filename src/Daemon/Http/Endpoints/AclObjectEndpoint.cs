@@ -30,12 +30,12 @@ internal abstract class AclObjectEndpoint(RpcServices services, string path, str
 
     protected async ValueTask AnswerListAsync<TRequest, T>(
         HttpExchange exchange, ServiceMethod<TRequest, IReadOnlyList<T>> method, TRequest request,
-        Action<Utf8JsonWriter, IReadOnlyList<T>> write)
+        Action<Utf8JsonWriter, IReadOnlyList<T>> write, Func<T, bool>? only = null)
         where TRequest : QueryRequest
     {
         if (!exchange.TryPrepare(request)) return;
         RpcResult<IReadOnlyList<T>> result = await exchange.ReadAsync(services, method, request);
-        if (exchange.Succeeds(result)) await exchange.JsonListAsync(result.Value, write);
+        if (exchange.Succeeds(result)) await exchange.JsonListAsync(only is null ? result.Value : [.. result.Value.Where(only)], write);
     }
 
     /// <summary>One that does not exist is answered without metadata.</summary>

@@ -35,7 +35,10 @@ internal sealed class AclTokenEndpoint(RpcServices services)
             Role = exchange.Query.Get("role") ?? "",
             AuthMethod = exchange.Query.Get("authmethod") ?? "",
         };
-        return AnswerListAsync(exchange, AclTokenMethods.List, request, s_writeList);
+        string service = exchange.Query.Get("servicename") ?? "";
+        return AnswerListAsync(
+            exchange, AclTokenMethods.List, request, s_writeList,
+            service.Length == 0 ? null : token => token.ServiceIdentities?.Any(each => each.ServiceName == service) == true);
     }
 
     protected override ValueTask ReadAsync(HttpExchange exchange, string id) =>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Text;
@@ -81,7 +82,14 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
             return default;
         }
 
-        exchange.Json((Pool: wan ? control.Wan : control.Lan, Caller: caller), static (writer, shown) =>
+        string filter = exchange.Query.Get("filter") ?? "";
+        if (!FilterExpression.TryCompile(filter, ListSelectors.Member, out Predicate<Member>? test, out string fault))
+        {
+            exchange.Error(fault);
+            return default;
+        }
+
+        exchange.Json((Pool: wan ? control.Wan : control.Lan, Caller: caller, Test: test), static (writer, shown) =>
         {
             if (shown.Pool is null)
             {
@@ -91,7 +99,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
 
             writer.WriteStartArray();
             foreach (Member member in shown.Pool.Members)
-                if (shown.Caller.MayRead(AccessResource.Node, member.Name)) Write(writer, member);
+                if (shown.Caller.MayRead(AccessResource.Node, member.Name) && shown.Test?.Invoke(member) != false) Write(writer, member);
             writer.WriteEndArray();
         });
         return default;

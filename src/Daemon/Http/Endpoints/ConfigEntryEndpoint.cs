@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.ConfigEntries;
@@ -56,6 +57,12 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return default;
         (request.Kind, string? name) = Split(exchange.Argument);
         request.Name = name ?? "";
+        if (ConfigEntryRules.LaterKind(request.Kind) is { } unsupported)
+        {
+            exchange.Text(StatusCodes.Status400BadRequest, unsupported);
+            return default;
+        }
+
         return name is null ? ListAsync(exchange, request) : GetAsync(exchange, request);
     }
 
@@ -75,6 +82,14 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
 
     private async ValueTask ListAsync(HttpExchange exchange, ConfigEntryQuery request)
     {
+        // Here, since servers of Consul 1.10 would not.
+        Selectable<IConfigEntry> selectors = ListSelectors.ConfigEntry(request.Kind);
+        if (!FilterExpression.TryCompile(request.Filter, selectors, out Predicate<IConfigEntry>? test, out string fault))
+        {
+            exchange.Error(fault);
+            return;
+        }
+
         RpcResult<ConfigEntryList> result = await exchange.ReadAsync(services, ConfigEntryMethods.List, request);
         if (result.Error is { } error)
         {
@@ -83,7 +98,8 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         }
 
         exchange.SetMeta(result.Meta, effectiveConsistency: false);
-        await exchange.JsonListAsync(result.Value.Entries, s_writeList);
+        IReadOnlyList<IConfigEntry> entries = result.Value.Entries;
+        await exchange.JsonListAsync(test is null ? entries : [.. entries.Where(test.Invoke)], s_writeList);
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange)

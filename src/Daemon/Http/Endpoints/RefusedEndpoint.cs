@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -5,12 +6,6 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>Parts of newer APIs that are not here: what they are, and what to use instead.</summary>
 internal static class RefusedEndpoint
 {
-    private const string Peering =
-        "peering must be enabled to use this endpoint: cluster peering is not supported, use WAN federation (retry_join_wan)";
-
-    private const string OtherCatalog =
-        "The v2 catalog (resources) is not supported. Use the /v1/catalog and /v1/agent endpoints.";
-
     public static void Map(RouteTable routes)
     {
         // Tools list them before anything else, and there are none.
@@ -23,10 +18,11 @@ internal static class RefusedEndpoint
             });
             return default;
         });
-        HttpHandler peering = static exchange => Refuse(exchange, StatusCodes.Status500InternalServerError, Peering);
+        HttpHandler peering = static exchange => Refuse(exchange, StatusCodes.Status500InternalServerError, Unsupported.PeeringCall);
         routes.Add("/v1/peering", "", peering);
         routes.Add("/v1/peering/", "", peering);
-        routes.Add("/api/", "", static exchange => Refuse(exchange, StatusCodes.Status404NotFound, OtherCatalog));
+        routes.Add("/v1/exported-services", "", peering);
+        routes.Add("/api/", "", static exchange => Refuse(exchange, StatusCodes.Status404NotFound, Unsupported.OtherCatalog));
     }
 
     private static ValueTask Refuse(HttpExchange exchange, int status, string reason)

@@ -1,0 +1,33 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
+
+namespace Consul.Fast.Daemon.Json;
+
+/// <summary>Fields that no reader asked for. Those of later versions of Consul pass as long as they ask for nothing.</summary>
+internal static class UnknownField
+{
+    /// <summary>Null when the field means what happens anyway.</summary>
+    public static string? Fault(JsonProperty field)
+    {
+        string fault = $"json: unknown field {GoText.Quote(field.Name)}";
+        string? reason = field.Name.ToLowerInvariant() switch
+        {
+            "partition" or "destinationpartition" => Unsupported.Partitions,
+            "peer" or "peername" or "destinationpeer" or "samenessgroup" => Unsupported.Peering,
+            "templatedpolicies" or "bindvars" => Unsupported.TemplatedPolicies,
+            "osservice" => Unsupported.OsService,
+            "locality" => Unsupported.Locality,
+            _ => null,
+        };
+        if (reason is null) return fault;
+        bool asksNothing = field.Value.ValueKind switch
+        {
+            JsonValueKind.Null => true,
+            JsonValueKind.Array => field.Value.GetArrayLength() == 0,
+            JsonValueKind.String => field.Value.ValueEquals("") || (reason == Unsupported.Partitions && field.Value.ValueEquals("default")),
+            _ => false,
+        };
+        return asksNothing ? null : $"{fault} - {reason}";
+    }
+}

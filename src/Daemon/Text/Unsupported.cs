@@ -1,0 +1,14 @@
+namespace Consul.Fast.Daemon.Text;
+
+/// <summary>The words for parts of later versions of Consul that are not here, the same in files, requests and commands.</summary>
+internal static class Unsupported
+{
+    public const string Peering = "cluster peering is not supported";
+    public const string PeeringCall = $"peering must be enabled to use this endpoint: {Peering}, use WAN federation (retry_join_wan)";
+    public const string OtherCatalog = "The v2 catalog (resources) is not supported. Use the /v1/catalog and /v1/agent endpoints.";
+    public const string Partitions = "Partitions are a Consul Enterprise feature";
+    public const string OsService = "os_service checks work on Windows only";
+    public const string SeveralPorts = "several ports need Consul 1.22; register one service per port";
+    public const string Locality = "localities are not kept; use meta";
+    public const string TemplatedPolicies = "templated policies are not supported; use policies, or service and node identities";
+}

@@ -1,0 +1,90 @@
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>Flags, fields and files of Consul 1.11 and later work, or are refused with the reason.</summary>
+public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<SharedAgent>
+{
+    private readonly Agent _agent = shared.Agent;
+
+    [Fact]
+    public async Task Members_are_filtered()
+    {
+        Assert.Contains("n1", (await _agent.Run("members", "-filter=Tags.role == consul")).Out, StringComparison.Ordinal);
+        Assert.Equal("[]", (await _agent.Api.Get("/v1/agent/members?filter=Name!=n1")).Text);
+        Assert.Contains("Selector \"Nme\" is not valid", (await _agent.Run("members", "-filter=Nme == x")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Entries_are_filtered()
+    {
+        (await _agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"a","Protocol":"http"}""")).Expect(200);
+        (await _agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"b","Protocol":"tcp"}""")).Expect(200);
+        Assert.Equal("b\n", (await _agent.Run("config", "list", "-kind=service-defaults", "-filter=Protocol == tcp")).Out);
+        (await _agent.Api.Get("/v1/config/service-router?filter=Protocol==tcp")).Expect(500);
+    }
+
+    [Fact]
+    public async Task Watches_are_filtered()
+    {
+        foreach (string node in (string[])["seen", "hidden"])
+            (await _agent.Api.Put("/v1/catalog/register", $$"""{"Node":"{{node}}","Address":"127.0.0.1"}""")).Expect(200);
+        string shown = (await _agent.Run("watch", "-type=nodes", "-filter=Node == seen")).Out;
+        Assert.Contains("seen", shown, StringComparison.Ordinal);
+        Assert.DoesNotContain("hidden", shown, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"default","PeerName":"","Locality":null}""", 200, "true")]
+    [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","Partition":"a"}""", 400, "Partitions are a Consul Enterprise feature")]
+    [InlineData("catalog/register", """{"Node":"p","Address":"127.0.0.1","PeerName":"default"}""", 400, "cluster peering is not supported")]
+    [InlineData("agent/check/register", """{"Name":"c","OSService":"x","Interval":"1s"}""", 400, "os_service checks work on Windows only")]
+    [InlineData("config", """{"Kind":"api-gateway","Name":"a"}""", 400, "Config entry kind \"api-gateway\" is not supported.")]
+    [InlineData("config", """{"Kind":"sameness-group","Name":"a"}""", 400, "is not supported: it needs cluster peering or partitions.")]
+    public async Task Bodies_pass_only_when_they_ask_for_nothing_that_is_missing(string path, string body, int status, string end) =>
+        Assert.EndsWith(end, (await _agent.Api.Put("/v1/" + path, body)).Expect(status).Text, StringComparison.Ordinal);
+
+    [Fact]
+    public async Task Ping_without_TLS_comes_from_a_file_and_is_kept()
+    {
+        string file = Path.Combine(_agent.Folder, "ping.hcl");
+        await File.WriteAllTextAsync(
+            file, $$"""service { name = "h2" check { h2ping = "{{_agent.HttpAddress}}" h2ping_use_tls = false interval = "1h" } }""");
+        Assert.Equal("", (await _agent.Run("services", "register", file)).Error);
+        string kept = await File.ReadAllTextAsync(Assert.Single(Directory.GetFiles(Path.Combine(_agent.DataDir, "checks"))));
+        Assert.Contains("\"H2PingUseTLS\":false", kept, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Validate_names_what_has_no_effect()
+    {
+        string file = Path.Combine(_agent.Folder, "later.hcl");
+        await File.WriteAllTextAsync(file, $$"""
+            data_dir = "{{_agent.Folder}}"
+            bind_addr = "127.0.0.1"
+            peering { enabled = true }
+            cloud { client_secret = "secret" }
+            raft_logstore { backend = "wal" }
+            xds { update_max_per_second = 1 }
+            """);
+        CommandResult result = await CommandResult.Of(["validate", file]);
+        Assert.Equal(
+            """
+            peering.enabled has no effect: cluster peering is not supported
+            cloud has no effect: this program does not connect to HCP
+            these keys have no effect here: raft_logstore, xds
+
+            """,
+            result.Error);
+        Assert.Equal(0, result.Exit);
+    }
+
+    [Fact]
+    public async Task Commands_take_a_path_before_the_API_and_no_partition()
+    {
+        (await _agent.Api.Put("/v1/kv/proxy/v1/kv/k", "behind")).Expect(200);
+        Assert.Equal("behind\n", (await CommandResult.Of(["kv", "get", $"-http-addr=http://{_agent.HttpAddress}/v1/kv/proxy/", "k"])).Out);
+        CommandResult refused = await CommandResult.Of(["members", $"-http-addr={_agent.HttpAddress}"], new() { ["CONSUL_PARTITION"] = "a" });
+        Assert.EndsWith("CONSUL_PARTITION=a: Partitions are a Consul Enterprise feature\n", refused.Error, StringComparison.Ordinal);
+    }
+}
