@@ -26,6 +26,10 @@ internal sealed class CommandContext
     /// <summary>False once standard output is closed. Writing to it then does nothing.</summary>
     public Func<bool> IsOutputRead { get; init; } = static () => true;
 
+    public bool IsOutputTerminal { get; init; }
+
+    public bool IsErrorTerminal { get; init; }
+
     /// <summary>The context of this process: its standard streams and its environment.</summary>
     public static CommandContext ForProcess()
     {
@@ -39,6 +43,8 @@ internal sealed class CommandContext
             Environment = System.Environment.GetEnvironmentVariable,
             VariableNames = static () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),
             IsOutputRead = StandardStreams.IsOutputRead,
+            IsOutputTerminal = !Console.IsOutputRedirected,
+            IsErrorTerminal = !Console.IsErrorRedirected,
         };
     }
 

@@ -37,12 +37,22 @@ internal sealed class KvImportCommand : KvCommand
             return context.Fail($"Cannot unmarshal data: {error}");
         }
 
-        foreach (KvImportEntry entry in entries)
-        {
-            if (await ImportAsync(client, entry, context) is { } failure) return context.Fail(failure);
-        }
+        int done = 0;
+        Task<string?> importing = ImportAllAsync();
+        // On a terminal the line for each key shows how far it is.
+        string? failure = await (context.IsOutputTerminal
+            ? importing : context.ShowAsync(importing, () => $"Importing: {done} of {entries.Count} keys"));
+        return failure is null ? ExitCode.Success : context.Fail(failure);
 
-        return ExitCode.Success;
+        async Task<string?> ImportAllAsync()
+        {
+            for (; done < entries.Count; done++)
+            {
+                if (await ImportAsync(client, entries[done], context) is { } refused) return refused;
+            }
+
+            return null;
+        }
     }
 
     private async Task<string?> ImportAsync(ConsulClient client, KvImportEntry entry, CommandContext context)

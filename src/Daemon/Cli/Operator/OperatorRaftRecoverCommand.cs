@@ -55,7 +55,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         if (Match(given, lost) is not { } ids) return context.Fail($"Nothing was changed. The lost servers are: {Names(lost, " ")}");
         var query = new QueryText();
         foreach (string id in ids) query.Add("give-up", id);
-        Reply done = await client.PutAsync("/v1/operator/raft/recover", query);
+        Reply done = await context.ShowAsync(client.PutAsync("/v1/operator/raft/recover", query), static () => "Waiting for a leader");
         if (!done.TryRead(static root => root.Text(), out string? leader, out string refused))
             return context.Fail($"Error recovering the cluster: {refused}");
         context.Out.WriteLine($"{leader} leads, and the cluster takes writes again. Add servers until there are as many as before.");

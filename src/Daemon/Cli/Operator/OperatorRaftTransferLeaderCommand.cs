@@ -30,7 +30,8 @@ internal sealed class OperatorRaftTransferLeaderCommand : OperatorCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         var query = new QueryText().AddIf(_id.Value.Length > 0, "id", _id.Value);
-        Reply reply = await client.SendAsync(HttpMethod.Post, "/v1/operator/raft/transfer-leader", query);
+        Reply reply = await context.ShowAsync(
+            client.SendAsync(HttpMethod.Post, "/v1/operator/raft/transfer-leader", query), static () => "Waiting for a leader");
         if (reply.Error is { } error) return context.Fail($"Error transferring leadership: {error}");
         context.Out.WriteLine("Success");
         return ExitCode.Success;

@@ -28,7 +28,8 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
         {
             await using FileStream archive = File.OpenRead(arguments[0]);
             using var body = new StreamContent(archive);
-            Reply reply = await client.PutAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), body);
+            Reply reply = await context.ShowAsync(
+                client.PutAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), body), () => StatusOf(archive));
             if (reply.Error is not null) return context.Fail($"Error restoring snapshot: {reply.Error}");
             foreach (string skipped in Encoding.UTF8.GetString(reply.Body).Split('\n', StringSplitOptions.RemoveEmptyEntries))
                 context.Error.WriteLine($"Warning: {skipped}");
@@ -40,5 +41,19 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
 
         context.Out.WriteLine("Restored snapshot");
         return ExitCode.Success;
+    }
+
+    private static string StatusOf(FileStream archive)
+    {
+        try
+        {
+            return archive.CanSeek && archive.Position < archive.Length
+                ? $"Sending: {StatusLine.Megabytes(archive.Position)} of {StatusLine.Megabytes(archive.Length)}" : "Restoring";
+        }
+        catch (ObjectDisposedException)
+        {
+            // The request has ended in this moment, and closed the file.
+            return "Restoring";
+        }
     }
 }

@@ -57,14 +57,16 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         ulong index = 0;
         try
         {
-            Reply reply = await client.StreamAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), async response =>
+            Task<Reply> saving = client.StreamAsync("/v1/snapshot", new QueryText().AddIf(Shared.Stale, "stale"), async response =>
             {
                 index = IndexOf(response);
                 await WriteAsync(temporary, response.Content, context.Cancellation);
                 File.Move(temporary, unverified, overwrite: true);
             });
+            Reply reply = await context.ShowAsync(saving, () => StatusOf(temporary));
             if (reply.Error is not null) return context.Fail($"Error saving snapshot: {reply.Error}");
-            if (await VerifyAsync(unverified, context.Cancellation) is { } damage) return context.Fail(damage);
+            string? damage = await context.ShowAsync(VerifyAsync(unverified, context.Cancellation), static () => "Verifying");
+            if (damage is not null) return context.Fail(damage);
             File.Move(unverified, file, overwrite: true);
         }
         catch (Exception broken) when (GoErrors.IsFileFault(broken))
@@ -80,6 +82,9 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         context.Out.WriteLine($"Saved and verified snapshot to index {index}");
         return ExitCode.Success;
     }
+
+    private static string StatusOf(string path) => new FileInfo(path) is { Exists: true } file
+        ? $"Saving: {StatusLine.Megabytes(file.Length)}" : "Waiting for the server's snapshot";
 
     /// <summary>The facts stand before the extension, always in the same order.</summary>
     private static string NameWith(string file, string[] facts, JsonElement self)

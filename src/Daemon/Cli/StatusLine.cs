@@ -1,0 +1,35 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace Consul.Fast.Daemon.Cli;
+
+/// <summary>How far long work is, in one line of a terminal that is gone when the work is. Scripts and files never see it.</summary>
+internal static class StatusLine
+{
+    /// <summary>Between two updates, and before the first: quick work shows nothing.</summary>
+    private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(400);
+
+    /// <param name="work">Must not write to the terminal itself.</param>
+    /// <param name="status">Called while the work runs, from another thread.</param>
+    public static async Task<T> ShowAsync<T>(this CommandContext context, Task<T> work, Func<string> status)
+    {
+        if (context.IsErrorTerminal) await ShowAsync(context.Error, work, status);
+        return await work;
+    }
+
+    public static string Megabytes(long bytes) => string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0.0} MB");
+
+    private static async Task ShowAsync(TextWriter terminal, Task work, Func<string> status)
+    {
+        long start = Stopwatch.GetTimestamp();
+        int width = 0;
+        while (await Task.WhenAny(work, Task.Delay(s_pause)) != work)
+        {
+            string line = $"{status()} ({(int)Stopwatch.GetElapsedTime(start).TotalSeconds}s)".PadRight(width);
+            width = line.Length;
+            await terminal.WriteAsync("\r" + line);
+        }
+
+        if (width > 0) await terminal.WriteAsync($"\r{new string(' ', width)}\r");
+    }
+}
