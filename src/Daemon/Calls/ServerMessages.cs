@@ -40,6 +40,9 @@ public sealed record ServerReport
 
     /// <summary>It leads, the mesh is on, and its certificate authority cannot sign.</summary>
     public bool AuthorityDown { get; init; }
+
+    /// <summary>Why its last scheduled snapshot was not saved; empty when it was.</summary>
+    public string BackupError { get; init; } = "";
 }
 
 /// <summary>A server of the datacenter as another one finds it.</summary>

@@ -188,7 +188,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     /// <summary>What works without a leader.</summary>
     private void AddRecovery(MethodTable local, ClusterIdentity cluster, TlsContext tls, CertificateAuthority authority, ILogger logger)
     {
-        var survey = new ServerSurvey(this, _config, _lan, Pool, tls, cluster, authority);
+        var survey = new ServerSurvey(this, _config, _lan, Pool, tls, cluster, authority, () => _schedule?.Failure ?? "");
         survey.AddTo(local);
         new MajorityRecovery(this, survey, _raft.GoOnAloneAsync, cluster, _lan, logger).AddTo(local);
     }

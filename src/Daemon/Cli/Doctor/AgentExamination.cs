@@ -30,7 +30,7 @@ internal static class AgentExamination
         }
         else
         {
-            diagnosis.CannotSee("settings", $"{error} (it takes agent:read)");
+            diagnosis.CannotSee("settings", error, "agent:read");
         }
 
         Reply metrics = await client.GetAsync("/v1/agent/metrics");

@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -24,6 +25,11 @@ internal sealed class Diagnosis
     public void Warn(string area, string message, string remedy = "") => _findings.Add(new Finding(area, false, message, remedy));
 
     public void CannotSee(string area, string reason) => _unseen.Add((area, reason));
+
+    /// <param name="rights">What a token needs for it; named only when the token was the reason.</param>
+    public void CannotSee(string area, string error, string rights) =>
+        CannotSee(area, AccessErrors.IsRefusal(error) || error.Contains("denied by ACLs", StringComparison.Ordinal)
+            ? $"{error} (it takes {rights})" : error);
 
     public string ToText()
     {

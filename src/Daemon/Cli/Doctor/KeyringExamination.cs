@@ -22,7 +22,7 @@ internal static class KeyringExamination
         Reply reply = await client.GetAsync("/v1/operator/keyring");
         if (!reply.TryRead(static root => root.Items().Select(Read).ToArray(), out Pool[]? pools, out string error))
         {
-            diagnosis.CannotSee(Area, $"{error} (it takes keyring:read)");
+            diagnosis.CannotSee(Area, error, "keyring:read");
             return;
         }
 

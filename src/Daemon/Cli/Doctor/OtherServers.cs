@@ -12,7 +12,7 @@ internal static class OtherServers
         Reply reply = await client.GetAsync("/v1/operator/autopilot/state");
         if (!reply.TryRead(ReadAll, out Server[]? servers, out string error))
         {
-            diagnosis.CannotSee("quorum, versions", $"{error} (it takes operator:read)");
+            diagnosis.CannotSee("quorum, versions", error, "operator:read");
             return;
         }
 

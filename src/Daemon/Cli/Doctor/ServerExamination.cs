@@ -27,7 +27,7 @@ internal static class ServerExamination
         {
             if (reply.Status == 404 || error.Contains("can't find method", StringComparison.Ordinal))
                 await OtherServers.ExamineAsync(client, diagnosis);
-            else diagnosis.CannotSee(string.Join(", ", s_areas), $"{error} (it takes operator:read)");
+            else diagnosis.CannotSee(string.Join(", ", s_areas), error, "operator:read");
             return;
         }
 
@@ -146,6 +146,12 @@ internal static class ServerExamination
                 "timedatectl set-ntp true");
         }
 
+        if (server.BackupError.Length > 0)
+        {
+            string message = $"scheduled snapshots of {server.Node} fail ({server.BackupError}). Until that is mended, save by hand";
+            diagnosis.Critical("backups", message, "consul-fast snapshot save backup.snap");
+        }
+
         if (server.AuthorityDown)
         {
             diagnosis.Critical(
@@ -175,7 +181,7 @@ internal static class ServerExamination
             item.Text("ID"), item.Text("Node"), item.Text("Address"), item.Text("Status"), item.Flag("InRaft"), item.Flag("Voter"),
             item.Flag("Answers"), item.Text("Error"), Signed(item, "ClockAhead"), report.Text("Version"), report.Text("Leader"),
             Signed(report, "DiskBytes"), Signed(report, "DiskFreeBytes"), Signed(report, "CertificateEnd"), report.Number("LastIndex"),
-            report.Text("Cluster"), report.Flag("GivenUp"), report.Flag("AuthorityDown"));
+            report.Text("Cluster"), report.Flag("GivenUp"), report.Flag("AuthorityDown"), report.Text("BackupError"));
     }
 
     private static long Signed(JsonElement element, string name) => (long)element.Field(name).Real();
@@ -183,5 +189,5 @@ internal static class ServerExamination
     private sealed record Server(
         string Id, string Node, string Address, string Status, bool InRaft, bool Voter, bool Answers, string Error, long ClockAheadNs,
         string Version, string Leader, long DiskBytes, long DiskFreeBytes, long CertificateEnd,
-        ulong LastIndex, string Cluster, bool GivenUp, bool AuthorityDown);
+        ulong LastIndex, string Cluster, bool GivenUp, bool AuthorityDown, string BackupError);
 }

@@ -18,7 +18,7 @@ internal static class ServiceExamination
         Reply reply = await client.GetAsync("/v1/internal/ui/nodes", new QueryText().Add("stale"));
         if (!reply.TryRead(static root => root.Items().Select(ReadNode).ToArray(), out Node[]? nodes, out string error))
         {
-            diagnosis.CannotSee(Area, $"{error} (it takes node:read and service:read)");
+            diagnosis.CannotSee(Area, error, "node:read and service:read");
             return;
         }
 

@@ -28,6 +28,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private readonly SemaphoreSlim _changed = new(0);
     private readonly Task _running;
     private volatile SnapshotScheduleConfig _config;
+    private volatile string _failure = "";
 
     /// <param name="snapshots">The archives that this server makes itself.</param>
     /// <param name="temporaryDirectory">Where an archive is unpacked while it is tried.</param>
@@ -41,6 +42,9 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         _config = config.SnapshotSchedule;
         _running = RunAsync();
     }
+
+    /// <summary>Why the last one was not saved; empty when it was, or none is wanted.</summary>
+    public string Failure => _config.Path.Length == 0 ? "" : _failure;
 
     public void Reload(AgentConfig config)
     {
@@ -126,6 +130,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         string? fault = await SaveAsync(files);
         // Nothing has been written since the start.
         if (fault?.EndsWith(RaftErrors.NothingNew, StringComparison.Ordinal) == true) return false;
+        _failure = fault is null ? "" : $"{config.Path}: {fault}";
         if (fault is not null)
         {
             BackupLog.Failed(_logger, config.Path, fault);
@@ -207,7 +212,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     {
         try
         {
-            File.Delete(path);
+            if (File.Exists(path)) File.Delete(path);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

@@ -18,7 +18,7 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// </summary>
 internal sealed class ServerSurvey(
     IServerContext server, AgentConfig config, IGossipPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
-    CertificateAuthority authority)
+    CertificateAuthority authority, Func<string> backupError)
 {
     /// <summary>Who is silent for longer counts as gone: somebody waits for the answer.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
@@ -140,6 +140,7 @@ internal sealed class ServerSurvey(
             Cluster = cluster.Id,
             GivenUp = cluster.IsGivenUp,
             AuthorityDown = isAuthorityDown,
+            BackupError = backupError(),
         };
     }
 
