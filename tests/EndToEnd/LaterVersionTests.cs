@@ -79,6 +79,23 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
         Assert.Equal(0, result.Exit);
     }
 
+    [Theory]
+    [InlineData("allow", "allow", 0)]
+    [InlineData("deny", "deny", 0)]
+    [InlineData("deny", "allow", 1)]
+    [InlineData("denny", "deny", 1)]
+    public async Task Default_for_intentions_never_promises_more_than_access_control_does(string intentions, string access, int exit)
+    {
+        string file = Path.Combine(_agent.Folder, "policy.hcl");
+        await File.WriteAllTextAsync(file, $$"""
+            data_dir = "{{_agent.Folder}}"
+            bind_addr = "127.0.0.1"
+            default_intention_policy = "{{intentions}}"
+            acl { enabled = true default_policy = "{{access}}" }
+            """);
+        Assert.Equal(exit, (await CommandResult.Of(["validate", file])).Exit);
+    }
+
     [Fact]
     public async Task Commands_take_a_path_before_the_API_and_no_partition()
     {

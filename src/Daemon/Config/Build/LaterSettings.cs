@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Text;
+
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>Checks the values of later settings, also where they have no effect: a typing mistake would be found on the way back.</summary>
@@ -6,6 +8,13 @@ internal static class LaterSettings
     private const int SegmentMegabytesMax = 1024;
 
     private static readonly string[] s_otherCatalog = ["resource-apis", "v2tenancy", "hcp-v2-resource-apis"];
+
+    private static readonly (string Key, TimeSpan Least)[] s_durations =
+    [
+        ("limits.rpc_client_timeout", TimeSpan.Zero), ("raft_logstore.verification.interval", TimeSpan.Zero),
+        ("performance.grpc_keepalive_interval", TimeSpan.FromSeconds(1)), ("performance.grpc_keepalive_timeout", TimeSpan.FromSeconds(1)),
+        ("server_rejoin_age_max", TimeSpan.FromHours(6)),
+    ];
 
     /// <exception cref="ConfigException">A value cannot be used; the message says why.</exception>
     public static void Check(ConfigReader reader)
@@ -27,5 +36,28 @@ internal static class LaterSettings
         if (segment > SegmentMegabytesMax) throw new ConfigException($"{Segment} cannot be greater than {SegmentMegabytesMax} (1GiB)");
         if (reader.Text("locality.zone").Length > 0 && reader.Text("locality.region").Length == 0)
             throw new ConfigException("locality is invalid: zone cannot be set without region");
+        CheckIntentionPolicy(reader);
+        // Only warnings: agents have started with such files, and must go on doing so.
+        foreach ((string key, TimeSpan least) in s_durations.Where(each => reader.Has(each.Key)))
+        {
+            if (!GoDuration.TryParse(reader.Text(key), out long nanoseconds, out _) || GoDuration.ToTimeSpan(nanoseconds) < least)
+                reader.Warnings.Add($"{key}: {GoText.Quote(reader.Text(key))} is no duration of at least {GoDuration.Format(least)}");
+        }
+    }
+
+    /// <summary>Connections that no intention speaks of follow the default policy of access control; the key may only agree.</summary>
+    private static void CheckIntentionPolicy(ConfigReader reader)
+    {
+        const string Key = "default_intention_policy";
+        string wanted = reader.Text(Key);
+        if (wanted is not ("" or "allow" or "deny")) throw new ConfigException($"{Key} must be 'allow' or 'deny'");
+        bool denies = reader.Flag("acl.enabled") && reader.FirstText("allow", "acl.default_policy", "acl_default_policy") == "deny";
+        if (wanted == "deny" && !denies)
+        {
+            throw new ConfigException(
+                $"{Key} = \"deny\" needs acl.enabled and acl.default_policy = \"deny\"; else deny \"*\" to \"*\" by an intention");
+        }
+
+        if (wanted == "allow" && denies) reader.Warnings.Add($"{Key} = \"allow\" has no effect: acl.default_policy denies");
     }
 }

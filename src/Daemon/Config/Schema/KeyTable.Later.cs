@@ -15,6 +15,7 @@ internal static partial class KeyTable
         new("auto_reload_config", KeyType.Bool, KeyTier.B, KeyEffect.Effective),
         new("cloud", KeyType.FreeMap, KeyTier.C, KeyEffect.NotYet),
         new("connect.enable_serverless_plugin", KeyType.Bool, KeyTier.C, KeyEffect.NotYet),
+        new("default_intention_policy", KeyType.String, KeyTier.C, KeyEffect.Ignored),
         new("experiments", KeyType.StringList, KeyTier.C, KeyEffect.NotYet),
         new("limits.request_limits", KeyType.Block, KeyTier.B, KeyEffect.NotYet, Reloadable: true),
         new("limits.request_limits.mode", KeyType.String, KeyTier.B, KeyEffect.NotYet, Reloadable: true),
