@@ -59,6 +59,9 @@ public sealed class RecoverTests
             async () => (await ServerGroup.ConfigurationAsync(left)).GetValueOrDefault("s2") is { ValueKind: JsonValueKind.Object } server
                 && server.GetProperty("Voter").GetBoolean(),
             "it has a vote");
+        // The vote is the last entry of the log.
+        await Until.True(async () => (await left.Api.Get("/v1/kv/after?consistent")).Status == 200, "both confirm a leader");
+        (await left.Api.Get("/v1/snapshot")).Expect(200);
         await group.HaveAsync("after", "2");
     }
 

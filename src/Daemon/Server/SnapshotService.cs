@@ -40,6 +40,13 @@ internal sealed class SnapshotService(
         if (!request.AllowStale && await gate.ConfirmAsync(request.Cancellation) is { } unconfirmed)
             return RpcResult<Stream>.Fail(unconfirmed);
         (SnapshotMeta? snapshot, string? error) = await server.Consensus.SnapshotAsync(request.Cancellation);
+        // After a change of the servers Raft takes none before the next entry, which a quiet cluster is slow to write.
+        if (error?.StartsWith("cannot take snapshot now", StringComparison.Ordinal) == true
+            && ProposalError.Of(await server.Consensus.BarrierAsync(request.Cancellation)) is null)
+        {
+            (snapshot, error) = await server.Consensus.SnapshotAsync(request.Cancellation);
+        }
+
         if (snapshot is null) return RpcResult<Stream>.Fail(SaveFailed + error);
         (FileStream? archive, string? fault) = await PackAsync(snapshot, request.Cancellation);
         return archive is null ? RpcResult<Stream>.Fail(fault!) : RpcResult<Stream>.Ok(archive, gate.Meta(snapshot.Index));

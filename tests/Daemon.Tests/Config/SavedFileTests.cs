@@ -82,7 +82,7 @@ public sealed class SavedFileTests
     [InlineData("raft_multiplier = 1", "raft_multiplier (did you mean performance.raft_multiplier?)")]
     [InlineData("recursor = \"8.8.8.8\"", "recursor (use \"recursors\", a list)")]
     [InlineData("service \"web\" { port = 1 }", "service.web (write name = \"web\" inside the block instead)")]
-    [InlineData("something_else = 1", "something_else\n")]
+    [InlineData("something_else = 1", "something_else (not known here; it may belong to a newer Consul)\n")]
     public void Unknown_key_is_explained(string hcl, string expected) =>
         Assert.Contains($"invalid config key {expected}", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
 }
