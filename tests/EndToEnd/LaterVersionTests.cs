@@ -104,4 +104,14 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
         CommandResult refused = await CommandResult.Of(["members", $"-http-addr={_agent.HttpAddress}"], new() { ["CONSUL_PARTITION"] = "a" });
         Assert.EndsWith("CONSUL_PARTITION=a: Partitions are a Consul Enterprise feature\n", refused.Error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Tokens_are_listed_by_service()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"acl":{"enabled":true,"tokens":{"master":"root"}}}""" });
+        await Until.True(
+            async () => (await agent.Api.Put("/v1/acl/token?token=root", """{"ServiceIdentities":[{"ServiceName":"web"}]}""")).Status == 200, "a token");
+        Assert.Contains("\"web\"", (await agent.Api.Get("/v1/acl/tokens?token=root&servicename=web")).Text, StringComparison.Ordinal);
+        Assert.Equal("[]", (await agent.Api.Get("/v1/acl/tokens?token=root&servicename=db")).Text);
+    }
 }

@@ -56,6 +56,7 @@ public sealed class KeyTableTests
         ["acl_default_policy"] = "\"deny\"",
         ["limits.request_limits.mode"] = "\"enforce\"",
         ["raft_logstore.backend"] = "\"wal\"",
+        ["default_intention_policy"] = "\"allow\"",
     };
 
     /// <summary>Beginnings of keys that nobody misses, because their part cannot be asked for or the same comes out without them.</summary>
