@@ -107,6 +107,19 @@ public sealed class DatacenterTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
+    public async Task Server_of_another_datacenter_is_forced_out_of_the_WAN_pool()
+    {
+        Agent first = await _cluster.ServerAsync("s1", "");
+        Agent second = await _cluster.ServerAsync("s2", "\"datacenter\":\"dc2\"");
+        Assert.Equal(0, (await first.Run("join", "-wan", $"127.0.0.1:{second.WanPort}")).Exit);
+        await Until.True(async () => (await first.Run("members", "-wan", "-filter=Tags.dc == dc2")).Exit == 0, "it is there");
+        await second.KillAsync();
+        Assert.Contains("No node found", (await first.Run("force-leave", "s2.dc2")).Error, StringComparison.Ordinal);
+        await first.Run("force-leave", "-wan", "s2.dc2");
+        await Until.True(async () => (await first.Run("members", "-wan", "-status=leaving|left")).Exit == 0, "it leaves");
+    }
+
+    [Fact]
     public async Task Any_agent_reaches_any_datacenter()
     {
         Agent first = await _cluster.ServerAsync("s1", "\"connect\":{\"enabled\":true},\"translate_wan_addrs\":true,\"telemetry\":{\"prometheus_retention_time\":\"60s\"}", $"-encrypt={Key}");

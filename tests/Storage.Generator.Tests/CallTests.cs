@@ -60,7 +60,7 @@ public sealed class CallTests
         var generated = Generated.From("[ConsulStruct(IsReply = true)] public sealed record Sample(string Entries, string Zone);");
         Assert.Empty(generated.Errors);
         string code = generated["Sample.SampleCodec.g.cs"];
-        Assert.Contains("writer.WriteMapHeader(8);", code, StringComparison.Ordinal);
+        Assert.Contains("writer.WriteMapHeader(8 + _extra);", code, StringComparison.Ordinal);
         int[] places =
         [
             .. new[] { "reply.Meta, 0, 2);", "\"Entries\"u8", "reply.Meta, 2, 6);", "\"Zone\"u8" }

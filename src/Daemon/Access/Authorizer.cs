@@ -26,6 +26,7 @@ internal sealed class Authorizer
     private readonly AccessLevel _keyring;
     private readonly AccessLevel _operator;
     private readonly bool _isOpen;
+    private Denial? _denial;
 
     private Authorizer(bool isOpen, bool manages)
     {
@@ -74,6 +75,15 @@ internal sealed class Authorizer
     /// <summary>By the name that a default policy has in configurations: <c>allow</c> or <c>deny</c>.</summary>
     public static Authorizer OfDefaultPolicy(string name) => name == "allow" ? AllowAll : DenyAll;
 
+    /// <summary>A copy for one request, which notes what it refuses.</summary>
+    public Authorizer Telling(Denial denial)
+    {
+        if (ReferenceEquals(this, ManageAll)) return this;
+        var copy = (Authorizer)MemberwiseClone();
+        copy._denial = denial;
+        return copy;
+    }
+
     /// <param name="name">As <see cref="AccessResource"/> says; compared byte by byte.</param>
     public bool MayRead(AccessResource resource, ReadOnlySpan<char> name = default) => May(resource, name, AccessLevel.Read);
 
@@ -88,7 +98,8 @@ internal sealed class Authorizer
     public bool MayListKeys(ReadOnlySpan<byte> prefix) => MayKey(prefix, AccessLevel.List);
 
     /// <summary>Whether all keys with the prefix may be written, those included that do not exist.</summary>
-    public bool MayWriteKeys(ReadOnlySpan<byte> prefix) => Decide(_keys?.FindWriteBelow(prefix) ?? AccessLevel.None, AccessLevel.Write);
+    public bool MayWriteKeys(ReadOnlySpan<byte> prefix) =>
+        Decide(_keys?.FindWriteBelow(prefix) ?? AccessLevel.None, AccessLevel.Write) || RefuseKey(prefix, AccessLevel.Write);
 
     /// <summary>Whether nothing of the kind is hidden: one refusal for any name is enough to say no.</summary>
     public bool MayReadAll(AccessResource resource) => resource == AccessResource.Key
@@ -96,6 +107,13 @@ internal sealed class Authorizer
         : _tables[(int)resource]?.GrantsAll(AccessLevel.Read) ?? _isOpen;
 
     private bool May(AccessResource resource, ReadOnlySpan<char> name, AccessLevel wanted)
+    {
+        if (Grants(resource, name, wanted)) return true;
+        _denial?.Note(resource, name.ToString(), wanted);
+        return false;
+    }
+
+    private bool Grants(AccessResource resource, ReadOnlySpan<char> name, AccessLevel wanted)
     {
         switch (resource)
         {
@@ -116,7 +134,14 @@ internal sealed class Authorizer
         return (wanted == AccessLevel.Read ? rules?.GrantsAny(wanted) : rules?.GrantsAll(wanted)) ?? _isOpen;
     }
 
-    private bool MayKey(ReadOnlySpan<byte> key, AccessLevel wanted) => Decide(_keys?.Find(key) ?? AccessLevel.None, wanted);
+    private bool MayKey(ReadOnlySpan<byte> key, AccessLevel wanted) =>
+        Decide(_keys?.Find(key) ?? AccessLevel.None, wanted) || RefuseKey(key, wanted);
+
+    private bool RefuseKey(ReadOnlySpan<byte> key, AccessLevel wanted)
+    {
+        _denial?.Note(AccessResource.Key, Encoding.UTF8.GetString(key), wanted);
+        return false;
+    }
 
     private bool MayKey(ReadOnlySpan<char> key, AccessLevel wanted)
     {

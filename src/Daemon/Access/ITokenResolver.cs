@@ -42,6 +42,12 @@ internal sealed class ResolvedToken
     /// <summary>Names the bearer in logs, which never show secrets.</summary>
     public string AccessorId { get; init; } = "";
 
+    public bool IsAnonymous => Token?.SecretId == AclToken.AnonymousSecret;
+
+    /// <summary>The same caller for one request, whose refusals are noted.</summary>
+    public ResolvedToken Telling(Denial denial) =>
+        new() { Authorizer = Authorizer.Telling(denial), Error = Error, Token = Token, AccessorId = AccessorId };
+
     /// <summary>A token is dead the moment its time has passed, wherever it is still kept.</summary>
     public bool IsExpired(TimeProvider time) =>
         Token is { ExpirationTime: { IsZero: false } end } && end.ToUtc() <= time.GetUtcNow().UtcDateTime;

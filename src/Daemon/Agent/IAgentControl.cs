@@ -23,7 +23,8 @@ internal interface IAgentControl
 
     /// <summary>Marks a failed member as left.</summary>
     /// <param name="prune">Remove it from the list of members as well.</param>
-    Task<string?> ForceLeaveAsync(string node, bool prune);
+    /// <param name="wan">It is a member of the WAN pool, by its name there.</param>
+    Task<string?> ForceLeaveAsync(string node, bool prune, bool wan);
 
     /// <summary>Where this agent is in the network, as its LAN pool has measured it.</summary>
     Task<CoordinatePoint?> PlaceAsync();

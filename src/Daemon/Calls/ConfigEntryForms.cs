@@ -72,7 +72,7 @@ internal static class ConfigEntryForms
         int beforeEntries = QueryMetaFields.CountBefore("Entries"u8), beforeKind = QueryMetaFields.CountBefore("Kind"u8);
         writer.WriteInt64(list.Entries.Count);
         writer.WriteString(list.Kind);
-        writer.WriteMapHeader(2 + QueryMetaFields.Count);
+        writer.WriteMapHeader(2 + QueryMetaFields.Count + QueryMetaFields.Extra(reply.Meta));
         QueryMetaFields.Write(writer, reply.Meta, 0, beforeEntries);
         writer.WriteKey("Entries"u8);
         writer.WriteArrayHeader(list.Entries.Count);

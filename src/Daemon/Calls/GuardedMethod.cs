@@ -24,11 +24,25 @@ internal sealed class GuardedMethod<TRequest, TReply>(
     private ValueTask<RpcResult<TReply>> Answer(TRequest request, ResolvedToken caller)
     {
         if (caller.Error is { } unresolved) return new(RpcResult<TReply>.Fail(unresolved));
-        if (access.Allows is { } allows && !allows(caller.Authorizer, request)) return new(RpcResult<TReply>.Fail(access.Refusal));
+        if (access.Allows is { } allows && !allows(caller.Authorizer, request))
+        {
+            bool isBare = access.Refusal == AccessErrors.PermissionDenied;
+            return new(RpcResult<TReply>.Fail(isBare ? Denial.Of(caller, request, allows) : access.Refusal));
+        }
+
         if (access.Shows is { } shows && !shows(caller.Authorizer, request)) return new(RpcResult<TReply>.Ok(access.Nothing));
-        ValueTask<RpcResult<TReply>> running = answer(request, caller);
+        ValueTask<RpcResult<TReply>> running = access.IsByService && request is not QueryRequest
+            ? WriteAsync(request, caller) : answer(request, caller);
         if (access.Filter is null) return running;
         return running.IsCompletedSuccessfully ? new(Filter(running.Result, caller)) : FilterLaterAsync(request, running);
+    }
+
+    /// <summary>A service that decides itself cannot be asked twice, so what it asks for is noted while it runs.</summary>
+    private async ValueTask<RpcResult<TReply>> WriteAsync(TRequest request, ResolvedToken caller)
+    {
+        var denial = new Denial();
+        RpcResult<TReply> result = await answer(request, caller.Telling(denial));
+        return result.Error == AccessErrors.PermissionDenied ? RpcResult<TReply>.Fail(denial.TextFor(caller)) : result;
     }
 
     /// <summary>The rights may have changed while the query waited.</summary>
@@ -43,7 +57,10 @@ internal sealed class GuardedMethod<TRequest, TReply>(
     private RpcResult<TReply> Filter(in RpcResult<TReply> result, ResolvedToken caller)
     {
         if (result.Error is not null || result.Meta.NotModified) return result;
-        TReply shown = access.Filter!(new ReplyFilter(caller.Authorizer, logger), result.Value);
-        return ReferenceEquals(shown, result.Value) ? result : RpcResult<TReply>.Ok(shown, result.Meta);
+        var filter = new ReplyFilter(caller.Authorizer, logger);
+        TReply shown = access.Filter!(filter, result.Value);
+        if (ReferenceEquals(shown, result.Value)) return result;
+        // Who has no token is not told that there is more.
+        return RpcResult<TReply>.Ok(shown, result.Meta with { FilteredByAcls = filter.HasHidden && !caller.IsAnonymous });
     }
 }

@@ -19,7 +19,10 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
 
     public Authorizer Rights => rights;
 
-    public bool Node(string name) => _allNodes || rights.MayRead(AccessResource.Node, name);
+    /// <summary>Something was left out.</summary>
+    public bool HasHidden { get; private set; }
+
+    public bool Node(string name) => _allNodes || MayRead(AccessResource.Node, name);
 
     /// <summary>An empty name is that of no service, as checks of nodes have it.</summary>
     public bool Service(string name)
@@ -27,7 +30,7 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
         if (_allServices || name.Length == 0) return true;
         if (ReferenceEquals(name, _lastService)) return _mayReadLast;
         _lastService = name;
-        return _mayReadLast = rights.MayRead(AccessResource.Service, name);
+        return _mayReadLast = MayRead(AccessResource.Service, name);
     }
 
     public IReadOnlyList<Node> Nodes(IReadOnlyList<Node> rows) => _allNodes
@@ -97,8 +100,16 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
         return kept ?? rows;
     }
 
+    private bool MayRead(AccessResource resource, string name)
+    {
+        bool isShown = rights.MayRead(resource, name);
+        HasHidden |= !isShown;
+        return isShown;
+    }
+
     private void Drop(string kind, string name)
     {
+        HasHidden = true;
         if (logger.IsEnabled(LogLevel.Debug)) AccessLog.Dropped(logger, kind, name);
     }
 }

@@ -38,7 +38,7 @@ internal static class ReplyForm
     public static readonly ReplyForm<bool> Metadata = new(
         static (writer, reply) =>
         {
-            writer.WriteMapHeader(QueryMetaFields.Count);
+            writer.WriteMapHeader(QueryMetaFields.Count + QueryMetaFields.Extra(reply.Meta));
             QueryMetaFields.Write(writer, reply.Meta, 0, QueryMetaFields.Count);
         },
         static (ref reader) => RpcResult<bool>.Ok(true, ReadMeta(ref reader)));
@@ -127,7 +127,7 @@ internal static class ReplyForm
 
         public void Write(MsgPackWriter writer, RpcResult<T> reply)
         {
-            writer.WriteMapHeader(1 + QueryMetaFields.Count);
+            writer.WriteMapHeader(1 + QueryMetaFields.Count + QueryMetaFields.Extra(reply.Meta));
             QueryMetaFields.Write(writer, reply.Meta, 0, _place);
             writer.WriteKey(ownKey);
             write(writer, reply.Value);

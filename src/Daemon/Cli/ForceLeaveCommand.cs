@@ -7,10 +7,14 @@ namespace Consul.Fast.Daemon.Cli;
 internal sealed class ForceLeaveCommand : ClientCommand
 {
     private readonly Flag<bool> _prune;
+    private readonly Flag<bool> _wan;
 
     public ForceLeaveCommand()
-        : base(ClientFlagSets.Client) =>
+        : base(ClientFlagSets.Client)
+    {
         _prune = Flags.Bool("prune", "Remove agent completely from list of members.");
+        _wan = Flags.Bool("wan", "The member is a server in the WAN pool, named NODE.DATACENTER.");
+    }
 
     public override string Name => "force-leave";
 
@@ -28,7 +32,7 @@ internal sealed class ForceLeaveCommand : ClientCommand
         if (arguments.Length != 1) return FailWithHelp(context, "A single node name must be specified to force leave.");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        QueryText query = new QueryText().AddIf(_prune.Value, "prune", "1");
+        QueryText query = new QueryText().AddIf(_prune.Value, "prune", "1").AddIf(_wan.Value, "wan", "1");
         Reply reply = await client.PutAsync("/v1/agent/force-leave/" + QueryText.EscapePath(arguments[0]), query);
         return reply.Error is null ? ExitCode.Success : context.Fail($"Error force leaving: {reply.Error}");
     }

@@ -199,7 +199,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     Task<string?> IAgentControl.JoinAsync(string address, bool wan, CancellationToken cancellation) =>
         _join.JoinAsync(address, wan, cancellation);
 
-    Task<string?> IAgentControl.ForceLeaveAsync(string node, bool prune) => _pools.ForceLeaveAsync(node, prune);
+    Task<string?> IAgentControl.ForceLeaveAsync(string node, bool prune, bool wan) => _pools.ForceLeaveAsync(node, prune, wan);
 
     async Task<CoordinatePoint?> IAgentControl.PlaceAsync() => await _pools.Lan.CoordinateAsync() is { } place
         ? new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height) : null;

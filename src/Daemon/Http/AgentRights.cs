@@ -40,11 +40,10 @@ internal sealed class AgentRights(ITokenResolver tokens, string node)
     public ValueTask<ResolvedToken> OfAsync(string secret) => tokens.ResolveAsync(secret);
 
     private HttpHandler Needs(HttpHandler handler, Func<Authorizer, bool> isAllowed) => !AreAsked ? handler : Asks((exchange, rights) =>
-    {
-        if (isAllowed(rights)) return handler(exchange);
-        exchange.Error(AccessErrors.PermissionDenied);
-        return default;
-    });
+        isAllowed(rights) ? handler(exchange) : RefuseAsync(exchange, isAllowed));
+
+    private async ValueTask RefuseAsync(HttpExchange exchange, Func<Authorizer, bool> isAllowed) =>
+        exchange.Error(Denial.Of(await tokens.ResolveAsync(exchange.Token()), isAllowed, static (rights, test) => test(rights)));
 
     private static async ValueTask AnswerLaterAsync(
         HttpExchange exchange, ValueTask<ResolvedToken> resolving, Func<HttpExchange, Authorizer, ValueTask> handler) =>

@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -82,7 +83,7 @@ internal sealed partial class HttpExchange
         if (error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal)
             || error.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal))
         {
-            Text(StatusCodes.Status403Forbidden, error);
+            Error(StatusCodes.Status403Forbidden, error);
         }
         else if (error.Contains("RPC rate limit exceeded", StringComparison.Ordinal))
         {
@@ -100,7 +101,9 @@ internal sealed partial class HttpExchange
     /// <summary>Answers with a failed call's text under a status of the handler's choice.</summary>
     public void Error(int status, string error)
     {
-        Text(status, error);
+        (string text, string? explanation) = Denial.Split(error);
+        Text(status, text);
+        if (explanation is not null) Headers[Denial.Header] = HeaderText.Clean(explanation);
         ErrorText = error;
     }
 

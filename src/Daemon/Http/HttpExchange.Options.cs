@@ -201,6 +201,7 @@ internal sealed partial class HttpExchange
         headers["X-Consul-Knownleader"] = meta.KnownLeader ? "true" : "false";
         headers["X-Consul-Lastcontact"] = LastContact(meta);
         headers["X-Consul-Query-Backend"] = "blocking-query";
+        if (meta.FilteredByAcls) headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
     }
 
     /// <summary>Sets the headers of an answer out of a view. Whoever told it is not known to know a leader.</summary>

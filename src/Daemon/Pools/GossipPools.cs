@@ -134,11 +134,13 @@ internal sealed class GossipPools : IAsyncDisposable
     /// datacenter or not. Null on success, otherwise the error.
     /// </summary>
     /// <param name="prune">Remove it from the list of members as well.</param>
-    public async Task<string?> ForceLeaveAsync(string node, bool prune)
+    /// <param name="wan">Only the WAN pool, where it may be a server of any datacenter.</param>
+    public async Task<string?> ForceLeaveAsync(string node, bool prune, bool wan)
     {
         PoolLog.ForceLeaving(_logger, node);
-        if (!_lan.Members.Any(member => member.Name == node)) return $"agent: No node found with name '{node}'";
-        string? fault = await ForceLeave.AnnounceAsync(_lan, _wan, _config.Node.Datacenter, node, prune);
+        if ((wan ? _wan : _lan) is not { } pool) return "agent: This agent is in no WAN pool: ask a server";
+        if (!pool.Members.Any(member => member.Name == node)) return $"agent: No node found with name '{node}'";
+        string? fault = await ForceLeave.AnnounceAsync(pool, wan ? null : _wan, _config.Node.Datacenter, node, prune);
         if (fault is not null) PoolLog.NotRemoved(_logger, node, fault);
         return fault;
     }

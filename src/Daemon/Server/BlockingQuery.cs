@@ -76,7 +76,8 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 
     private RpcResult<T> Result<T>(in QueryOutcome<T> outcome) => outcome.Error is { } error
         ? RpcResult<T>.Fail(error, gate.Meta(outcome.Index))
-        : RpcResult<T>.Ok(outcome.Value, gate.Meta(outcome.Index) with { NotModified = outcome.NotModified });
+        : RpcResult<T>.Ok(
+            outcome.Value, gate.Meta(outcome.Index) with { NotModified = outcome.NotModified, FilteredByAcls = outcome.FilteredByAcls });
 
     private TimeSpan WaitLimit(QueryRequest request)
     {
@@ -98,6 +99,9 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 internal readonly record struct QueryOutcome<T>(
     ulong Index, T Value, bool NotFound = false, string? Error = null, bool NotModified = false, Func<T, T, bool>? IsSame = null)
 {
+    /// <inheritdoc cref="QueryMeta.FilteredByAcls"/>
+    public bool FilteredByAcls { get; init; }
+
     public static implicit operator QueryOutcome<T>(QueryResult<T> result) => new(result.Index, result.Value);
 
     public static QueryOutcome<T> Fail(string error) => new(0, default!, Error: error);

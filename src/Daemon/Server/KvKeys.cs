@@ -11,12 +11,19 @@ internal static class KvKeys
     /// The keys of entries in byte order, each cut after the first separator beyond the prefix, each result once. A folder shows when
     /// something in it may be read.
     /// </summary>
-    public static List<ReadOnlyMemory<byte>> Cut(KvRange entries, int prefixLength, ReadOnlySpan<byte> separator, Authorizer rights)
+    public static List<ReadOnlyMemory<byte>> Cut(
+        KvRange entries, int prefixLength, ReadOnlySpan<byte> separator, Authorizer rights, out bool hasHidden)
     {
+        hasHidden = false;
         var keys = new List<ReadOnlyMemory<byte>>();
         foreach (DirEntry entry in entries)
         {
-            if (!rights.ReadsKeys && !rights.MayReadKey(entry.Key)) continue;
+            if (!rights.ReadsKeys && !rights.MayReadKey(entry.Key))
+            {
+                hasHidden = true;
+                continue;
+            }
+
             ReadOnlyMemory<byte> key = entry.Key;
             int at = separator.IsEmpty ? -1 : key.Span[prefixLength..].IndexOf(separator);
             if (at >= 0) key = key[..(prefixLength + at + separator.Length)];

@@ -42,38 +42,45 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
 
     private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ListAsync(KeyRequest request, ResolvedToken caller)
     {
-        if (RefusesList(caller, request.Key)) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(AccessErrors.PermissionDenied));
+        if (RefuseList(caller, request.Key) is { } refusal) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(refusal));
         return queries.RunAsync(
             request,
-            (Request: request, Rights: caller.Authorizer),
+            (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
             static (state, a, watches) =>
             {
                 QueryResult<IReadOnlyList<DirEntry>> found = state.KvList(a.Request.Key.Span, watches);
                 IReadOnlyList<DirEntry> shown = a.Rights.ReadsKeys
                     ? found.Value : [.. found.Value.Where(entry => a.Rights.MayReadKey(entry.Key))];
-                return new QueryOutcome<IReadOnlyList<DirEntry>>(found.Index, Unset.IfEmpty(shown));
+                return new QueryOutcome<IReadOnlyList<DirEntry>>(found.Index, Unset.IfEmpty(shown))
+                {
+                    FilteredByAcls = a.IsTold && shown.Count < found.Value.Count,
+                };
             });
     }
 
     private ValueTask<RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>> ListKeysAsync(KeyListRequest request, ResolvedToken caller)
     {
-        if (RefusesList(caller, request.Prefix))
-            return new(RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>.Fail(AccessErrors.PermissionDenied));
+        if (RefuseList(caller, request.Prefix) is { } refusal)
+            return new(RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>.Fail(refusal));
         return queries.RunAsync(
             request,
-            (Request: request, Rights: caller.Authorizer),
+            (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
             static (state, a, watches) =>
             {
                 ReadOnlyMemory<byte> prefix = a.Request.Prefix;
                 List<ReadOnlyMemory<byte>> keys =
-                    KvKeys.Cut(state.KvWalk(prefix.Span, watches), prefix.Length, a.Request.Separator.Span, a.Rights);
+                    KvKeys.Cut(state.KvWalk(prefix.Span, watches), prefix.Length, a.Request.Separator.Span, a.Rights, out bool hasHidden);
                 return new QueryOutcome<IReadOnlyList<ReadOnlyMemory<byte>>>(
-                    state.KvPrefixIndex(prefix.Span), Unset.IfEmpty<ReadOnlyMemory<byte>>(keys));
+                    state.KvPrefixIndex(prefix.Span), Unset.IfEmpty<ReadOnlyMemory<byte>>(keys))
+                {
+                    FilteredByAcls = a.IsTold && hasHidden,
+                };
             });
     }
 
-    private bool RefusesList(ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
-        server.Options.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span);
+    private string? RefuseList(ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
+        server.Options.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span)
+            ? Denial.Of(caller, prefix, static (rights, asked) => rights.MayListKeys(asked.Span)) : null;
 
     /// <summary>What is wrong with an operation before anything is looked up, or null.</summary>
     internal static string? Check(string op, DirEntry entry)

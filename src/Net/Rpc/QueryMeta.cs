@@ -12,5 +12,8 @@ public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool Kn
     {
     }
 
+    /// <summary>Something was left out that the caller's token may not read.</summary>
+    public bool FilteredByAcls { get; init; }
+
     public TimeSpan LastContact => new(LastContactNs / TimeSpan.NanosecondsPerTick);
 }

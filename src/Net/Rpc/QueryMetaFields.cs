@@ -10,6 +10,9 @@ public static class QueryMetaFields
 {
     public const int Count = 6;
 
+    /// <summary>How many are written beyond <see cref="Count"/>: what later versions of Consul added, where it is set.</summary>
+    public static int Extra(in QueryMeta meta) => meta.FilteredByAcls ? 1 : 0;
+
     /// <summary>How many of them come before a key.</summary>
     public static int CountBefore(ReadOnlySpan<byte> key)
     {
@@ -43,6 +46,9 @@ public static class QueryMetaFields
                     break;
                 default:
                     writer.WriteBool(meta.NotModified);
+                    if (!meta.FilteredByAcls) break;
+                    writer.WriteKey("ResultsFilteredByACLs"u8);
+                    writer.WriteBool(true);
                     break;
             }
         }
@@ -67,8 +73,9 @@ public struct QueryMetaReader
     private bool _knownLeader;
     private long _lastContactNs;
     private bool _notModified;
+    private bool _filtered;
 
-    public readonly QueryMeta Meta => new(_index, _lastContactNs, _knownLeader, _notModified);
+    public readonly QueryMeta Meta => new(_index, _lastContactNs, _knownLeader, _notModified) { FilteredByAcls = _filtered };
 
     /// <summary>Reads the value of a metadata field.</summary>
     /// <returns>False for another key; nothing is read then.</returns>
@@ -78,6 +85,7 @@ public struct QueryMetaReader
         else if (key.SequenceEqual("KnownLeader"u8)) _knownLeader = reader.ReadBool();
         else if (key.SequenceEqual("LastContact"u8)) _lastContactNs = reader.ReadInt64();
         else if (key.SequenceEqual("NotModified"u8)) _notModified = reader.ReadBool();
+        else if (key.SequenceEqual("ResultsFilteredByACLs"u8)) _filtered = reader.ReadBool();
         else return false;
         return true;
     }

@@ -74,7 +74,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     public Task<string?> JoinAsync(string address, bool wan, CancellationToken cancellation) =>
         _join.JoinAsync(address, wan, cancellation);
 
-    public Task<string?> ForceLeaveAsync(string node, bool prune) => Pools.ForceLeaveAsync(node, prune);
+    public Task<string?> ForceLeaveAsync(string node, bool prune, bool wan) => Pools.ForceLeaveAsync(node, prune, wan);
 
     public async Task<CoordinatePoint?> PlaceAsync() => await Pools.Lan.CoordinateAsync() is { } place
         ? new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height) : null;

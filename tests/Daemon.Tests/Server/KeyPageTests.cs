@@ -98,7 +98,7 @@ public sealed class KeyPageTests : IAsyncLifetime
             }
 
             Assert.Equal(
-                KvKeys.Cut(_server.Store.Current.KvWalk(prefix, null), prefix.Length, request.Separator.Span, Authorizer.ManageAll)
+                KvKeys.Cut(_server.Store.Current.KvWalk(prefix, null), prefix.Length, request.Separator.Span, Authorizer.ManageAll, out _)
                     .Select(static key => Convert.ToHexString(key.Span)),
                 found);
         }

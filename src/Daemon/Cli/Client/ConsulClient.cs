@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
@@ -52,6 +53,7 @@ internal sealed class ConsulClient : IDisposable
         {
             AllowAutoRedirect = false,
             UseCookies = false,
+            ResponseHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
             SslOptions = tls.Options,
             // A handshake made here reaches no further than the proxy, and a proxy knows nothing of a socket in the file system.
             UseProxy = settings.UseProxy && !ownHandshake && address.SocketPath is null,
@@ -85,7 +87,7 @@ internal sealed class ConsulClient : IDisposable
         try
         {
             using HttpResponseMessage response = await _http.SendAsync(request, cancellation);
-            byte[] answer = await response.Content.ReadAsByteArrayAsync(cancellation);
+            byte[] answer = await BodyOfAsync(response, cancellation);
             _ = ulong.TryParse(HeaderOf(response, "X-Consul-Index"), out ulong index);
             return Reply.Answer(
                 (int)response.StatusCode, answer, index, HeaderOf(response, "X-Consul-ContentHash"),
@@ -109,7 +111,7 @@ internal sealed class ConsulClient : IDisposable
         {
             using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
             int status = (int)response.StatusCode;
-            if (status != 200) return Reply.Answer(status, await response.Content.ReadAsByteArrayAsync(cancellation));
+            if (status != 200) return Reply.Answer(status, await BodyOfAsync(response, cancellation));
             await consume(response);
             return Reply.Answer(200, []);
         }
@@ -235,5 +237,12 @@ internal sealed class ConsulClient : IDisposable
             socket.Dispose();
             throw;
         }
+    }
+
+    /// <summary>A refusal comes with the right that is missing, where the agent names it.</summary>
+    private static async Task<byte[]> BodyOfAsync(HttpResponseMessage response, CancellationToken cancellation)
+    {
+        byte[] body = await response.Content.ReadAsByteArrayAsync(cancellation);
+        return HeaderOf(response, Denial.Header) is { Length: > 0 } why ? [.. body, .. Encoding.UTF8.GetBytes(": " + why)] : body;
     }
 }

@@ -17,6 +17,7 @@ internal sealed class GuardedSnapshots(ISnapshots snapshots, ITokenResolver toke
     {
         ResolvedToken caller = await tokens.ResolveAsync(request.Token);
         if (caller.Error is { } unresolved) return unresolved;
-        return caller.Authorizer.MayWrite(AccessResource.Snapshot) ? null : AccessErrors.PermissionDenied;
+        return caller.Authorizer.MayWrite(AccessResource.Snapshot)
+            ? null : Denial.Of(caller, AccessResource.Snapshot, static (rights, resource) => rights.MayWrite(resource));
     }
 }

@@ -13,7 +13,8 @@ internal static class ReplyCode
         string reply = $"global::Consul.Fast.Net.Rpc.RpcResult<{model.Name}>";
         code.Line().Open($"public static void WriteReply(MsgPackWriter writer, {reply} reply)");
         code.Line($"{model.Name} value = reply.Value;");
-        code.Line($"writer.WriteMapHeader({sorted.Length + s_metadata.Length}{CodecCode.Omitted(sorted)});");
+        code.Line("int _extra = global::Consul.Fast.Net.Rpc.QueryMetaFields.Extra(reply.Meta);");
+        code.Line($"writer.WriteMapHeader({sorted.Length + s_metadata.Length} + _extra{CodecCode.Omitted(sorted)});");
         int written = 0;
         foreach (FieldModel field in sorted)
         {
