@@ -27,7 +27,8 @@ render(document.body,
   h('nav', { class: 'frame', 'aria-label': 'Main' }),
   h('div', { class: 'column' }, h('p', { class: 'old', role: 'status' }), h('main', { id: 'main', tabindex: -1 })),
   h('div', { class: 'done-place', role: 'status' }));
-const [, nav, column, done] = document.body.children, [old, main] = column.children;
+const [, nav, column, done] = document.body.children, [old] = column.children;
+let main = column.lastChild;
 
 /** Which screen an address stands for. */
 function screenOf([dc, area = '', name, part, node, id]) {
@@ -51,9 +52,13 @@ function frame() {
     h('div', { class: 'items' },
       places.map(([name, title]) => h('a', { class: 'item', href: link(dc, name), 'aria-current': name === area ? 'page' : null }, title)),
       h('a', { class: 'item last', href: 'setting', 'aria-current': area === 'setting' ? 'page' : null }, 'Settings')),
-    h('p', { class: pulse.state ? 'live lost' : 'live' }, { offline: 'Reconnecting', leaderless: 'No leader' }[pulse.state] ?? 'Live'));
-  render(old, pulse.state && area !== 'overview' && `${troubles[pulse.state]} since ${new Date(pulse.since).toLocaleTimeString()}: what you see may be out of date, and nothing can be written.`);
+    h('p', { class: pulse.state || pulse.refusal ? 'live lost' : 'live' }, { offline: 'Reconnecting', leaderless: 'No leader' }[pulse.state] ?? (pulse.refusal ? 'Refused' : 'Live')));
+  render(old, !pulse.state ? pulse.refusal && refusal(pulse.refusal) : area !== 'overview' && `${troubles[pulse.state]} since ${new Date(pulse.since).toLocaleTimeString()}: what you see may be out of date, and nothing can be written.`);
 }
+
+const refusal = ({ kind, message }) => kind === 'denied'
+  ? ['Your token may not read this any more: what you see may be out of date. ', h('a', { href: 'setting' }, 'Sign in with another token')]
+  : `What you see may be out of date. The agent says: ${message}`;
 
 async function show() {
   const { names } = here(), screen = screenOf(names);
@@ -66,14 +71,14 @@ async function show() {
   leaving.abort();
   leaving = new AbortController();
   const { signal } = leaving;
+  // Each screen has an element of its own: what one draws after it was left is not seen.
+  main.replaceWith(main = main.cloneNode());
   main.className = screen;
-  main.scrollTop = 0;
-  render(main);
   frame();
   if (!screen) return render(main, notice('missing', here().names.join('/'), { title: 'There is no such page', help: 'This version does not have it.', action: h('a', { href: link(dc, 'overview') }, 'Overview') }));
   try {
     const module = await screens[screen]();
-    if (!signal.aborted) module.show(main, { dc, signal, names, before });
+    if (!signal.aborted) await module.show(main, { dc, signal, names, before });
   } catch (fault) {
     if (signal.aborted) return;
     // The program was replaced under an open page.

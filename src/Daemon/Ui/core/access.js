@@ -16,30 +16,40 @@ export const bare = data => JSON.parse(JSON.stringify(data, (name, value) => sec
 
 export const secretOf = async (dc, accessor) => (await call(`acl/token/${path(accessor)}`, { query: { dc } })).data.SecretID;
 
+/** What is read and does not exist is refused like an unknown token. */
+export const isGone = fault => fault.kind === 'missing' || fault.message === 'ACL not found';
+
 /** Resolves to null when there is none. */
-export async function readOne(dc, kind, id, signal) {
+async function readOne(dc, kind, id) {
   try {
-    return bare((await call(`${kind.at}/${path(id)}`, { query: { dc }, signal })).data);
+    return bare((await call(`${kind.at}/${path(id)}`, { query: { dc } })).data);
   } catch (fault) {
-    if (fault.kind === 'missing' || fault.message === 'ACL not found') return null;
+    if (isGone(fault)) return null;
     throw fault;
   }
 }
 
 const store = async (dc, kind, id, item) => bare((await call(id ? `${kind.at}/${path(id)}` : kind.at, { method: 'PUT', query: { dc }, body: JSON.stringify(item) })).data);
 
+/** The agent knows no conditions for these, so each is looked at first. By its hash: a secondary datacenter has indexes of its own. */
+const isAsSeen = async (dc, kind, seen) => (await readOne(dc, kind, seen[kind.id]))?.Hash === seen.Hash;
+
 /**
- * Makes or changes one. The agent knows no conditions for these, so it is looked at first.
+ * Makes or changes one.
  * @param before as it was read; null for a new one
  * @returns as it is now, or null when somebody else has changed it since
  */
 export async function save(dc, kind, item, before) {
   if (!before) return store(dc, kind, '', item);
-  const id = before[kind.id], now = await readOne(dc, kind, id);
-  return now?.ModifyIndex === before.ModifyIndex ? store(dc, kind, id, item) : null;
+  return await isAsSeen(dc, kind, before) ? store(dc, kind, before[kind.id], item) : null;
 }
 
-export const erase = (dc, kind, id) => call(`${kind.at}/${path(id)}`, { method: 'DELETE', query: { dc } });
+/** Resolves to false when somebody else has changed it since it was seen. */
+export async function erase(dc, kind, seen) {
+  if (!await isAsSeen(dc, kind, seen)) return false;
+  await call(`${kind.at}/${path(seen[kind.id])}`, { method: 'DELETE', query: { dc } });
+  return true;
+}
 
 /** What is linked to one: [tokens, roles] */
 export async function users(dc, kind, id, signal) {

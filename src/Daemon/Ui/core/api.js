@@ -1,5 +1,6 @@
 // Calls of the agent's HTTP interface: one way in, one kind of failure out.
 import { standBy } from './crowd.js';
+import { parse } from './json.js';
 import { token } from './session.js';
 
 export const settings = JSON.parse(document.querySelector('meta[name=settings]').content);
@@ -26,7 +27,9 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
   let answer, text;
   try {
     answer = await fetch(url, { method, headers, body, signal, credentials: 'same-origin', cache: 'no-store' });
-    text = await answer.text();
+    // A wait that ran out brings what is known already.
+    const isKnown = answer.ok && query.index && query.index === Number(answer.headers.get('X-Consul-Index'));
+    text = await (isKnown ? answer.body.cancel() : answer.text());
   } catch (fault) {
     if (signal?.aborted) throw fault;
     throw new Failure('offline', 'The agent does not answer.');
@@ -47,7 +50,7 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
 /** A proxy that answers with a page of its own is as good as no agent. */
 function read(text) {
   try {
-    return JSON.parse(text);
+    return parse(text);
   } catch {
     throw new Failure('offline', 'What answers is not the agent.');
   }

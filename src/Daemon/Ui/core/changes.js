@@ -1,4 +1,6 @@
 // What was changed in this tab. Each change can be taken back as long as nobody went on from it.
+import { catchUp } from './watch.js';
+
 const listeners = new Set();
 const tell = () => [...listeners].forEach(listener => listener());
 
@@ -18,9 +20,12 @@ export function changed(words, undo) {
 export async function takeBack(change) {
   if (change.state !== 'done') return;
   change.state = 'going';
+  change.fault = undefined;
   tell();
   try {
-    change.state = await change.undo() ? 'back' : 'late';
+    const isBack = await change.undo();
+    await catchUp();
+    change.state = isBack ? 'back' : 'late';
   } catch (fault) {
     change.state = 'done';
     change.fault = fault.message;

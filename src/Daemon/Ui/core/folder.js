@@ -96,15 +96,15 @@ function firstBehind(items, key) {
 /**
  * Looks for a word in the names of all keys below a folder, or in their values as well. Calls onData(keys, done) as they are found.
  */
-export async function search({ dc, prefix, word, values, signal, onData }) {
+export async function search({ dc, prefix, word, values, signal, onData, most = part }) {
   const found = [];
   let after;
   do {
-    const { data, spent } = await call('internal/ui/keys', { query: { dc, stale: '', prefix, contains: word, in: values ? 'values' : undefined, after, limit: part }, signal });
+    const { data, spent } = await call('internal/ui/keys', { query: { dc, stale: '', prefix, contains: word, in: values ? 'values' : undefined, after, limit: most - found.length }, signal });
     for (const key of data.Keys) found.push({ key, name: key.slice(prefix.length), folder: false });
     after = data.Next;
-    onData([...found], after === null || found.length >= part);
+    onData([...found], after === null || found.length >= most);
     // The server has others to serve.
     await sleep(40 + spent, signal);
-  } while (after !== null && found.length < part && !signal.aborted);
+  } while (after !== null && found.length < most && !signal.aborted);
 }

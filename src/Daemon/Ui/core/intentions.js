@@ -1,5 +1,4 @@
 // Which services may call which. An intention is known by the names of both; a star stands for all others.
-import { call } from './api.js';
 import { link } from './place.js';
 
 const decode = part => { try { return decodeURIComponent(part); } catch { return part; } };
@@ -12,27 +11,14 @@ export function namesOf(id = '') {
   return destination && !rest.length ? { source, destination } : null;
 }
 
+/** Permissions without what differs between those that were typed and those that were stored: order, spelling, what is empty. */
+function plain(name, value) {
+  if (Array.isArray(value)) return name === 'methods' ? value.map(method => String(method).toUpperCase()) : value;
+  if (!value || typeof value !== 'object') return value;
+  return Object.fromEntries(Object.entries(value).filter(([, part]) => part && part.length !== 0).map(([key, part]) => [key.toLowerCase().replaceAll('_', ''), part]).sort());
+}
+
 /** What people decide about; who made it and when does not count. */
-const meaning = one => one && JSON.stringify([one.Permissions?.length ? one.Permissions : one.Action, one.Description ?? '']);
+const meaning = one => one && JSON.stringify([one.Permissions?.length ? one.Permissions : one.Action, one.Description ?? ''], plain);
 export const isSame = (one, other) => meaning(one) === meaning(other);
 export const isOf = (one, { source, destination }) => one.SourceName === source && one.DestinationName === destination;
-
-async function read(dc, names) {
-  const { data } = await call('connect/intentions/match', { query: { dc, by: 'destination', name: names.destination } });
-  return Object.values(data)[0]?.find(one => isOf(one, names)) ?? null;
-}
-
-/**
- * Writes an intention, or removes it when `wanted` is null. Resolves to null when it is not any more what was `seen`, otherwise to what
- * takes the change back.
- */
-export async function change(dc, names, seen, wanted) {
-  if (!isSame(await read(dc, names), seen)) return null;
-  const query = { dc, ...names };
-  if (wanted) await call('connect/intentions/exact', { method: 'PUT', query, body: JSON.stringify(content(wanted)) });
-  else await call('connect/intentions/exact', { method: 'DELETE', query });
-  const made = wanted && await read(dc, names);
-  return async () => await change(dc, names, made, seen) !== null;
-}
-
-const content = ({ Action, Permissions, Description }) => ({ ...(Permissions?.length ? { Permissions } : { Action }), Description });

@@ -1,12 +1,13 @@
 // Whether the agent answers and the cluster has a leader. Lists are read from whichever server is at hand, so they do not tell.
 import { call } from './api.js';
 
-const every = 15_000;
+const every = 15_000, withoutLeader = 2_000;
 const listeners = new Set();
-let felt = 0;
+const tell = () => [...listeners].forEach(listener => listener());
+let felt = 0, again = () => {};
 
-/** state: empty when all is well, else offline or leaderless */
-export const pulse = { state: '', since: 0, get writes() { return !this.state; } };
+/** state: empty when all is well, else offline or leaderless. refusal: why the agent, which answers, does not renew what is shown. */
+export const pulse = { state: '', since: 0, refusal: null, get writes() { return !this.state; } };
 
 export function onPulse(listener, signal) {
   listeners.add(listener);
@@ -19,7 +20,14 @@ export function feel({ live, leader }) {
   const state = !live ? 'offline' : !leader ? 'leaderless' : '';
   if (state === pulse.state) return;
   Object.assign(pulse, { state, since: Date.now() });
-  [...listeners].forEach(listener => listener());
+  again();
+  tell();
+}
+
+export function feelRefusal(fault) {
+  if (fault?.message === pulse.refusal?.message) return;
+  pulse.refusal = fault;
+  tell();
 }
 
 async function beat(datacenter) {
@@ -33,6 +41,10 @@ async function beat(datacenter) {
 
 /** @param datacenter → the one that is looked at */
 export function startBeating(datacenter) {
-  beat(datacenter);
-  setInterval(beat, every, datacenter);
+  let timer;
+  again = () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => beat(datacenter).then(again), pulse.state === 'leaderless' ? withoutLeader : every);
+  };
+  beat(datacenter).then(again);
 }

@@ -1,6 +1,7 @@
 // Reading and changing keys. Every write names the index that was read: it is refused when somebody else was faster, and tells
 // the new index, so that it can be taken back. Transactions also reach keys that no address can name (a//b, ./c).
 import { Failure, call, path } from './api.js';
+import { stringify } from './json.js';
 import { pulse } from './pulse.js';
 
 /** The most operations that a transaction takes, and the most bytes that are safe in one. */
@@ -33,7 +34,7 @@ export const valueOf = (text, ends = '\n') => encode(new TextEncoder().encode(en
 
 /** Resolves to what came of each operation, or to null when one of them was refused because something had changed. */
 async function transact(dc, operations, signal) {
-  const reply = await call('txn', { method: 'PUT', query: { dc }, signal, body: JSON.stringify(operations.map(KV => ({ KV }))) });
+  const reply = await call('txn', { method: 'PUT', query: { dc }, signal, body: stringify(operations.map(KV => ({ KV }))) });
   if (reply.status !== 409) return (reply.data.Results ?? []).map(result => result.KV);
   const refusal = reply.data.Errors?.find(({ What }) => !/(doesn't exist|index is stale)$/.test(What));
   if (refusal) throw new Failure(refusal.What.includes('Permission denied') ? 'denied' : 'refused', refusal.What, 409);
@@ -59,7 +60,10 @@ export async function write(dc, key, value, flags, index) {
   if (value.length < mostBytes) return (await transact(dc, [{ Verb: 'cas', Key: key, Value: value, Flags: flags, Index: index }]))?.[0] ?? null;
   const body = Uint8Array.from(atob(value), letter => letter.charCodeAt(0));
   const reply = await call(keyPath(key), { method: 'PUT', query: { dc, cas: index, flags }, body });
-  return reply.data ? await read(dc, key) : null;
+  if (!reply.data) return null;
+  // This way tells no index. That of a later change by somebody else must not pass for ours: one that is long past takes its place.
+  const now = await read(dc, key);
+  return now?.Value === value ? now : { Key: key, Flags: flags, ModifyIndex: 1 };
 }
 
 export const remove = async (dc, key, index) => await transact(dc, [{ Verb: 'delete-cas', Key: key, Index: index }]) !== null;

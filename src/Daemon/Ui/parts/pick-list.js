@@ -20,7 +20,8 @@ export function picks({ label, chosen, names, free = false, hint, onChange }) {
     h('legend', {}, label),
     chosen.map(name => h('span', { key: name, class: 'tag' }, name, h('button', { type: 'button', class: 'plain', 'aria-label': `Take out ${name}`, onclick: () => onChange(chosen.filter(other => other !== name)) }, '×'))),
     h('input', {
-      list: id, 'aria-label': `Add to ${label.toLowerCase()}`, placeholder: 'Add', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', onchange: add,
+      key: ' add', list: id, 'aria-label': `Add to ${label.toLowerCase()}`, placeholder: 'Add', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', onchange: add,
+      oninput: event => event.target.setCustomValidity(''),
       onkeydown: event => { if (event.key === 'Enter') { event.preventDefault(); add(event); } },
     }),
     h('datalist', { id }, names.filter(name => !chosen.includes(name)).map(name => h('option', { value: name }))),

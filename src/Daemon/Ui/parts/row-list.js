@@ -9,7 +9,6 @@ const tallest = 10_000_000;
 
 class RowList extends HTMLElement {
   #items = [];
-  #places = new Map();
   #current = -1;
   #frame = 0;
   #resting = 0;
@@ -78,21 +77,22 @@ class RowList extends HTMLElement {
       const height = this.#height, first = Math.floor(this.#top / height);
       const anchor = this.scrollTop > 0 ? this.#items[first] : undefined, current = this.#items[this.#current];
       this.#items = items;
-      this.#places = new Map(items.map((item, place) => [this.keyOf(item), place]));
-      this.#current = current === undefined ? -1 : this.#places.get(this.keyOf(current)) ?? -1;
+      this.#current = current === undefined ? -1 : this.#placeOf(this.keyOf(current));
       this.#stretch();
       // What was on top stays on top, whatever came or went above it.
-      const now = anchor === undefined ? undefined : this.#places.get(this.keyOf(anchor));
-      if (now !== undefined) this.#top += (now - first) * height;
+      const now = anchor === undefined ? -1 : this.#placeOf(this.keyOf(anchor));
+      if (now >= 0) this.#top += (now - first) * height;
     }
     if (this.#opened) {
       this.#opened = false;
-      this.#current = this.#places.get(this.#chosen) ?? -1;
+      this.#current = this.#placeOf(this.#chosen);
       this.#reveal();
     }
     this.#rule();
     this.#draw();
   }
+
+  #placeOf(key) { return this.#items.findIndex(item => this.keyOf(item) === key); }
 
   #reveal() {
     const height = this.#height, row = this.#current * height;

@@ -31,7 +31,8 @@ const field = (label, value, onChange, more = {}) => h('label', {}, h('span', {}
 function grantFields(dc, item, names, set, hasRoles) {
   const pick = (label, key, all, nameOf, make, hint) => {
     const now = item[key] ?? [];
-    return picks({ label, names: all, chosen: now.map(nameOf), hint, onChange: chosen => set({ [key]: chosen.map(name => now.find(each => nameOf(each) === name) ?? make(name)) }) });
+    // An identity is given before its service or node can register.
+    return picks({ label, names: all, free: key.endsWith('Identities'), chosen: now.map(nameOf), hint, onChange: chosen => set({ [key]: chosen.map(name => now.find(each => nameOf(each) === name) ?? make(name)) }) });
   };
   const named = (label, key, all) => pick(label, key, all.map(each => each.Name), each => each.Name, name => ({ ID: all.find(each => each.Name === name).ID, Name: name }));
   return [
@@ -65,7 +66,7 @@ export const forms = {
       field('Name', item.Name, Name => set({ Name }), { required: true }),
       field('Description', item.Description, Description => set({ Description })),
       item.ID !== builtIn && [
-        field('Datacenters', (item.Datacenters ?? []).join(', '), text => set({ Datacenters: text.split(/[\s,]+/).filter(Boolean) }), { placeholder: 'all' }),
+        field('Datacenters', item.typedPlaces ?? (item.Datacenters ?? []).join(', '), text => set({ typedPlaces: text, Datacenters: text.split(/[\s,]+/).filter(Boolean) }), { placeholder: 'all' }),
         h('label', {}, h('span', {}, 'Rules'), h('textarea', { value: item.Rules ?? '', name: 'Rules', spellcheck: 'false', placeholder: 'key_prefix "config/" {\n  policy = "read"\n}', oninput: event => set({ Rules: event.target.value }) })),
         before && before.Rules !== item.Rules && [h('h3', {}, 'What saving changes'), diff(before.Rules, item.Rules)]]],
     // The built-in one is refused when datacenters are named at all.

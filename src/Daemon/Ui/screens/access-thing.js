@@ -1,6 +1,6 @@
 // One token, policy or role: what it is, who has it, what it allows; changed only on request, and never under somebody else's hands.
 import { h, render } from '../core/view.js';
-import { bare, erase, kinds, readOne, save, secretOf, users } from '../core/access.js';
+import { bare, erase, isGone, kinds, save, secretOf, users } from '../core/access.js';
 import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
 import { draftOf, dropDraft, keepDraft } from '../core/drafts.js';
@@ -8,7 +8,8 @@ import { bind } from '../core/keys.js';
 import { go, link } from '../core/place.js';
 import { onPulse } from '../core/pulse.js';
 import { authorize, onRights, writing } from '../core/rights.js';
-import { watch } from '../core/watch.js';
+import { turns } from '../core/turns.js';
+import { catchUp, watch } from '../core/watch.js';
 import { list, many } from '../core/words.js';
 import { confirm, openDialog } from '../parts/dialog.js';
 import { notice } from '../parts/notice.js';
@@ -17,13 +18,14 @@ import { forms, loadNames } from './access-forms.js';
 
 export function show(host, { dc, signal, kind, name, id }) {
   const isNew = id === 'create', form = forms[name], place = `${dc} ${name}`, all = link(dc, 'acls', name);
-  let item = null, theirs = null, fault = null, trouble = '', busy = false, names = { policies: [], roles: [], services: [], nodes: [] }, having = null;
+  let item = null, fault = null, trouble = '', busy = false, names = { policies: [], roles: [], services: [], nodes: [] }, having = null;
   const rights = name === 'tokens' && rightsTable({ draw, ask: async questions => authorize(dc, questions, { as: await secretOf(dc, id), signal }) });
 
   // Drafts are texts; what they began as tells whether somebody was faster.
   const draft = () => { const kept = draftOf(place, id); return kept && JSON.parse(kept.text); };
   const begun = () => draftOf(place, id)?.entry.item ?? null;
   const keep = (now, from) => keepDraft(place, id, { text: JSON.stringify(now), entry: { item: from, text: JSON.stringify(from ?? {}) } });
+  const isLate = () => !busy && !!item && !!begun() && item.ModifyIndex !== begun().ModifyIndex;
   const set = part => { keep({ ...draft(), ...part }, begun()); draw(); };
 
   async function edit() {
@@ -43,34 +45,36 @@ export function show(host, { dc, signal, kind, name, id }) {
   async function submit(event) {
     event?.preventDefault();
     const now = draft(), before = begun();
-    if (!now || busy || theirs || writing(dc, 'acl').disabled) return;
+    if (!now || busy || isLate() || writing(dc, 'acl').disabled) return;
     busy = true;
     trouble = '';
     draw();
     try {
       const saved = await save(dc, kind, form.body(now, before), before);
-      busy = false;
-      if (!saved) return await look();
+      await catchUp();
+      if (!saved) return changed(`${kind.nameOf(before)} was ${item ? 'changed' : 'deleted'} meanwhile: nothing was saved`);
       dropDraft(place, id);
-      item = saved;
-      const title = kind.nameOf(saved);
-      changed(`${before ? 'Saved' : 'Made'} ${kind.one} ${title}`, async () => before ? !!await save(dc, kind, form.body(before, before), saved) : (await erase(dc, kind, saved[kind.id]), true));
-      if (isNew) return go(link(dc, 'acls', name, saved[kind.id]), { replace: true });
+      changed(`${before ? 'Saved' : 'Made'} ${kind.one} ${kind.nameOf(saved)}`, async () => before ? !!await save(dc, kind, form.body(before, before), saved) : erase(dc, kind, saved));
+      if (isNew) moveOn(link(dc, 'acls', name, saved[kind.id]), { replace: true });
     } catch (problem) {
-      busy = false;
       trouble = problem.message;
+    } finally {
+      busy = false;
+      draw();
     }
-    draw();
   }
 
+  /** Unless the user has gone elsewhere meanwhile. */
+  const moveOn = (to, how) => signal.aborted || go(to, how);
+
   async function remove() {
-    const title = kind.nameOf(item), held = having?.flat().length;
-    const words = name === 'tokens' ? 'Whoever uses it can do nothing any more.' : held ? `${many(held, 'token or role', 'tokens and roles')} ${held === 1 ? 'has' : 'have'} it and will lose what it grants.` : 'Nothing uses it.';
-    if (!await confirm({ title: `Delete ${kind.one} ${title}?`, words: `${words} This cannot be taken back.`, action: 'Delete' })) return;
+    const seen = item, title = kind.nameOf(seen), held = having?.flat().length;
+    const words = name === 'tokens' ? 'Whoever uses it can do nothing any more.' : held ? `${many(held, 'token or role', 'tokens and roles')} ${held === 1 ? 'has' : 'have'} it and will lose what it grants.` : having ? 'Nothing uses it.' : 'Whoever has it will lose what it grants.';
+    if (!await confirm({ title: `Delete ${kind.one} ${title} in ${dc}?`, words: `${words} This cannot be taken back.`, action: 'Delete' })) return;
     try {
-      await erase(dc, kind, id);
+      if (!await erase(dc, kind, seen)) return changed(`${title} was changed meanwhile: nothing was deleted`);
       changed(`Deleted ${kind.one} ${title}`);
-      go(all, { replace: true });
+      moveOn(all, { replace: true });
     } catch (problem) {
       changed(`${title} was not deleted: ${problem.message}`);
     }
@@ -94,17 +98,15 @@ export function show(host, { dc, signal, kind, name, id }) {
   async function duplicate() {
     try {
       const twin = bare((await call(`acl/token/${path(id)}/clone`, { method: 'PUT', query: { dc }, body: '{}' })).data);
-      changed(`Made another ${kind.nameOf(twin)}`, async () => { await erase(dc, kind, twin.AccessorID); return true; });
-      go(link(dc, 'acls', name, twin.AccessorID));
+      changed(`Made another ${kind.nameOf(twin)}`, () => erase(dc, kind, twin));
+      moveOn(link(dc, 'acls', name, twin.AccessorID));
     } catch (problem) {
       changed(`It was not duplicated: ${problem.message}`);
     }
   }
 
   function rebase() {
-    keep(draft(), theirs);
-    item = theirs;
-    theirs = null;
+    keep(draft(), item);
     draw();
   }
 
@@ -118,11 +120,11 @@ export function show(host, { dc, signal, kind, name, id }) {
   }
 
   const editor = (now, able) => h('form', { key: 'edit', class: 'fields', onsubmit: submit },
-    theirs && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, 'Somebody changed this while you were editing. Saving would undo what they did.'), h('button', { type: 'button', onclick: rebase }, 'I have seen it: save mine')),
-    theirs && form.view(dc, theirs),
-    form.edit(dc, now, names, set, isNew, begun()),
+    isLate() && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, 'Somebody changed this while you were editing. Saving would undo what they did.'), h('button', { type: 'button', onclick: rebase }, 'I have seen it: save mine')),
+    isLate() && form.view(dc, item),
+    h('div', { key: 'fields', class: 'fields', inert: busy }, form.edit(dc, now, names, set, isNew, begun())),
     trouble && h('p', { class: 'fault', role: 'alert' }, trouble),
-    h('footer', {}, h('button', { type: 'button', onclick: leave }, 'Cancel'), h('button', { class: 'main', title: able.title, disabled: able.disabled || busy || !!theirs }, isNew ? 'Make it' : 'Save')));
+    h('footer', {}, h('button', { type: 'button', onclick: leave }, 'Cancel'), h('button', { class: 'main', title: able.title, disabled: able.disabled || busy || isLate() }, isNew ? 'Make it' : 'Save')));
 
   const reader = able => [
     h('div', { key: 'tools', class: 'actions' },
@@ -135,22 +137,6 @@ export function show(host, { dc, signal, kind, name, id }) {
     having && h('section', { key: 'having' }, h('h2', {}, 'Who has it'), having.flat().length ? having.map((some, at) => some.length > 0 && h('p', {}, `${at ? 'Roles' : 'Tokens'}: `, some.length > 12 ? list(some.map(kinds[at ? 'roles' : 'tokens'].nameOf), 12)
       : some.map((each, place) => [place > 0 && ', ', h('a', { href: link(dc, 'acls', at ? 'roles' : 'tokens', each.ID ?? each.AccessorID) }, kinds[at ? 'roles' : 'tokens'].nameOf(each))]))) : h('p', { class: 'soft' }, 'Nobody.'))];
 
-  async function look() {
-    try {
-      take(await readOne(dc, kind, id, signal));
-    } catch (problem) {
-      if (!signal.aborted) { trouble = problem.message; draw(); }
-    }
-  }
-
-  function take(found) {
-    fault = found ? null : { kind: 'missing', message: id };
-    const from = draft() && begun();
-    if (from && found && from.ModifyIndex !== found.ModifyIndex) theirs = found;
-    else item = found;
-    draw();
-  }
-
   bind('e', 'Edit', () => { if (item && !draft() && !writing(dc, 'acl').disabled) edit(); }, signal);
   bind('Ctrl+s', 'Save', () => submit(), signal);
   onPulse(draw, signal);
@@ -158,19 +144,20 @@ export function show(host, { dc, signal, kind, name, id }) {
   if (isNew) return edit();
   draw();
   if (draft()) edit();
+  const turn = turns();
   watch(`${kind.at}/${path(id)}`, {
-    query: { dc }, signal,
+    query: { dc }, signal, isGone,
     async onData(data) {
-      take(bare(data));
+      item = bare(data);
+      fault = null;
+      draw();
       if (!kind.of) return;
-      having = await users(dc, kind, id, signal).catch(() => null);
-      if (!signal.aborted) draw();
+      const counts = turn(), found = await users(dc, kind, id, signal).catch(() => null);
+      if (counts()) { having = found; draw(); }
     },
-    // What is read and does not exist is refused like an unknown token.
     onFault(now) {
-      const isGone = now.kind === 'missing' || now.message === 'ACL not found';
-      if (isGone) item = null;
-      if (!item) { fault = isGone ? { kind: 'missing', message: id } : now; draw(); }
+      if (isGone(now)) item = null;
+      if (!item) { fault = isGone(now) ? { kind: 'missing', message: id } : now; draw(); }
     },
   });
 }

@@ -17,7 +17,10 @@ export async function show(host, context) {
   const { dc, signal, names, before } = context, name = names[2] || 'tokens', kind = kinds[name];
   if (!settings.acl) return render(host, off());
   if (!kind) return render(host, notice('missing', name, { action: h('a', { href: link(dc, 'acls', 'tokens') }, 'Tokens') }));
-  if (names[3]) return (await import(name === 'auth-methods' ? './auth-method.js' : './access-thing.js')).show(host, { ...context, kind, name, id: names[3] });
+  if (names[3]) {
+    const screen = await import(name === 'auth-methods' ? './auth-method.js' : './access-thing.js');
+    return signal.aborted || screen.show(host, { ...context, kind, name, id: names[3] });
+  }
   let all = null, fault = null, text = here().query.get('filter') ?? '', last = {};
 
   function select() {

@@ -1,26 +1,28 @@
 // Goes to any service, node or key by a part of its name.
 import { h } from '../core/view.js';
 import { call } from '../core/api.js';
+import { search } from '../core/folder.js';
 import { go, keyLink, link } from '../core/place.js';
+import { sleep } from '../core/watch.js';
 import { openDialog } from '../parts/dialog.js';
 
 const most = 8, rest = 150;
 
 export function find(dc) {
-  let text = '', services = [], nodes = [], keys = [], current = 0, timer, redrawAll = () => {};
+  let text = '', services = [], nodes = [], keys = [], current = 0, searching = new AbortController(), nothing = '', redrawAll = () => {};
   const names = async (at, query, name) => (await call(at, { query: { dc, ...query } }).catch(() => null))?.data.map(item => item[name]) ?? [];
   names('catalog/nodes', {}, 'Node').then(all => { nodes = all; redrawAll(); });
   call('catalog/services', { query: { dc } }).then(reply => { services = Object.keys(reply.data); redrawAll(); }, () => {});
 
-  function lookForKeys() {
-    clearTimeout(timer);
-    const word = text;
-    timer = setTimeout(async () => {
-      const reply = word && await call('internal/ui/keys', { query: { dc, contains: word, limit: most } }).catch(() => null);
-      if (word !== text) return;
-      keys = reply?.data?.Keys ?? [];
-      redrawAll();
-    }, rest);
+  async function lookForKeys() {
+    searching.abort();
+    const { signal } = searching = new AbortController();
+    const take = (found, words) => { if (!signal.aborted) { keys = found; nothing = words; redrawAll(); } };
+    take(matching(keys), 'Searching');
+    await sleep(rest, signal);
+    if (!text || signal.aborted) return;
+    await search({ dc, prefix: '', word: text, most, signal, onData: (found, done) => take(found.map(item => item.key), done ? 'Nothing of that name' : 'Searching') })
+      .catch(fault => take([], `No service or node of that name. Keys could not be searched: ${fault.message}`));
   }
 
   /** Names that begin with the text come first. */
@@ -50,10 +52,10 @@ export function find(dc) {
     return [
       h('input', {
         type: 'search', value: text, placeholder: 'Service, node or key', 'aria-label': 'Go to', role: 'combobox', 'aria-expanded': String(found.length > 0), 'aria-controls': 'found', 'aria-activedescendant': found.length ? `found-${current}` : null,
-        autocomplete: 'off', spellcheck: 'false', oninput: event => { text = event.target.value; current = 0; lookForKeys(); redraw(); }, onkeydown: press,
+        autocomplete: 'off', spellcheck: 'false', oninput: event => { text = event.target.value; current = 0; lookForKeys(); }, onkeydown: press,
       }),
       h('ul', { id: 'found', role: 'listbox', 'aria-label': 'Found' }, found.map(([kind, name], at) => h('li', { id: `found-${at}`, role: 'option', 'aria-selected': String(at === current), onclick: () => open(at) }, h('span', { class: 'name' }, name), h('span', { class: 'soft' }, kind)))),
-      text && !found.length && h('p', { class: 'soft' }, 'Nothing of that name'),
+      text && !found.length && h('p', { class: 'soft' }, nothing),
     ];
-  });
+  }).finally(() => searching.abort());
 }

@@ -4,6 +4,7 @@ import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
+import { turns } from '../core/turns.js';
 import { watch } from '../core/watch.js';
 import { go, link } from '../core/place.js';
 import { addressOf, checkList, facts, stateOf } from '../parts/checks.js';
@@ -15,6 +16,7 @@ export function show(host, { dc, signal, names }) {
   const [, , name, , node, id] = names;
   let part = names[6];
   let item = null, proxies = [], fault = null, found = false;
+  const turn = turns();
 
   function draw() {
     if (!item) {
@@ -64,10 +66,12 @@ export function show(host, { dc, signal, names }) {
       return changed(`${id} was not removed: ${problem.message}`);
     }
     changed(`Removed ${id} on ${node}`, () => register(before));
-    go(link(dc, 'services', name), { replace: true });
+    if (!signal.aborted) go(link(dc, 'services', name), { replace: true });
   }
 
+  /** Not over one that has registered since. */
   async function register({ Node, Service, Checks }) {
+    if (Object.hasOwn((await call(`catalog/node/${path(node)}`, { query: { dc } })).data?.Services ?? {}, id)) return false;
     const body = { Datacenter: dc, ID: Node.ID, Node: Node.Node, Address: Node.Address, TaggedAddresses: Node.TaggedAddresses, NodeMeta: Node.Meta, SkipNodeUpdate: true, Service, Checks: Checks.filter(check => check.ServiceID) };
     await call('catalog/register', { method: 'PUT', body: JSON.stringify(body) });
     return true;
@@ -83,8 +87,8 @@ export function show(host, { dc, signal, names }) {
       found = true;
       draw();
       if (!item || item.Service.Kind) return;
-      proxies = (await call(`catalog/connect/${path(name)}`, { query: { dc }, signal }).catch(() => null))?.data ?? [];
-      if (!signal.aborted && proxies.length) draw();
+      const counts = turn(), now = (await call(`catalog/connect/${path(name)}`, { query: { dc }, signal }).catch(() => null))?.data ?? [];
+      if (counts()) { proxies = now; draw(); }
     },
     onFault(now) { if (!item) { fault = now; draw(); } },
   });

@@ -2,10 +2,11 @@
 import { h } from '../core/view.js';
 import { call } from '../core/api.js';
 import { changed } from '../core/changes.js';
-import { change, intentionLink, isOf, isSame } from '../core/intentions.js';
+import { change } from '../core/intention-store.js';
+import { intentionLink, isOf, isSame } from '../core/intentions.js';
 import { go, link } from '../core/place.js';
 import { writing } from '../core/rights.js';
-import { sleep } from '../core/watch.js';
+import { catchUp, sleep } from '../core/watch.js';
 import { facts } from '../parts/checks.js';
 import { notice } from '../parts/notice.js';
 import { requests, sentence, words } from '../parts/rule.js';
@@ -14,16 +15,9 @@ const example = '[\n  { "Action": "allow", "HTTP": { "PathPrefix": "/public", "M
 
 /** @param all gives the intentions as they are now, or null while nobody knows */
 export function intention({ dc, signal, draw, all }) {
-  let names = null, creating = false, draft = null, verdict = '', services = null, asking = new AbortController(), written = null;
+  let names = null, creating = false, draft = null, verdict = '', services = null, asking = new AbortController(), busy = false;
 
-  /** What was written counts until the list tells something else than before. */
-  function now() {
-    const listed = all()?.find(each => isOf(each, names)) ?? null;
-    if (written && isOf(written.one, names) && isSame(listed, written.seen)) return written.one;
-    written = null;
-    return listed;
-  }
-
+  const now = () => all()?.find(each => isOf(each, names)) ?? null;
   const begin = (from, one) => ({ ...from, seen: one, action: one?.Permissions?.length ? 'some' : one?.Action ?? 'allow', description: one?.Description ?? '', rules: one?.Permissions ? JSON.stringify(one.Permissions, null, 2) : example });
 
   function show(wanted, isNew) {
@@ -58,43 +52,49 @@ export function intention({ dc, signal, draw, all }) {
     draw();
   }
 
-  /** The draft as the agent wants it; null while its text is not JSON. */
+  /** The draft as the agent wants it; null while its text is no list in JSON. */
   function wanted() {
     const { source, destination, action, description, rules } = draft;
     const one = { SourceName: source, DestinationName: destination, Description: description };
     if (action !== 'some') return { ...one, Action: action };
     try {
-      return { ...one, Permissions: JSON.parse(rules) };
+      const Permissions = JSON.parse(rules);
+      return Array.isArray(Permissions) && Permissions.length ? { ...one, Permissions } : null;
     } catch {
       return null;
     }
   }
 
-  async function save(event) {
-    event?.preventDefault();
+  function save(event) {
+    event.preventDefault();
     const { source, destination, seen } = draft, one = wanted();
-    if (await run({ source, destination }, seen, one, `Saved: ${words(one)}`)) {
-      written = { one, seen };
-      draft = null;
-      go(intentionLink(dc, source, destination), { replace: true });
-    }
+    run({ source, destination }, seen, one, `Saved: ${words(one)}`, intentionLink(dc, source, destination));
   }
 
-  async function remove() {
-    if (await run(names, now(), null, `Removed: ${words(now())}`)) go(link(dc, 'intentions'), { replace: true });
-  }
+  const remove = () => run(names, now(), null, `Removed: ${words(now())}`, link(dc, 'intentions'));
 
-  async function run(which, seen, one, done) {
+  /** @param next where to go afterwards, unless the user has gone elsewhere */
+  async function run(which, seen, one, done, next) {
+    const from = names;
+    busy = true;
+    draw();
     try {
       const undo = await change(dc, which, seen, one);
-      if (undo) changed(done, undo);
-      else changed(seen ? 'Somebody changed this intention meanwhile: nothing was saved' : 'There is an intention for these two already');
-      return !!undo;
+      await catchUp();
+      if (!undo) return changed(seen ? 'Somebody changed this intention meanwhile: nothing was saved' : 'There is an intention for these two already');
+      changed(done, undo);
+      if (signal.aborted || names !== from) return;
+      draft = null;
+      go(next, { replace: true });
     } catch (problem) {
       changed(`Nothing was changed: ${problem.message}`);
-      return false;
+    } finally {
+      busy = false;
+      draw();
     }
   }
+
+  const able = destination => busy ? { disabled: true } : writing(dc, 'intention', destination);
 
   function view() {
     if (draft) return form();
@@ -103,7 +103,7 @@ export function intention({ dc, signal, draw, all }) {
     const others = one.Meta?.['external-source'];
     return h('section', { key: 'one', class: 'value' },
       h('header', {}, back(), h('h2', {}, sentence(one)),
-        h('button', { ...writing(dc, 'intention', one.DestinationName), onclick: edit }, 'Edit'), h('button', { class: 'plain', ...writing(dc, 'intention', one.DestinationName), onclick: remove }, 'Delete')),
+        h('button', { ...able(one.DestinationName), onclick: edit }, 'Edit'), h('button', { class: 'plain', ...able(one.DestinationName), onclick: remove }, 'Delete')),
       others && h('p', {}, `It is managed by ${others}, which may undo what you change here.`),
       one.Permissions?.length > 0 && [h('p', { class: 'soft' }, 'The first line that fits a request counts. Whatever fits none is refused.'),
         h('ol', { class: 'ways' }, one.Permissions.map(each => h('li', {}, h('b', {}, each.Action === 'allow' ? 'Allowed' : 'Refused'), ` ${requests(each.HTTP)}`)))],
@@ -114,25 +114,29 @@ export function intention({ dc, signal, draw, all }) {
   const service = name => name === '*' ? 'all services without an intention of their own' : h('a', { href: link(dc, 'services', name) }, name);
   const back = () => h('a', { class: 'back', href: link(dc, 'intentions') }, 'Back');
 
+  /** A few names for each field: thousands would be drawn again with each letter. */
+  const offered = () => [...new Set([draft.source, draft.destination].flatMap(typed => (services ?? []).filter(name => name.includes(typed)).slice(0, 50)))];
+
   function form() {
-    const one = wanted(), may = writing(dc, 'intention', draft.destination), theirs = creating ? null : now(), late = !creating && !isSame(theirs, draft.seen);
+    const one = wanted(), may = able(draft.destination), theirs = creating ? null : now(), late = !creating && !busy && !isSame(theirs, draft.seen);
     const side = (name, title) => h('input', { name, 'aria-label': title, value: draft[name], required: true, placeholder: `${title}, * for all`, list: 'service-names', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', readonly: !creating, oninput: event => set({ [name]: event.target.value.trim() }) });
-    return h('form', { key: 'form', class: 'value', onsubmit: save },
-      h('header', {}, back(), h('h2', {}, creating ? 'New intention' : ['Change: ', sentence(draft.seen)])),
+    return h('form', { key: 'form', class: 'value', inert: busy, onsubmit: save },
+      h('header', {}, back(), h('h2', {}, !draft.seen ? 'New intention' : ['Change: ', sentence(draft.seen)])),
       late && h('section', { class: 'theirs' }, h('p', {}, 'Somebody changed this intention while you were editing: ', theirs ? sentence(theirs) : 'it is gone', '.'), h('button', { type: 'button', onclick: () => set({ seen: theirs }) }, 'Go on with mine')),
       h('div', { class: 'saying' }, side('source', 'Source'),
         h('select', { 'aria-label': 'What it may', value: draft.action, onchange: event => set({ action: event.target.value }) }, h('option', { value: 'allow' }, 'may call'), h('option', { value: 'deny' }, 'may not call'), h('option', { value: 'some' }, 'may send some requests to')),
         side('destination', 'Destination')),
-      creating && h('datalist', { id: 'service-names' }, (services ?? []).map(name => h('option', { value: name }))),
+      creating && h('datalist', { id: 'service-names' }, offered().map(name => h('option', { value: name }))),
       verdict && h('p', { class: 'soft' }, verdict),
       draft.action === 'some' && h('label', {}, h('span', { class: 'soft' }, 'Permissions as JSON; the first that fits counts. The destination has to speak HTTP.'), h('textarea', { name: 'rules', value: draft.rules, spellcheck: 'false', oninput: event => set({ rules: event.target.value }) })),
+      !one && h('p', { class: 'fault' }, 'The permissions have to be a list in JSON, with at least one in it.'),
       h('label', {}, h('span', { class: 'soft' }, 'Description'), h('input', { name: 'description', value: draft.description, maxlength: 512, oninput: event => set({ description: event.target.value }) })),
       h('footer', {}, !creating && h('button', { type: 'button', class: 'plain', onclick: () => { draft = null; draw(); } }, 'Cancel'),
         h('button', { class: 'main', title: may.title, disabled: may.disabled || !one || late || isSame(one, draft.seen) }, 'Save')));
   }
 
   function edit() {
-    if (!names || draft || !now()) return;
+    if (!names || draft || !now() || able(names.destination).disabled) return;
     draft = begin(names, now());
     draw();
   }

@@ -1,6 +1,7 @@
 // Many keys at once: saved to a file, read from one, deleted. Each is changed only as it was seen.
 import { h } from '../core/view.js';
 import { changed } from '../core/changes.js';
+import { parse, stringify } from '../core/json.js';
 import { changeAll, read, readTree } from '../core/store.js';
 import { list, many } from '../core/words.js';
 import { confirm, openDialog } from '../parts/dialog.js';
@@ -18,7 +19,7 @@ async function entriesOf(dc, keys) {
 /** The format of "kv export". */
 function exported(entries, name) {
   const all = entries.map(({ Key, Flags, Value }) => ({ key: Key, flags: Flags, value: Value ?? '' }));
-  download(`${name.replaceAll('/', '-').replace(/-$/, '') || 'keys'}.json`, [`${JSON.stringify(all, null, '\t')}\n`], 'application/json');
+  download(`${name.replaceAll('/', '-').replace(/-$/, '') || 'keys'}.json`, [`${stringify(all, '\t')}\n`], 'application/json');
 }
 
 export async function exportKeys(dc, keys, folder) {
@@ -50,7 +51,7 @@ export async function deleteKeys(dc, keys, folder) {
 export async function importKeys(dc, file) {
   let wanted;
   try {
-    wanted = JSON.parse(await file.text()).map(({ key, flags, value }) => ({ Key: key, Flags: flags ?? 0, Value: value ?? '' }));
+    wanted = parse(await file.text()).map(({ key, flags, value }) => ({ Key: key, Flags: flags ?? 0, Value: value ?? '' }));
     if (wanted.some(({ Key, Value }) => typeof Key !== 'string' || !Key || typeof Value !== 'string')) throw new Error('an entry has no key, or a value that is no text');
     wanted.forEach(({ Value }) => atob(Value));
   } catch (fault) {

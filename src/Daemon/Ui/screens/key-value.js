@@ -6,6 +6,8 @@ import { draftOf, dropDraft, keepDraft } from '../core/drafts.js';
 import { go, keyLink } from '../core/place.js';
 import { writing } from '../core/rights.js';
 import { open, read, remove, valueOf, write } from '../core/store.js';
+import { turns } from '../core/turns.js';
+import { catchUp } from '../core/watch.js';
 import { bytes, count } from '../core/words.js';
 import { diff } from '../parts/text-diff.js';
 import { notice } from '../parts/notice.js';
@@ -17,7 +19,8 @@ const folderOf = key => key.slice(0, key.lastIndexOf('/', key.length - 2) + 1);
 
 /** @param draw shows the screen again */
 export function keyValue({ dc, signal, draw }) {
-  let key = null, entry = null, theirs = null, holder = null, fault = null, busy = false;
+  let key = null, entry = null, theirs = null, holder = null, fault = null, busy = null;
+  const turn = turns();
 
   async function show(next) {
     key = next;
@@ -27,7 +30,7 @@ export function keyValue({ dc, signal, draw }) {
 
   /** Reads the key. A text that is being edited stays on what it began as. */
   async function look() {
-    const asked = key;
+    const asked = key, counts = turn();
     let found;
     try {
       found = await read(dc, asked, signal) ?? { Key: asked, gone: true, text: '', bytes: new Uint8Array() };
@@ -35,7 +38,7 @@ export function keyValue({ dc, signal, draw }) {
       if (asked === key && !signal.aborted && !entry) { fault = problem; draw(); }
       return;
     }
-    if (asked !== key || signal.aborted || busy) return;
+    if (asked !== key || signal.aborted || busy === key || !counts()) return;
     fault = null;
     const draft = draftOf(dc, key), base = draft?.entry ?? found;
     entry = (base.ModifyIndex ?? 0) === (found.ModifyIndex ?? 0) ? found : base;
@@ -48,8 +51,10 @@ export function keyValue({ dc, signal, draw }) {
     const session = entry?.Session;
     if (!session) holder = null;
     else if (holder?.ID !== session) {
-      holder = (await call(`session/info/${path(session)}`, { query: { dc }, signal }).catch(() => null))?.data?.[0] ?? { ID: session };
-      if (!signal.aborted) draw();
+      const found = (await call(`session/info/${path(session)}`, { query: { dc }, signal }).catch(() => null))?.data?.[0] ?? { ID: session };
+      if (entry?.Session !== session) return;
+      holder = found;
+      draw();
     }
   }
 
@@ -62,15 +67,19 @@ export function keyValue({ dc, signal, draw }) {
 
   /** Writes, and shows what became of it. Nothing is lost when it fails. */
   async function attempt(change) {
-    busy = true;
+    busy = key;
     draw();
     try {
-      return await change();
+      const result = await change();
+      catchUp();
+      return result;
     } catch (problem) {
-      changed(`${nameOf(key)} was not changed: ${problem.message}`);
+      changed(`${nameOf(busy)} was not changed: ${problem.message}`);
       return undefined;
     } finally {
-      busy = false;
+      busy = null;
+      // What was asked before the write is older than it.
+      turn()();
     }
   }
 
@@ -82,11 +91,12 @@ export function keyValue({ dc, signal, draw }) {
     if (now) {
       // What was typed while it was on its way is the next draft.
       const typed = draftOf(dc, saved)?.text, written = open({ ...now, Value: value });
-      if (typed === draft.text) dropDraft(dc, saved);
+      if (typed === undefined || typed === draft.text) dropDraft(dc, saved);
       else keepDraft(dc, saved, { text: typed, entry: written });
       if (key === saved) entry = written;
       changed(`${before.gone ? 'Created' : 'Saved'} ${nameOf(saved)}`, async () => before.gone ? remove(dc, saved, now.ModifyIndex) : !!await write(dc, saved, before.Value ?? '', flags, now.ModifyIndex));
     }
+    draw();
     if (key === saved) await look();
   }
 
@@ -95,10 +105,10 @@ export function keyValue({ dc, signal, draw }) {
     const gone = await attempt(() => remove(dc, before.Key, before.ModifyIndex));
     if (!gone) {
       if (gone === false) changed(`${nameOf(before.Key)} was changed meanwhile and is still there`);
-      return look();
+      return key === before.Key && look();
     }
     changed(`Deleted ${nameOf(before.Key)}`, async () => !!await write(dc, before.Key, before.Value ?? '', before.Flags, 0));
-    if (key === before.Key) go(keyLink(dc, folderOf(before.Key)));
+    if (key === before.Key && !signal.aborted) go(keyLink(dc, folderOf(before.Key)));
   }
 
   function discard() {
@@ -139,7 +149,7 @@ export function keyValue({ dc, signal, draw }) {
         theirs.text !== null && h('button', { onclick: rebase }, 'Compare my text with theirs')),
       differs && !theirs && h('div', { class: 'changes' }, h('h3', {}, entry.gone ? 'New key' : 'What saving changes'), diff(entry.text ?? '', draft.text)),
       !entry.gone && facts([bytes(entry.bytes.length), entry.ends === '\r\n' && 'Windows line ends, kept', json(draft?.text ?? entry.text), entry.Flags && `flags ${entry.Flags}`,
-        holder && `locked by ${holder.Name || `session ${holder.ID}`}${holder.Node ? ` on ${holder.Node}` : ''}`, `changed at index ${count(entry.ModifyIndex)}`]));
+        entry.Session && holder && `locked by ${holder.Name || `session ${holder.ID}`}${holder.Node ? ` on ${holder.Node}` : ''}`, `changed at index ${count(entry.ModifyIndex)}`]));
   }
 
   return { show, look, view, edit, save, get key() { return key; } };

@@ -7,7 +7,7 @@ import { bind } from '../core/keys.js';
 import { go, here, keyLink, link, note, onMove } from '../core/place.js';
 import { onPulse, pulse } from '../core/pulse.js';
 import { onRights } from '../core/rights.js';
-import { sleep } from '../core/watch.js';
+import { catchUp, sleep } from '../core/watch.js';
 import { count } from '../core/words.js';
 import { empty, none, notice } from '../parts/notice.js';
 import { deleteKeys, exportKeys, importKeys } from './key-bulk.js';
@@ -97,7 +97,7 @@ export function show(host, { dc, signal }) {
       h('a', { class: 'button', href: keyLink(dc, folder, 'create') }, 'New key'),
     ]));
 
-  const work = promise => promise.catch(problem => changed(`That did not work: ${problem.message}`));
+  const work = promise => promise.then(() => { catchUp(); seek(); }).catch(problem => changed(`That did not work: ${problem.message}`));
   async function run(action) {
     await work(action(dc, marked, folder));
     marked = new Set();

@@ -4,6 +4,7 @@ import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
+import { turns } from '../core/turns.js';
 import { watch } from '../core/watch.js';
 import { here, link, onMove } from '../core/place.js';
 import { count } from '../core/words.js';
@@ -18,6 +19,7 @@ import '../parts/row-list.js';
 export function show(host, { dc, signal, names }) {
   const name = names[2], address = link(dc, 'nodes', name);
   let node = null, sessions = null, coordinates = null, fault = null;
+  const turn = turns();
 
   const parts = {
     'health-checks': () => node.Checks.length ? checkList(node.Checks) : h('p', { class: 'soft' }, 'None: nobody knows whether it works.'),
@@ -35,7 +37,7 @@ export function show(host, { dc, signal, names }) {
       tabs('Parts of the node', address, [
         ['health-checks', 'Checks', count(node.Checks.length)], ['service-instances', 'Instances', count(node.Services.length)], ['round-trip-time', 'Round-trip time'],
         ['lock-sessions', 'Sessions', sessions && count(sessions.length)], ['metadata', 'Metadata']], open),
-      open === 'service-instances' ? instances() : h('section', { key: open, class: 'part' }, parts[open]()));
+      open === 'service-instances' ? instances() : h('section', { key: open, class: 'part', tabindex: 0, 'aria-label': open.replaceAll('-', ' ') }, parts[open]()));
   }
 
   function instances() {
@@ -66,8 +68,9 @@ export function show(host, { dc, signal, names }) {
   }
 
   async function more() {
+    const counts = turn();
     const [held, far] = await Promise.allSettled([call(`session/node/${path(name)}`, { query: { dc }, signal }), call('coordinate/nodes', { query: { dc }, signal })]);
-    if (signal.aborted) return;
+    if (signal.aborted || !counts()) return;
     sessions = held.value?.data ?? [];
     coordinates = far.value?.data ?? [];
     if (node) draw();

@@ -4,17 +4,20 @@ import { call, settings } from '../core/api.js';
 import { lookAt } from '../core/cluster.js';
 import { sleep, watch } from '../core/watch.js';
 import { go, link } from '../core/place.js';
+import { onPulse } from '../core/pulse.js';
 import { bytes, count, duration, list, many } from '../core/words.js';
 import { sign, worst } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
 import '../parts/line-plot.js';
 import '../parts/dot-field.js';
 
-const every = 20_000;
+const every = 10_000;
+/** Plots are the dearest part of an idle page. The more they span, the less a new sample shows: they rest a tenth of it, at most this. */
+const longestPlotRest = 60_000;
 const states = ['critical', 'warning', 'passing'];
 
 export function show(host, { dc, signal }) {
-  let all = null, trouble = null, cluster = null, history = [];
+  let all = null, tally = {}, trouble = null, cluster = null, history = [], plotted = null, plotsDue = 0, resting = new AbortController();
 
   function draw() {
     if (!cluster) return render(host, notice('loading'));
@@ -26,14 +29,14 @@ export function show(host, { dc, signal }) {
       h('section', {}, h('h2', {}, 'Services'), services()),
       h('section', {}, h('h2', {}, 'Servers'), table(servers)),
       self && h('section', {}, h('h2', {}, `Raft at ${settings.node}`), h('p', { class: 'soft' }, `${self.state}, term ${self.term}, last entry ${self.last_log_index}, applied ${self.applied_index}, last contact with a leader ${self.last_contact === 'never' ? 'never' : `${duration(self.last_contact)} ago`}.`)),
-      history.length > 1 && h('section', { class: 'plots' }, plots()),
+      plotted && h('section', { class: 'plots' }, plotted),
       members && h('p', { class: 'soft' }, `${many(members.length, 'member')} in the gossip pool${gone.length ? `, ${count(gone.length)} of them failed: ${list(gone.map(member => member.Name))}` : ', all alive'}.`)));
   }
 
   function services() {
     if (!all) return trouble && h('p', { class: 'soft' }, trouble.kind === 'denied' ? 'Your token may not read them: it takes service:read and node:read.' : trouble.message);
     if (!all.length) return h('p', { class: 'soft' }, 'None registered yet.');
-    const tally = Object.groupBy(all, item => item.state), number = state => tally[state]?.length ?? 0;
+    const number = state => tally[state]?.length ?? 0;
     return [
       h('p', { class: 'tally' }, states.map(state => h('a', { href: `${link(dc, 'services')}?status=${state}` }, sign(state, ''), h('b', {}, count(number(state))), ` ${state}`))),
       h('dot-field', { role: 'img', 'aria-label': `${many(all.length, 'service')}: ${states.map(state => `${number(state)} ${state}`).join(', ')}`, items: all, open: item => go(link(dc, 'services', item.Name)) })];
@@ -50,22 +53,35 @@ export function show(host, { dc, signal }) {
 
   async function refresh() {
     while (!signal.aborted) {
+      resting = new AbortController();
       if (!document.hidden) {
-        const [now, past] = await Promise.all([lookAt(dc, signal, cluster ?? {}), call('internal/ui/history', { signal }).catch(() => null)]);
+        const [now, past] = await Promise.all([lookAt(dc, signal, cluster ?? {}), Date.now() >= plotsDue && call('internal/ui/history', { signal }).catch(() => null)]);
         if (signal.aborted) return;
         cluster = now;
-        history = past?.data ?? history;
+        if (past) {
+          history = past.data;
+          plotted = history.length > 1 && plots();
+          plotsDue = Date.now() + Math.min(longestPlotRest, history.length * every / 10);
+        }
         draw();
       }
-      await sleep(every, signal);
+      await sleep(every, resting.signal);
     }
   }
 
+  const wake = () => resting.abort();
+  signal.addEventListener('abort', wake);
+  document.addEventListener('visibilitychange', wake, { signal });
+  onPulse(wake, signal);
   draw();
   refresh().catch(fault => { if (!signal.aborted) throw fault; });
   watch('internal/ui/services', {
     query: { dc, summary: '' }, signal,
-    onData(data) { all = data.filter(item => item.Kind !== 'connect-proxy').map(item => ({ Name: item.Name, state: worst(item) })); draw(); },
+    onData(data) {
+      all = data.filter(item => item.Kind !== 'connect-proxy').map(item => ({ Name: item.Name, state: worst(item) }));
+      tally = Object.groupBy(all, item => item.state);
+      draw();
+    },
     onFault(fault) { if (!all) { trouble = fault; draw(); } },
   });
 }

@@ -1,7 +1,7 @@
 // All services of a datacenter, with trouble easy to find.
 import { h, render } from '../core/view.js';
 import { watch } from '../core/watch.js';
-import { link } from '../core/place.js';
+import { here, link, onMove } from '../core/place.js';
 import { onRights } from '../core/rights.js';
 import { many } from '../core/words.js';
 import { sign, worst } from '../parts/health.js';
@@ -9,30 +9,51 @@ import { filtered } from '../parts/filter.js';
 import { empty, none, notice } from '../parts/notice.js';
 import '../parts/row-list.js';
 
+/** What Consul's addresses narrow the list by, and what a service is in their words. The short answer of the agent does not tell. */
+const narrowings = {
+  kind: item => [item.Kind || 'service', item.ConnectedWithProxy || item.ConnectedWithGateway ? 'in-mesh' : 'not-in-mesh'],
+  source: item => item.ExternalSources ?? [],
+};
+
 export function show(host, { dc, signal, before }) {
-  let all = null, fault = null;
+  let all = null, fault = null, only = null, watching = new AbortController();
   const filter = filtered({ title: 'Services', one: 'service', hint: 'Name or tag', draw, signal });
 
   function draw() {
     if (!all) return render(host, fault ? notice(fault.kind, fault.message, { needs: 'service:read and node:read' }) : notice('loading'));
     const shown = filter.select(all);
-    render(host, filter.head(all), shown.length
+    render(host, filter.head(all), only.length > 0 && h('p', { class: 'below-head' }, `Only ${only.map(([name, values]) => `${name} ${values.join(' or ')}`).join(', ')}.`, h('a', { href: link(dc, 'services') }, 'All services')), shown.length
       ? h('row-list', { class: 'services', 'aria-label': 'Services', items: shown, keyOf: item => item.Name, link: item => link(dc, 'services', item.Name), row, mark: filter.byName ? item => item.state : null, chosen: before })
-      : all.length ? empty('No service matches') : none(dc, 'service', 'No services yet', 'consul-fast services register -name=web -port=80'));
+      : all.length || only.length ? empty('No service matches') : none(dc, 'service', 'No services yet', 'consul-fast services register -name=web -port=80'));
   }
 
-  draw();
+  function follow() {
+    const asked = Object.keys(narrowings).map(name => [name, here().query.get(name)?.split(',')]).filter(([, values]) => values?.[0]);
+    if (JSON.stringify(asked) === JSON.stringify(only)) return;
+    only = asked;
+    all = null;
+    watching.abort();
+    watching = new AbortController();
+    draw();
+    watch('internal/ui/services', {
+      query: { dc, summary: only.length ? undefined : '' }, signal: AbortSignal.any([signal, watching.signal]),
+      onData(data) {
+        // The agent sorts by name. Proxies are shown with their service, not beside it.
+        all = data.filter(item => item.Kind !== 'connect-proxy' && only.every(([name, values]) => narrowings[name](item).some(value => values.includes(value))));
+        for (const item of all) {
+          item.state = worst(item);
+          item.sought = `${item.Name} ${(item.Tags ?? []).join(' ')}`.toLowerCase();
+        }
+        fault = null;
+        draw();
+      },
+      onFault(now) { if (!all) { fault = now; draw(); } },
+    });
+  }
+
   onRights(draw, signal);
-  watch('internal/ui/services', {
-    query: { dc, summary: '' }, signal,
-    onData(data) {
-      // The agent sorts by name. Proxies are shown with their service, not beside it.
-      all = data.filter(item => item.Kind !== 'connect-proxy').map(item => ({ ...item, state: worst(item), sought: `${item.Name} ${(item.Tags ?? []).join(' ')}`.toLowerCase() }));
-      fault = null;
-      draw();
-    },
-    onFault(now) { if (!all) { fault = now; draw(); } },
-  });
+  onMove(follow, signal);
+  follow();
 }
 
 function row(item) {

@@ -1,0 +1,63 @@
+// Changing intentions. Those of one destination are one configuration entry, which is written with compare-and-set wherever the
+// agent has one. Elsewhere only the one intention is written, right after it was looked at.
+import { Failure, call, path } from './api.js';
+import { isOf, isSame } from './intentions.js';
+
+const mostTries = 5;
+const content = ({ Action, Permissions, Description }) => ({ ...(Permissions?.length ? { Permissions } : { Action }), Description });
+
+/**
+ * Writes an intention, or removes it when `wanted` is null. Resolves to null when it is not any more what was `seen`, otherwise to what
+ * takes the change back.
+ */
+export async function change(dc, names, seen, wanted) {
+  let refused;
+  for (let tries = 0; tries < mostTries; tries++) {
+    const all = await read(dc, names.destination), old = all.find(one => isOf(one, names)) ?? null, index = all[0]?.ModifyIndex ?? 0;
+    if (!isSame(old, seen)) return null;
+    // An entry cannot be empty, nor deleted on a condition. An index that is refused and stays is that of a secondary datacenter's copy.
+    const isLast = !wanted && all.length === 1, isCopy = index === refused;
+    if ((all[0] ?? wanted).ID && !wanted?.Permissions?.length) await writeById(dc, old, wanted);
+    else if (isLast || isCopy) await send('connect/intentions/exact', { dc, ...names }, wanted && content(wanted));
+    else if (!await writeEntry(dc, names, index, wanted)) { refused = index; continue; }
+    return async () => await change(dc, names, wanted, old) !== null;
+  }
+  throw new Failure('refused', `Others keep changing the intentions of ${names.destination}.`);
+}
+
+const send = (at, query, body, method = body ? 'PUT' : 'DELETE') => call(at, { method, query, body: body && JSON.stringify(body) });
+
+/** Those of one entry. Each has the entry's indexes. */
+async function read(dc, name) {
+  const { data } = await call('connect/intentions/match', { query: { dc, by: 'destination', name } });
+  const all = (Object.values(data)[0] ?? []).filter(one => one.DestinationName.toLowerCase() === name.toLowerCase());
+  if (all.length && all[0].DestinationName !== name) throw new Failure('refused', `The intentions of ${name} are kept as those of ${all[0].DestinationName}.`);
+  return all;
+}
+
+/** Writing their entry would take the ids, by which tools know them, from all intentions in it. */
+function writeById(dc, old, wanted) {
+  const body = wanted && { SourceName: wanted.SourceName, DestinationName: wanted.DestinationName, ...content(wanted), Meta: (old ?? wanted).Meta };
+  return old ? send(`connect/intentions/${path(old.ID)}`, { dc }, body) : send('connect/intentions', { dc }, body, 'POST');
+}
+
+/** Resolves to false when the entry has changed since `index`. */
+async function writeEntry(dc, { source, destination }, index, wanted) {
+  const entry = index ? await readEntry(dc, destination) : { Kind: 'service-intentions', Name: destination, Meta: wanted.Meta, Sources: [] };
+  if (!entry) return false;
+  const noted = entry.Sources.find(each => Object.keys(each.LegacyMeta ?? {}).length);
+  if (noted) throw new Failure('refused', `Permissions cannot stand beside the metadata of ${noted.Name} → ${destination}.`);
+  const Sources = entry.Sources.map(({ LegacyID, LegacyMeta, LegacyCreateTime, LegacyUpdateTime, ...rest }) => rest);
+  const place = Sources.findIndex(each => each.Name === source);
+  Sources.splice(place < 0 ? Sources.length : place, 1, ...wanted ? [{ Name: source, ...content(wanted) }] : []);
+  return (entry.ModifyIndex ?? 0) === index && (await send('config', { dc, cas: index }, { ...entry, Sources })).data;
+}
+
+async function readEntry(dc, name) {
+  try {
+    return (await call(`config/service-intentions/${path(name)}`, { query: { dc } })).data;
+  } catch (fault) {
+    if (fault.kind === 'missing') return null;
+    throw fault;
+  }
+}
