@@ -25,24 +25,17 @@ internal sealed class InternalUiEndpoint(RpcServices services, AnswerMemory memo
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<NodeInfo>> s_writeNodes =
         ReadAnswers.ListWriter<NodeInfo>(RecordJson.Write);
 
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceSummary>> s_writeServices =
-        ReadAnswers.ListWriter<ServiceSummary>(RecordJson.Write);
-
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceBrief>> s_writeBriefs =
-        ReadAnswers.ListWriter<ServiceBrief>(RecordJson.Write);
-
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<NodeSummary>> s_writeSummaries =
         ReadAnswers.ListWriter<NodeSummary>(RecordJson.Write);
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<HistorySample>> s_writeHistory =
         ReadAnswers.ListWriter<HistorySample>(RecordJson.Write);
 
-    /// <summary>All tabs that look at the services share one answer, which is compressed once.</summary>
-    private readonly ListAnswerCache<CheckServiceNode> _services = new(
-        memory, static (writer, instances) => s_writeServices(writer, ServiceSummaries.Of(instances)), ReadAnswers.SameRows);
+    private readonly ServiceAnswers<ServiceSummary> _services = new(
+        memory, ServiceSummaries.Of, static service => service.Name, RecordJson.Write);
 
-    private readonly ListAnswerCache<CheckServiceNode> _briefs = new(
-        memory, static (writer, instances) => s_writeBriefs(writer, ServiceSummaries.InBrief(instances)), ReadAnswers.SameRows);
+    private readonly ServiceAnswers<ServiceBrief> _briefs = new(
+        memory, static (instances, _) => ServiceSummaries.InBrief(instances), static service => service.Name, RecordJson.Write);
 
     public void Map(RouteTable routes)
     {
@@ -60,10 +53,8 @@ internal sealed class InternalUiEndpoint(RpcServices services, AnswerMemory memo
         RpcResult<IndexedNodesWithGateways> result = await exchange.ReadOrStaleAsync(services, InternalMethods.ServiceDump, request);
         if (!exchange.Succeeds(result)) return;
         IReadOnlyList<CheckServiceNode> instances = result.Value.Nodes ?? [];
-        if (exchange.Query.Has("summary")) await _briefs.SendAsync(exchange, request, request.Datacenter, instances);
-        else if (result.Value.Gateways is { Count: > 0 } links)
-            await exchange.JsonListAsync(ServiceSummaries.Of(instances, links), s_writeServices);
-        else await _services.SendAsync(exchange, request, request.Datacenter, instances);
+        if (exchange.Query.Has("summary")) await _briefs.SendAsync(exchange, request, instances, links: []);
+        else await _services.SendAsync(exchange, request, instances, result.Value.Gateways ?? []);
     }
 
     private async ValueTask NodesAsync(HttpExchange exchange)

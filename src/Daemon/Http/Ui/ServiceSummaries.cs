@@ -13,10 +13,8 @@ internal static class ServiceSummaries
     private static volatile string[] s_names = [];
 
     /// <param name="instances">Ordered by node.</param>
+    /// <param name="links">What gateways lead to.</param>
     /// <returns>Ordered by name.</returns>
-    public static IReadOnlyList<ServiceSummary> Of(IReadOnlyList<CheckServiceNode> instances) => Of(instances, links: []);
-
-    /// <summary>The same with what gateways lead to.</summary>
     public static IReadOnlyList<ServiceSummary> Of(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
         ServiceSummary[] services = Array.ConvertAll(Sort(Group(instances, namesNodes: true)), static service => service.Sum() with

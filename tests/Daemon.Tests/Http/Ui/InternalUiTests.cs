@@ -51,6 +51,32 @@ public sealed class InternalUiTests : IAsyncLifetime
         Assert.Equal("[]", (await _server.GetAsync("/v1/internal/ui/services?filter=Service.Port==81")).Body);
     }
 
+    /// <summary>An indented answer is made from nothing, a plain one from the one before.</summary>
+    [Fact]
+    public async Task List_that_is_kept_up_equals_one_made_anew()
+    {
+        var random = new Random(18);
+        string Any(params string[] all) => all[random.Next(all.Length)];
+        for (int step = 0; step < 300; step++)
+        {
+            string node = Any("a0", "a1", "B_", "bc"), id = Any("w1", "X", "y"), name = Any("web", "Web", "db", "é", "gate");
+            string kind = Any("", "", $$""" "Kind":"connect-proxy","Proxy":{"DestinationServiceName":"{{Any("web", "db", "none")}}"}, """);
+            (string path, string body) = random.Next(10) switch
+            {
+                < 3 => ("catalog/deregister", $$"""{"Node":"{{node}}","ServiceID":"{{Any(id, id, "")}}"}"""),
+                3 => ("config", $$"""{"Kind":"terminating-gateway","Name":"gate","Services":[{{Any("", "{\"Name\":\"db\"}")}}]}"""),
+                _ => ("catalog/register", $$"""
+                    {"Node":"{{node}}","Address":"10.0.0.1","Service":{ {{kind}} "ID":"{{id}}","Service":"{{name}}","Port":{{Any("80", "81")}},"Tags":["{{Any("a", "b")}}"]},
+                     "Check":{"CheckID":"{{id}}","Name":"c","ServiceID":"{{Any(id, "")}}","Status":"{{Any("passing", "warning", "critical")}}"} }
+                    """),
+            };
+            Assert.Equal(200, (await _server.PutAsync("/v1/" + path, body)).Status);
+            string asked = "/v1/internal/ui/services?" + Any("summary", "stale") + Any("", "", "", "&filter=Service.Port==80");
+            JsonElement anew = (await _server.GetAsync(asked + "&pretty")).Json, kept = (await _server.GetAsync(asked)).Json;
+            Assert.True(JsonElement.DeepEquals(anew, kept), $"step {step}: {anew}\n{kept}");
+        }
+    }
+
     [Fact]
     public async Task Nodes_have_everything_on_them_or_its_number()
     {
