@@ -2,6 +2,7 @@
 import { h } from '../core/view.js';
 import { call } from '../core/api.js';
 import { changed } from '../core/changes.js';
+import { draftOf, dropDraft, keepDraft } from '../core/drafts.js';
 import { change } from '../core/intention-store.js';
 import { intentionLink, isOf, isSame } from '../core/intentions.js';
 import { go, link } from '../core/place.js';
@@ -17,6 +18,7 @@ const example = '[\n  { "Action": "allow", "HTTP": { "PathPrefix": "/public", "M
 export function intention({ dc, signal, draw, all }) {
   let names = null, creating = false, draft = null, verdict = '', services = null, asking = new AbortController(), busy = false;
 
+  const place = `${dc} intentions`, draftName = () => JSON.stringify([creating, names]);
   const now = () => all()?.find(each => isOf(each, names)) ?? null;
   const begin = (from, one) => ({ ...from, seen: one, action: one?.Permissions?.length ? 'some' : one?.Action ?? 'allow', description: one?.Description ?? '', rules: one?.Permissions ? JSON.stringify(one.Permissions, null, 2) : example });
 
@@ -24,7 +26,8 @@ export function intention({ dc, signal, draw, all }) {
     if (creating === isNew && names?.source === wanted?.source && names?.destination === wanted?.destination) return;
     names = wanted;
     creating = isNew;
-    draft = isNew ? begin(wanted, null) : null;
+    const kept = draftOf(place, draftName());
+    draft = kept ? JSON.parse(kept.text) : isNew ? begin(wanted, null) : null;
     verdict = '';
     if (!isNew) return;
     ask();
@@ -48,8 +51,16 @@ export function intention({ dc, signal, draw, all }) {
 
   function set(values) {
     draft = { ...draft, ...values };
+    keepDraft(place, draftName(), { text: JSON.stringify(draft), entry: { text: JSON.stringify(begin(names, draft.seen)) } });
     if (creating && (values.source ?? values.destination) !== undefined) ask();
     draw();
+  }
+
+  function cancel() {
+    dropDraft(place, draftName());
+    draft = null;
+    if (creating) go(link(dc, 'intentions'));
+    else draw();
   }
 
   /** The draft as the agent wants it; null while its text is no list in JSON. */
@@ -75,15 +86,16 @@ export function intention({ dc, signal, draw, all }) {
 
   /** @param next where to go afterwards, unless the user has gone elsewhere */
   async function run(which, seen, one, done, next) {
-    const from = names;
+    const from = draftName();
     busy = true;
     draw();
     try {
       const undo = await change(dc, which, seen, one);
       await catchUp();
       if (!undo) return changed(seen ? 'Somebody changed this intention meanwhile: nothing was saved' : 'There is an intention for these two already');
+      dropDraft(place, from);
       changed(done, undo);
-      if (signal.aborted || names !== from) return;
+      if (signal.aborted || draftName() !== from) return;
       draft = null;
       go(next, { replace: true });
     } catch (problem) {
@@ -131,7 +143,7 @@ export function intention({ dc, signal, draw, all }) {
       draft.action === 'some' && h('label', {}, h('span', { class: 'soft' }, 'Permissions as JSON; the first that fits counts. The destination has to speak HTTP.'), h('textarea', { name: 'rules', value: draft.rules, spellcheck: 'false', oninput: event => set({ rules: event.target.value }) })),
       !one && h('p', { class: 'fault' }, 'The permissions have to be a list in JSON, with at least one in it.'),
       h('label', {}, h('span', { class: 'soft' }, 'Description'), h('input', { name: 'description', value: draft.description, maxlength: 512, oninput: event => set({ description: event.target.value }) })),
-      h('footer', {}, !creating && h('button', { type: 'button', class: 'plain', onclick: () => { draft = null; draw(); } }, 'Cancel'),
+      h('footer', {}, h('button', { type: 'button', class: 'plain', onclick: cancel }, 'Cancel'),
         h('button', { class: 'main', title: may.title, disabled: may.disabled || !one || late || isSame(one, draft.seen) }, 'Save')));
   }
 
