@@ -39,7 +39,10 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Tokens");
         await tab.Click("New token");
         await tab.Type("Description", "for the app");
+        await tab.Until("document.querySelector('datalist [value=app-writers]')", "the names of the policies");
         await tab.Type("Add to policies", "app-writers");
+        await tab.Press("Enter");
+        await tab.Type("Add to services", "not-registered-yet");
         await tab.Press("Enter");
         await tab.Click("Make it");
         await tab.Sees("Copy secret");
@@ -51,7 +54,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Sees("other: nothing");
         await tab.Click("Delete");
         await tab.Sees("Whoever uses it can do nothing any more.");
-        await tab.Run("document.querySelector('dialog .main').click()");
+        await tab.Click("Delete");
         await tab.Sees("Deleted token for the app");
         Assert.DoesNotContain("for the app", (await guarded.GetAsync("acl/tokens")).GetRawText(), StringComparison.Ordinal);
     }
@@ -76,6 +79,77 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
+    public async Task Giving_up_shows_the_change_of_another_and_undo_does_not_delete_it()
+    {
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
+        await tab.Move("dc1/acls/policies/create");
+        await tab.Type("Name", "shared");
+        await tab.Type("Datacenters", "dc1,");
+        await tab.Send("Input.insertText", new() { ["text"] = "dc2" });
+        await tab.Click("Make it");
+        await tab.Sees("dc1, dc2");
+        await tab.Click("Edit");
+        string id = (await guarded.GetAsync("acl/policy/name/shared")).GetProperty("ID").GetString()!;
+        await guarded.PutAsync($"acl/policy/{id}", """{"Name":"shared","Description":"theirs"}""");
+        await tab.Sees("Somebody changed this while you were editing.");
+        await tab.Click("Cancel");
+        await tab.Sees("theirs");
+        await tab.Click("Settings");
+        await tab.Click("Undo");
+        await tab.Sees("not taken back");
+        await guarded.GetAsync($"acl/policy/{id}");
+    }
+
+    [BrowserFact]
+    public async Task Change_and_undo_are_shown_without_an_answer_of_the_watch()
+    {
+        string id = (await guarded.PutAsync("acl/role", """{"Name":"quick","Description":"as it was"}""")).GetProperty("ID").GetString()!;
+        using var proxy = new Proxy($"http://{guarded.Agent.HttpAddress}");
+        proxy.HoldWatches();
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master, proxy);
+        await tab.Move($"dc1/acls/roles/{id}");
+        await tab.Click("Edit");
+        await tab.Type("Description", "for a moment");
+        await tab.Click("Save");
+        await tab.Sees("for a moment");
+        await tab.Click("Undo");
+        await tab.Sees("as it was");
+    }
+
+    [BrowserFact]
+    public async Task Token_that_ends_while_one_looks_leaves_the_data_marked_as_old()
+    {
+        JsonElement token = await guarded.PutAsync("acl/token", """{"Policies":[{"Name":"readers"}]}""");
+        string secret = token.GetProperty("SecretID").GetString()!;
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, secret);
+        tab.Expected = "403";
+        await tab.Click("Keys");
+        await tab.Sees("motd");
+        (await guarded.Agent.Api.Delete($"/v1/acl/token/{token.GetProperty("AccessorID")}?token={GuardedStage.Master}")).Expect(200);
+        // Ends the request that waits.
+        await guarded.PutAsync("kv/later", "");
+        await tab.Sees("Your token may not read this any more");
+        await tab.Click("Sign in with another token");
+        await tab.Sees("The agent does not know this token, or it has expired.");
+        await tab.SeesNot("out of date");
+        Assert.False(guarded.Agent.Output.Contains(secret));
+    }
+
+    [BrowserFact]
+    public async Task Without_a_token_each_screen_says_what_it_takes()
+    {
+        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        tab.Expected = "403";
+        await tab.GoAsync(guarded.Root);
+        await tab.Sees("operator:read");
+        foreach ((string screen, string right) in new[] { ("Services", "service"), ("Nodes", "node"), ("Keys", "key"), ("Intentions", "intention"), ("Access", "acl") })
+        {
+            await tab.Click(screen);
+            await tab.Sees($"It takes {right}:read.");
+        }
+    }
+
+    [BrowserFact]
     public async Task Buttons_are_off_for_who_may_only_read()
     {
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, guarded.Reader);
@@ -84,6 +158,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         const string Lacks = "document.querySelector('main button:disabled')?.title";
         await tab.Until($"{Lacks} === 'Your token lacks acl:write'", "a button that is off, with the reason");
         await tab.Click("Master Token");
+        await tab.Sees("Copy secret");
         await tab.Until("[...document.querySelectorAll('.actions button')].every(each => each.disabled)", "all of them off");
         await tab.Click("Keys");
         await tab.Click("motd");
@@ -102,13 +177,12 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         string master = (await guarded.GetAsync("acl/tokens")).EnumerateArray()
             .First(static token => token.GetProperty("Description").GetString() == "Master Token").GetProperty("AccessorID").GetString()!;
         string policy = (await guarded.GetAsync("acl/policy/name/readers")).GetProperty("ID").GetString()!;
-        await using Tab signed = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
-        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
         await tab.Prefer("prefers-color-scheme", scheme);
         await tab.Resize(width, 700);
         foreach (string screen in new[] { "tokens", "tokens/" + master, "tokens/create", "policies/" + policy, "policies/create", "roles", "roles/create", "auth-methods" })
         {
-            await tab.GoAsync($"{guarded.Root}dc1/acls/{screen}");
+            await tab.Move($"dc1/acls/{screen}");
             await LookTests.CheckAsync(tab, screen);
             Assert.True(await tab.Ask<bool>("document.querySelector('main').scrollWidth <= document.querySelector('main').clientWidth + 1"), screen);
         }

@@ -13,6 +13,10 @@ public sealed class AddressTests(Stage stage)
         ("dc1/services", "1 of 1 check failing"),
         ("dc1/services?filter=db", "db"),
         ("dc1/services?status=critical,warning&sort=Name:asc&searchproperty=Name", "web"),
+        ("dc1/services?kind=service&source=nomad", "All 1\n"),
+        ("dc1/services?kind=mesh-gateway", "No service matches"),
+        ("dc1/services/door/upstreams", "behind-door"),
+        ("dc1/services/exit/services", "behind-exit"),
         ("dc1/services/web", "connection refused"),
         ("dc1/services/web/instances", "web-2"),
         ("dc1/services/web/topology", "Called by"),
@@ -42,15 +46,19 @@ public sealed class AddressTests(Stage stage)
         ("dc1/nothing", "There is no such page"),
     ];
 
-    [BrowserFact]
-    public async Task Every_address_opens_its_screen()
+    [BrowserTheory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Every_address_opens_its_screen(bool hasPrefix)
     {
-        await using Tab tab = await stage.OpenAsync();
+        using Proxy? proxy = hasPrefix ? stage.NewProxy() : null;
+        string root = proxy?.Root ?? $"http://{stage.Agent.HttpAddress}";
+        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         foreach ((string address, string text) in s_screens)
         {
-            await tab.GoAsync(stage.Root + address);
+            await tab.GoAsync($"{root}/ui/{address}");
             await tab.Sees(text);
-            Assert.All(tab.Requests, request => Assert.StartsWith(stage.Root[..^3], request, StringComparison.Ordinal));
+            Assert.All(tab.Requests, request => Assert.StartsWith(root + "/", request, StringComparison.Ordinal));
         }
     }
 
@@ -73,6 +81,8 @@ public sealed class AddressTests(Stage stage)
     {
         await using Tab tab = await stage.OpenAsync("dc1/nodes");
         await tab.Sees("node-2");
+        // What this screen does not need may still be on its way.
+        await tab.Ask<int>("Promise.all([...document.querySelectorAll('link')].map(link => fetch(link.href).then(answer => answer.text()))).then(all => all.length)");
         await tab.GoAsync(stage.Root + "dc1/nodes");
         await tab.Sees("node-2");
         // Answers out of the browser's own memory take no connection.
@@ -85,8 +95,10 @@ public sealed class AddressTests(Stage stage)
     public async Task Texts_of_others_stay_text()
     {
         string evil = Uri.EscapeDataString(Stage.Markup);
+        await stage.Intend(evil, "evil", $$"""{"Action":"deny","Description":"{{Stage.Markup}}"}""");
         await using Tab tab = await stage.OpenAsync("dc1/services");
-        foreach (string address in new[] { "dc1/services", $"dc1/services/{evil}", $"dc1/services/{evil}/instances/node-2/evil", "dc1/nodes/node-2", "dc1/kv/config/markup/edit" })
+        foreach (string address in new[] { "dc1/services", $"dc1/services/{evil}", $"dc1/services/{evil}/instances/node-2/evil", "dc1/nodes/node-2",
+            "dc1/nodes/node-2/service-instances", "dc1/kv/config/markup/edit", $"dc1/kv/{evil}/", $"dc1/intentions/default:{evil}:default:evil" })
         {
             await tab.GoAsync(stage.Root + address);
             await tab.Sees(Stage.Markup);

@@ -28,6 +28,8 @@ internal sealed class Chromium : IAsyncDisposable
         string[] arguments =
         [
             "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
+            // Pages that were left end, and those behind others keep their pace.
+            "--disable-back-forward-cache", "--disable-renderer-backgrounding", "--disable-backgrounding-occluded-windows", "--disable-dev-shm-usage",
             "--disable-sync", "--remote-debugging-port=0", $"--user-data-dir={Path.Combine(folder, "profile")}",
             .. Environment.IsPrivilegedProcess ? new[] { "--no-sandbox" } : [], "about:blank",
         ];
@@ -37,7 +39,7 @@ internal sealed class Chromium : IAsyncDisposable
         var output = new ProcessOutput(process);
         try
         {
-            await Until.True(() => output.Contains(Announcement) || process.HasExited, "the browser");
+            await Until.True(() => output.Contains(Announcement) || process.HasExited, "the browser", TimeSpan.FromMinutes(2));
             string line = output.Text.Split('\n').FirstOrDefault(static line => line.StartsWith(Announcement, StringComparison.Ordinal))
                 ?? throw new InvalidOperationException($"The browser ended.\n{output.Text}");
             return new Chromium(process, await DevTools.ConnectAsync(new Uri(line[Announcement.Length..].Trim())));

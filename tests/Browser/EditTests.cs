@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
@@ -153,6 +154,54 @@ public sealed class EditTests(Stage stage)
         await tab.Click("Undo");
         await tab.Sees("Taken back");
         Assert.Equal("29", await Value("many/29"));
+    }
+
+    [BrowserFact]
+    public async Task Answer_that_was_overtaken_does_not_bring_an_old_value_back()
+    {
+        await stage.Keys(("slow/key", "first"));
+        using Proxy proxy = stage.NewProxy();
+        await using Tab tab = await stage.OpenAsync("dc1/kv/slow/key/edit", proxy);
+        await tab.Sees("first");
+        TaskCompletionSource held = new(TaskCreationOptions.RunContinuationsAsynchronously), free = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        proxy.After = request => request.RawUrl!.Contains("/v1/kv/slow/key", StringComparison.Ordinal) && held.TrySetResult() ? free.Task : Task.CompletedTask;
+        await stage.Keys(("slow/key", "second"));
+        await held.Task.WaitAsync(Until.Deadline);
+        await stage.Keys(("slow/key", "third"));
+        await tab.Sees("third");
+        // Values are decoded as they arrive.
+        await tab.Run("{ const decode = atob; atob = text => { window.arrived ||= decode(text) !== 'third'; return decode(text); }; }");
+        free.SetResult();
+        await tab.Until("window.arrived", "the late answer");
+        Assert.Equal("third", await tab.Ask<string>("document.querySelector('code-text').text"));
+    }
+
+    [BrowserFact]
+    public async Task Flags_keep_all_their_bits()
+    {
+        const ulong Flags = 3304740253564472344;
+        (await stage.Agent.Api.Put($"/v1/kv/raw/flagged?flags={Flags}", "old")).Expect(200);
+        await using Tab tab = await stage.OpenAsync("dc1/kv/raw/flagged/edit");
+        await tab.Click("Edit");
+        await tab.Type("Text", "new");
+        await tab.Click("Save");
+        await tab.Sees("Saved flagged");
+        Assert.Equal(Flags, (await stage.Agent.Api.Get("/v1/kv/raw/flagged")).Json[0].GetProperty("Flags").GetUInt64());
+    }
+
+    [BrowserFact]
+    public async Task Removed_instance_is_not_brought_back_over_a_newer_one()
+    {
+        await stage.Register("zombie", "zombie-1", "node-8", "passing", "old");
+        await using Tab tab = await stage.OpenAsync("dc1/services/zombie/instances/node-8/zombie-1");
+        await tab.Click("Remove");
+        await tab.Sees("Clients in dc1 will not find it any more.");
+        await tab.Click("Remove");
+        await tab.Sees("Removed zombie-1 on node-8");
+        await stage.Register("zombie", "zombie-1", "node-8", "passing", "newer");
+        await tab.Click("Undo");
+        await tab.Sees("not taken back");
+        Assert.Contains("newer", (await stage.Agent.Api.Get("/v1/health/checks/zombie")).Text, StringComparison.Ordinal);
     }
 
     private async Task<string> Value(string key) => (await stage.Agent.Api.Get($"/v1/kv/{key}?raw")).Expect(200).Text;

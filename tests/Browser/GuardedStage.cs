@@ -21,7 +21,7 @@ public sealed class GuardedStage : IAsyncLifetime
         Agent = await Agent.StartAsync(new AgentOptions
         {
             NodeName = "server-1",
-            Config = $$$"""{"ui_config":{"enabled":true},"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{{Master}}}"} } }""",
+            Config = $$$"""{"connect":{"enabled":true},"ui_config":{"enabled":true},"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{{Master}}}"} } }""",
         });
         // The leader writes the token once it leads.
         await Until.True(async () => (await Agent.Api.Get($"/v1/acl/token/self?token={Master}")).Status == 200, "the token of the configuration");
@@ -41,10 +41,10 @@ public sealed class GuardedStage : IAsyncLifetime
     internal async Task<JsonElement> GetAsync(string path) => (await Agent.Api.Get($"/v1/{path}?token={Master}")).Expect(200).Json;
 
     /// <summary>A tab that has signed in. As long as it is open, others need not.</summary>
-    internal async Task<Tab> SignInAsync(DevTools tools, string secret)
+    internal async Task<Tab> SignInAsync(DevTools tools, string secret, Proxy? through = null)
     {
         Tab tab = await Tab.OpenAsync(tools);
-        await tab.GoAsync(Root + "setting");
+        await tab.GoAsync((through is null ? Root : through.Root + "/ui/") + "setting");
         await tab.Type("Token", secret);
         await tab.Click("Sign in");
         await tab.Sees("Signed in: ");

@@ -1,3 +1,7 @@
+using System.Text;
+using System.Text.Json;
+using Consul.Fast.Tests.Harness;
+
 namespace Consul.Fast.Browser.Tests;
 
 /// <summary>Who may call whom can be seen and changed, and nobody overwrites what another decided.</summary>
@@ -43,10 +47,14 @@ public sealed class IntentionTests(Stage stage)
         await stage.Intend("one", "two", """{"Action":"deny"}""");
         await tab.Sees("Somebody changed this intention while you were editing: one may not call two.");
         Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
+        // The draft stays, and knows what it began as.
+        await tab.Click("Nodes");
+        await tab.Move("dc1/intentions/default:one:default:two");
         await tab.Click("Go on with mine");
         await tab.Click("Save");
         await tab.Sees("Saved: one may call two");
         Assert.True(await IsAllowed("one", "two"));
+        Assert.Equal("mine", (await Stored("one", "two")).GetProperty("Description").GetString());
     }
 
     [BrowserFact]
@@ -65,7 +73,7 @@ public sealed class IntentionTests(Stage stage)
         // What others decide is seen without a click, by one waiting request.
         await stage.Intend("web", "cache", """{"Action":"deny"}""");
         await tab.Sees("refused");
-        Assert.InRange(tab.Waiting, 0, 1);
+        await Until.True(() => tab.Waiting == 1, "one waiting request");
         await tab.Click("Change");
         await tab.Sees("web may not call cache");
     }
@@ -79,10 +87,96 @@ public sealed class IntentionTests(Stage stage)
         await tab.Sees("web may send some requests to site");
         await tab.Sees("Refused GET, PUT /admin…");
         await tab.Sees("Allowed header x-test is there");
+        // What is stored is spelled in another way than what was typed, and is still one's own change.
+        await tab.Click("Edit");
+        await tab.Type("rules", """[{"http":{"methods":["get"],"path_exact":"/a","header":[]},"action":"allow"}]""");
+        await tab.Click("Save");
+        await tab.Sees("Allowed GET /a");
+        await tab.Click("Undo");
+        await tab.Sees("Refused GET, PUT /admin…");
     }
 
-    private static Task Choose(Tab tab, string action) => tab.Run(
-        $"(() => {{ const menu = document.querySelector('select[aria-label=\"What it may\"]'); menu.value = '{action}'; menu.dispatchEvent(new Event('change')); }})()");
+    [BrowserFact]
+    public async Task Change_that_is_taken_back_between_two_answers_of_the_watch_is_gone()
+    {
+        await stage.Intend("quick", "undone", """{"Action":"deny"}""");
+        using Proxy proxy = stage.NewProxy();
+        proxy.HoldWatches();
+        await using Tab tab = await stage.OpenAsync("dc1/intentions/default:quick:default:undone", proxy);
+        await tab.Click("Edit");
+        await Choose(tab, "allow");
+        await tab.Click("Save");
+        await tab.Sees("Saved: quick may call undone");
+        Assert.Equal("quick may call undone", await Heading(tab));
+        await tab.Click("Undo");
+        await tab.Sees("Taken back");
+        Assert.Equal("quick may not call undone", await Heading(tab));
+    }
+
+    [BrowserTheory]
+    [InlineData("mine", "nothing was saved", false)]
+    [InlineData("neighbour", "Saved: mine may call", true)]
+    public async Task Change_of_another_between_reading_and_writing_stays(string source, string outcome, bool isSaved)
+    {
+        string destination = "raced-by-" + source;
+        await stage.Intend("mine", destination, """{"Action":"deny"}""");
+        using Proxy proxy = stage.NewProxy();
+        int writes = 0;
+        proxy.Before = request => request.HttpMethod == "PUT" && Interlocked.Increment(ref writes) == 1
+            ? stage.Intend(source, destination, """{"Action":"deny","Description":"theirs"}""")
+            : Task.CompletedTask;
+        await using Tab tab = await stage.OpenAsync($"dc1/intentions/default:mine:default:{destination}", proxy);
+        await tab.Click("Edit");
+        await Choose(tab, "allow");
+        await tab.Click("Save");
+        await tab.Sees(outcome);
+        Assert.Equal(isSaved, await IsAllowed("mine", destination));
+        Assert.Equal("theirs", (await Stored(source, destination)).GetProperty("Description").GetString());
+    }
+
+    [BrowserTheory]
+    [InlineData("entry", "PUT", "config", """{"Kind":"service-intentions","Name":"entry","Meta":{"team":"blue"},"Sources":[{"Name":"noted","Action":"deny"}]}""")]
+    [InlineData("by-id", "POST", "connect/intentions", """{"SourceName":"noted","DestinationName":"by-id","Action":"deny","Meta":{"team":"blue"}}""")]
+    public async Task Metadata_outlive_a_change_and_a_deletion_that_is_taken_back(string destination, string method, string path, string body)
+    {
+        (await stage.Agent.Api.Send(new HttpMethod(method), "/v1/" + path, Encoding.UTF8.GetBytes(body))).Expect(200);
+        await using Tab tab = await stage.OpenAsync($"dc1/intentions/default:noted:default:{destination}");
+        await tab.Sees("blue");
+        const string Facts = "document.querySelector('.value dl').innerText";
+        string before = await tab.Ask<string>(Facts);
+        await tab.Click("Edit");
+        await Choose(tab, "allow");
+        await tab.Click("Save");
+        await tab.Sees("Saved: noted may call");
+        Assert.Equal(before, await tab.Ask<string>(Facts));
+        await tab.Click("Delete");
+        await tab.Sees("Removed: noted may call");
+        await tab.Click("Undo");
+        await tab.Sees("Taken back");
+        Assert.Equal("blue", (await Stored("noted", destination)).GetProperty("Meta").GetProperty("team").GetString());
+    }
+
+    /// <summary>The primary datacenter, which writes, does not know the indexes of a copy.</summary>
+    [BrowserFact]
+    public async Task Intention_is_changed_where_no_index_is_accepted()
+    {
+        await stage.Intend("far", "copied", """{"Action":"deny"}""");
+        using Proxy proxy = stage.NewProxy();
+        proxy.Answer = static request => request.QueryString["cas"] is null ? null : new FakeAnswer(200, "false");
+        await using Tab tab = await stage.OpenAsync("dc1/intentions/default:far:default:copied", proxy);
+        await tab.Click("Edit");
+        await Choose(tab, "allow");
+        await tab.Click("Save");
+        await tab.Sees("Saved: far may call copied");
+        Assert.True(await IsAllowed("far", "copied"));
+    }
+
+    private static Task Choose(Tab tab, string action) => tab.Choose("What it may", action);
+
+    private static Task<string> Heading(Tab tab) => tab.Ask<string>("document.querySelector('.value h2').innerText");
+
+    private async Task<JsonElement> Stored(string source, string destination) =>
+        (await stage.Agent.Api.Get($"/v1/connect/intentions/exact?source={source}&destination={destination}")).Expect(200).Json;
 
     private async Task<bool> IsAllowed(string source, string destination) =>
         (await stage.Agent.Api.Get($"/v1/connect/intentions/check?source={source}&destination={destination}")).Expect(200).Text.Contains("true", StringComparison.Ordinal);

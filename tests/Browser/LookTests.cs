@@ -10,6 +10,8 @@ public sealed class LookTests(Stage stage)
         ["", "dc1/services", "dc1/services/web", "dc1/services/web/instances/node-1/web-1", "dc1/nodes", "dc1/nodes/node-1", "dc1/kv/config/db/edit", "dc1/kv/create", "setting",
          "dc1/services/web/topology", "dc1/services/web/intentions", "dc1/services/web/routing", "dc1/intentions/default:web:default:db", "dc1/intentions/create"];
 
+    private const string IsDrawn = "document.querySelector('main h1') && !document.querySelector('.loading')";
+
     /// <summary>Texts with less contrast to what is behind them than WCAG asks for.</summary>
     private const string Faint = """
         (() => {
@@ -37,7 +39,7 @@ public sealed class LookTests(Stage stage)
         await tab.Prefer("prefers-color-scheme", scheme);
         foreach (string screen in s_screens)
         {
-            await tab.GoAsync(stage.Root + screen);
+            await tab.Move("./" + screen);
             await CheckAsync(tab, screen);
         }
     }
@@ -45,7 +47,7 @@ public sealed class LookTests(Stage stage)
     /// <summary>What holds for every screen.</summary>
     internal static async Task CheckAsync(Tab tab, string screen)
     {
-        await tab.Until("document.querySelector('main h1')", screen);
+        await tab.Until(IsDrawn, screen);
         Assert.Empty(await tab.Ask<string[]>(Faint));
         Assert.Empty(await tab.Ask<string[]>("[...document.querySelectorAll('[id]')].map(each => each.id).filter((id, at, all) => all.indexOf(id) !== at)"));
         Assert.Equal(1, await tab.Ask<int>("document.querySelectorAll('h1').length"));
@@ -61,13 +63,32 @@ public sealed class LookTests(Stage stage)
             await tab.Resize(width, 700);
             foreach (string screen in s_screens)
             {
-                await tab.GoAsync(stage.Root + screen);
-                await tab.Until("document.querySelector('main h1')", screen);
+                await tab.Move("./" + screen);
+                await tab.Until(IsDrawn, screen);
                 await tab.Run($"document.documentElement.style.fontSize = '{size}'");
                 Assert.Empty(await tab.Ask<string[]>(
                     "[document.scrollingElement, document.querySelector('main'), ...document.querySelectorAll('.page, .value, .head')].filter(each => each.scrollWidth > each.clientWidth + 1).map(each => `${each.tagName}.${each.className} ${each.scrollWidth} > ${each.clientWidth}`)"));
             }
         }
+    }
+
+    /// <summary>Such a browser draws neither backgrounds nor shadows.</summary>
+    [BrowserFact]
+    public async Task What_is_chosen_stands_out_in_forced_colours()
+    {
+        await using Tab tab = await stage.OpenAsync("dc1/intentions/default:web:default:db");
+        await tab.Prefer("forced-colors", "active");
+        foreach (string chosen in new[] { ".item[aria-current]", ".chip[aria-pressed=true]", ".row[data-current]" })
+            await tab.Until($"[...document.querySelectorAll('{chosen}')].some(each => getComputedStyle(each).outlineStyle !== 'none')", chosen);
+    }
+
+    [BrowserFact]
+    public async Task Phone_has_the_datacenter_and_all_screens_in_sight()
+    {
+        await using Tab tab = await stage.OpenAsync("dc1/kv/motd/edit");
+        await tab.Resize(320, 700);
+        await tab.Until("innerWidth === 320 && document.querySelector('.dc')?.checkVisibility()", "the datacenter");
+        Assert.Empty(await tab.Ask<string[]>("[...document.querySelectorAll('.item')].filter(each => each.getBoundingClientRect().right > 320).map(each => each.innerText)"));
     }
 
     /// <summary>What can be focused but says nothing to a screen reader.</summary>

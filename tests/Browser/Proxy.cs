@@ -12,17 +12,15 @@ internal sealed class Proxy : IDisposable
 {
     public const string Prefix = "/ops/consul";
 
-    private readonly HttpListener _listener = new();
+    private readonly HttpListener _listener;
     private readonly HttpClient _client = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
     private readonly string _agent;
 
     public Proxy(string agent)
     {
-        int port = Ports.Free();
         _agent = agent;
-        Root = $"http://127.0.0.1:{port}{Prefix}";
-        _listener.Prefixes.Add($"http://127.0.0.1:{port}/");
-        _listener.Start();
+        _listener = Listen();
+        Root = _listener.Prefixes.Single().TrimEnd('/') + Prefix;
         _ = TakeAsync();
     }
 
@@ -32,10 +30,37 @@ internal sealed class Proxy : IDisposable
     /// <summary>Gives the answer to a path of the API, or null to ask the agent.</summary>
     public Func<HttpListenerRequest, FakeAnswer?> Answer { get; set; } = static _ => null;
 
+    /// <summary>Runs before a request is passed on.</summary>
+    public Func<HttpListenerRequest, Task> Before { get; set; } = static _ => Task.CompletedTask;
+
+    /// <summary>Runs when the agent has answered, before the page hears of it.</summary>
+    public Func<HttpListenerRequest, Task> After { get; set; } = static _ => Task.CompletedTask;
+
+    /// <summary>From now on, requests that wait for a change hear of none.</summary>
+    public void HoldWatches() => After = static request => request.QueryString["index"] is null ? Task.CompletedTask : new TaskCompletionSource().Task;
+
     public void Dispose()
     {
         _listener.Close();
         _client.Dispose();
+    }
+
+    private static HttpListener Listen()
+    {
+        for (int attempt = 1; ; attempt++)
+        {
+            var listener = new HttpListener { Prefixes = { $"http://127.0.0.1:{Ports.Free()}/" } };
+            try
+            {
+                listener.Start();
+                return listener;
+            }
+            catch (HttpListenerException) when (attempt < 5)
+            {
+                // Another process has taken the port since it was free.
+                listener.Close();
+            }
+        }
     }
 
     private async Task TakeAsync()
@@ -53,6 +78,8 @@ internal sealed class Proxy : IDisposable
     private async Task PassAsync(HttpListenerContext context)
     {
         HttpListenerRequest request = context.Request;
+        // The listener ends idle connections with an answer of its own, which a request that crosses it would take for the agent's.
+        context.Response.KeepAlive = false;
         try
         {
             string target = request.RawUrl!;
@@ -74,7 +101,9 @@ internal sealed class Proxy : IDisposable
         using var forwarded = new HttpRequestMessage(new HttpMethod(request.HttpMethod), address);
         if (request.HasEntityBody) forwarded.Content = new StreamContent(request.InputStream);
         if (request.Headers["X-Consul-Token"] is { } token) forwarded.Headers.Add("X-Consul-Token", token);
+        await Before(request);
         using HttpResponseMessage answer = await _client.SendAsync(forwarded);
+        await After(request);
         context.Response.StatusCode = (int)answer.StatusCode;
         foreach ((string name, IEnumerable<string> values) in answer.Headers.Concat(answer.Content.Headers))
         {

@@ -26,9 +26,15 @@ public sealed class Stage : IAsyncLifetime
         await Register("web", "web-2", "node-2", "passing", "all fine");
         await Register("db", "db-1", "node-1", "warning", "disk is full");
         await Register(Markup, "evil", "node-2", "critical", Markup);
-        await Proxy("web", "web-1", """{"DestinationName":"db","LocalBindPort":9191},{"DestinationName":"cache","LocalBindPort":9192}""");
-        await Proxy("db", "db-1", "");
-        await Intend("web", "db", """{"Action":"allow","Description":"orders"}""");
+        await Sidecar("web", "web-1", """{"DestinationName":"db","LocalBindPort":9191},{"DestinationName":"cache","LocalBindPort":9192}""");
+        await Sidecar("db", "db-1", "");
+        await Gateway("ingress-gateway", "door", """ "Listeners":[{"Port":8080,"Services":[{"Name":"behind-door"}]}] """);
+        await Gateway("terminating-gateway", "exit", """ "Services":[{"Name":"behind-exit"}] """);
+        // A new leader takes a moment for both.
+        await Until.True(
+            async () => (await Agent.Api.Put("/v1/connect/intentions/exact?source=web&destination=db", """{"Action":"allow","Description":"orders"}""")).Status == 200,
+            "intentions that can be written");
+        await Until.True(async () => (await Agent.Api.Get("/v1/operator/autopilot/health")).Status == 200, "a healthy server");
         await Keys(("config/db", "{\n  \"host\": \"a\"\n}\n"), ("config/web/port", "80"), ("motd", "Hello"), ("config/markup", Markup));
     }
 
@@ -38,10 +44,12 @@ public sealed class Stage : IAsyncLifetime
         Agent?.Dispose();
     }
 
-    internal async Task<Tab> OpenAsync(string path = "")
+    internal Proxy NewProxy() => new($"http://{Agent.HttpAddress}");
+
+    internal async Task<Tab> OpenAsync(string path = "", Proxy? through = null)
     {
         Tab tab = await Tab.OpenAsync(Browser.Tools);
-        await tab.GoAsync(Root + path);
+        await tab.GoAsync((through is null ? Root : through.Root + "/ui/") + path);
         return tab;
     }
 
@@ -57,7 +65,7 @@ public sealed class Stage : IAsyncLifetime
                 ["ID"] = id,
                 ["Port"] = 80,
                 ["Tags"] = new JsonArray(service == Markup ? Markup : "blue"),
-                ["Meta"] = new JsonObject { ["link"] = "javascript:alert(1)", ["note"] = Markup },
+                ["Meta"] = new JsonObject { ["link"] = "javascript:alert(1)", ["note"] = Markup, ["external-source"] = service == "db" ? "nomad" : "" },
             },
             ["Check"] = new JsonObject
             {
@@ -72,13 +80,19 @@ public sealed class Stage : IAsyncLifetime
     }
 
     /// <summary>Puts a proxy beside an instance, with the services that it calls.</summary>
-    private async Task Proxy(string service, string id, string upstreams)
+    private async Task Sidecar(string service, string id, string upstreams)
     {
         string body = $$"""
             {"Node":"node-1","Address":"10.0.0.1","Service":{"Kind":"connect-proxy","Service":"{{service}}-sidecar-proxy","Port":21000,
              "Proxy":{"DestinationServiceName":"{{service}}","DestinationServiceID":"{{id}}","Upstreams":[{{upstreams}}] } } }
             """;
         (await Agent.Api.Put("/v1/catalog/register", body)).Expect(200);
+    }
+
+    private async Task Gateway(string kind, string name, string settings)
+    {
+        (await Agent.Api.Put("/v1/catalog/register", $$"""{"Node":"node-8","Address":"10.0.0.1","Service":{"Kind":"{{kind}}","Service":"{{name}}","Port":443} }""")).Expect(200);
+        (await Agent.Api.Put("/v1/config", $$"""{"Kind":"{{kind}}","Name":"{{name}}",{{settings}}}""")).Expect(200);
     }
 
     internal async Task Intend(string source, string destination, string body) =>

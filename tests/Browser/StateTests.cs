@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using Consul.Fast.Tests.Harness;
@@ -11,7 +12,7 @@ public sealed class StateTests(Stage stage)
     private const string NoLeader = "No cluster leader";
 
     [BrowserTheory]
-    [InlineData(403, "Permission denied", "Your token may not read this", "services services/web services/web/instances/node-1/web-1 nodes nodes/node-1 kv")]
+    [InlineData(403, "Permission denied", "Your token may not read this", "services services/web services/web/instances/node-1/web-1 nodes nodes/node-1 kv intentions")]
     [InlineData(500, NoLeader, "The cluster has no leader", "services kv/motd/edit")]
     [InlineData(502, "", "The agent does not answer", "overview")]
     [InlineData(500, "something else", "something else", "nodes/node-1")]
@@ -25,6 +26,36 @@ public sealed class StateTests(Stage stage)
             await tab.GoAsync($"{proxy.Root}/ui/dc1/{screen}");
             await tab.Sees(text);
         }
+    }
+
+    [BrowserFact]
+    public async Task Empty_screen_says_how_to_fill_it()
+    {
+        using Proxy proxy = stage.NewProxy();
+        var free = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        proxy.Before = request => request.Url!.Segments[^1] == "keys" ? free.Task : Task.CompletedTask;
+        proxy.Answer = static request => request.Url!.Segments[^1] is "services" or "intentions" ? new FakeAnswer(200, "[]") : null;
+        await using Tab tab = await stage.OpenAsync("dc1/kv/void/", proxy);
+        await tab.Sees("Loading");
+        free.SetResult();
+        await tab.Sees("consul-fast kv put void/name value");
+        await tab.Click("Services");
+        await tab.Sees("consul-fast services register");
+        await tab.Click("Intentions");
+        await tab.Sees("consul-fast intention create");
+    }
+
+    /// <summary>Among a million keys a call ends before it has seen them all.</summary>
+    [BrowserFact]
+    public async Task Key_is_found_beyond_what_one_call_searches()
+    {
+        using Proxy proxy = stage.NewProxy();
+        proxy.Answer = static request => request.QueryString["contains"] is not null && request.QueryString["after"] is null
+            ? new FakeAnswer(200, """{"Keys":[],"Next":"a"}""") : null;
+        await using Tab tab = await stage.OpenAsync("setting", proxy);
+        await tab.Press("Ctrl+k");
+        await tab.Type("Go to", "mot");
+        await tab.Sees("motd");
     }
 
     [BrowserFact]
@@ -71,8 +102,9 @@ public sealed class StateTests(Stage stage)
     public async Task Token_is_sent_to_the_agent_and_kept_nowhere()
     {
         const string Secret = "5ecf2c5c-2b0b-4b8c-9a0b-secret";
-        string? sent = null;
-        using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}") { Answer = request => { sent = request.Headers["X-Consul-Token"]; return null; } };
+        var sent = new ConcurrentDictionary<string, string?>();
+        using Proxy proxy = stage.NewProxy();
+        proxy.Answer = request => { sent[request.Url!.Segments[^1]] = request.Headers["X-Consul-Token"]; return null; };
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "Failed to load resource";
         await tab.GoAsync(proxy.Root + "/ui/setting");
@@ -80,7 +112,8 @@ public sealed class StateTests(Stage stage)
         await tab.Click("Sign in");
         await tab.Sees("Sign out");
         await tab.Click("Nodes");
-        await Until.True(() => sent == Secret, "the token");
+        await tab.Sees("node-2");
+        Assert.Equal(Secret, sent["nodes"]);
         Assert.DoesNotContain(tab.Requests, static address => address.Contains("secret", StringComparison.Ordinal));
         Assert.False(await tab.Ask<bool>($"(document.documentElement.outerHTML + JSON.stringify(localStorage) + JSON.stringify(sessionStorage) + document.cookie + location.href).includes('{Secret}')"));
         await using (Tab other = await Tab.OpenAsync(stage.Browser.Tools))
@@ -92,10 +125,11 @@ public sealed class StateTests(Stage stage)
             await other.Sees("Sign in");
         }
 
-        sent = null;
+        await tab.Click("Settings");
+        await tab.Sees("Sign in");
         await tab.Click("Services");
         await tab.Sees("web");
-        Assert.Null(sent);
+        Assert.Null(sent["services"]);
     }
 
     [BrowserFact]
@@ -148,7 +182,7 @@ public sealed class StateTests(Stage stage)
         await tab.Sees("1234");
         await stage.Keys(("large/deeper/needle", "x"));
         await tab.Type("Find keys", "needle");
-        await tab.Run("const where = document.querySelector('.scope'); where.value = 'below'; where.dispatchEvent(new Event('change'))");
+        await tab.Choose("Where to look", "below");
         await tab.Sees("deeper/needle");
     }
 
@@ -161,7 +195,7 @@ public sealed class StateTests(Stage stage)
             for (int i = 0; i < 7; i++)
             {
                 tabs.Add(await Tab.OpenAsync(stage.Browser.Tools));
-                await tabs[i].Send("Page.navigate", new() { ["url"] = stage.Root + "dc1/services" });
+                await tabs[i].GoAsync(stage.Root + "dc1/services?filter=seven");
                 if (i > 0) continue;
                 await Until.True(() => tabs[0].Waiting == 1, "one waiting request");
                 await tabs[0].Run("Object.defineProperty(document, 'hidden', { value: true, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))");
@@ -170,7 +204,9 @@ public sealed class StateTests(Stage stage)
                 await Until.True(() => tabs[0].Waiting == 1, "the next");
             }
 
-            foreach (Tab tab in tabs) await tab.Sees("web");
+            foreach (Tab tab in tabs) await tab.Sees("No service matches");
+            await stage.Register("seven-tabs", "seven", "node-8", "passing", "");
+            foreach (Tab tab in tabs) await tab.Sees("seven-tabs");
         }
         finally
         {

@@ -9,20 +9,22 @@ namespace Consul.Fast.Browser.Tests;
 /// <summary>One page as a person uses it. It notes every error that the browser reports, and every address that the page asks for.</summary>
 internal sealed class Tab : IAsyncDisposable
 {
+    /// <summary>On a busy machine the page rests up to 10 s after a change, and up to 30 s after a fault.</summary>
+    private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
+
     private readonly ConcurrentQueue<string> _errors = new();
     private readonly ConcurrentQueue<string> _requests = new();
     private readonly ConcurrentDictionary<string, string> _open = new();
     private readonly DevTools _tools;
     private readonly string _target;
     private readonly string _session;
-    private readonly string? _context;
+    private volatile bool _loaded;
 
-    private Tab(DevTools tools, string target, string session, string? context)
+    private Tab(DevTools tools, string target, string session)
     {
         _tools = tools;
         _target = target;
         _session = session;
-        _context = context;
         tools.Listen(session, Note);
     }
 
@@ -38,17 +40,16 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>Errors with this in them are expected, such as the 409 of a lost compare-and-set.</summary>
     public string? Expected { get; set; }
 
-    /// <param name="isApart">In a profile of its own: with nothing that other tabs have kept.</param>
-    public static async Task<Tab> OpenAsync(DevTools tools, bool isApart = false)
+    public static async Task<Tab> OpenAsync(DevTools tools)
     {
-        string? context = isApart ? (string)(await tools.SendAsync("Target.createBrowserContext"))["browserContextId"]! : null;
         // In a window of its own, since of several tabs only one is in sight.
         var create = new JsonObject { ["url"] = "about:blank", ["newWindow"] = true };
-        if (context is not null) create["browserContextId"] = context;
         string target = (string)(await tools.SendAsync("Target.createTarget", create))["targetId"]!;
         JsonNode attached = await tools.SendAsync("Target.attachToTarget", new() { ["targetId"] = target, ["flatten"] = true });
-        var tab = new Tab(tools, target, (string)attached["sessionId"]!, context);
+        var tab = new Tab(tools, target, (string)attached["sessionId"]!);
         foreach (string domain in new[] { "Page", "Runtime", "Log", "Network" }) await tab.Send($"{domain}.enable");
+        // Keys and the clipboard work whichever window the browser takes for the first.
+        await tab.Send("Emulation.setFocusEmulationEnabled", new() { ["enabled"] = true });
         await tab.Resize(1280, 800);
         return tab;
     }
@@ -56,10 +57,20 @@ internal sealed class Tab : IAsyncDisposable
     public async Task GoAsync(string address)
     {
         _requests.Clear();
+        _loaded = false;
         JsonNode went = await Send("Page.navigate", new() { ["url"] = address });
         if (went["errorText"] is { } fault) throw new InvalidOperationException($"{address}: {fault}");
+        // Until then a script could be run by the page that is left.
+        await Deadline.True(() => _loaded, address, s_patience);
         await Until("document.readyState === 'complete' && !!document.querySelector('main')", address);
     }
+
+    /// <summary>Goes to an address below the page's root without loading it anew, as the history does.</summary>
+    public Task Move(string address) => Run($"history.pushState(null, '', {JsonSerializer.Serialize(address)}); dispatchEvent(new Event('popstate'))");
+
+    /// <summary>Picks a value from the menu with this label.</summary>
+    public Task Choose(string label, string value) => Until(
+        $"[...document.querySelectorAll('select[aria-label=\"{label}\"]')].some(menu => (menu.value = '{value}', menu.dispatchEvent(new Event('change'))))", label);
 
     public async Task<T> Ask<T>(string script)
     {
@@ -71,11 +82,13 @@ internal sealed class Tab : IAsyncDisposable
     public Task Run(string script) => Ask<JsonElement?>($"{script}; null");
 
     /// <summary>Waits until a script gives true; shows the page when it does not.</summary>
-    public async Task Until(string script, string what)
+    public Task Until(string script, string what) => Until(() => Ask<bool>($"!!({script})"), what);
+
+    private async Task Until(Func<Task<bool>> condition, string what)
     {
         try
         {
-            await Deadline.True(() => Ask<bool>($"!!({script})"), what, TimeSpan.FromSeconds(15));
+            await Deadline.True(condition, what, s_patience);
         }
         catch (TimeoutException fault)
         {
@@ -90,22 +103,29 @@ internal sealed class Tab : IAsyncDisposable
     public Task SeesNot(string text) => Until($"!{IsSeen(text)}", $"the end of {text}");
 
     /// <summary>Clicks the button, link or other control with this text, where a pointer would hit it.</summary>
-    public async Task Click(string text)
+    public Task Click(string text) => Until(() => TryClick(JsonSerializer.Serialize(text)), $"something called {text} to click on");
+
+    /// <summary>The page may move between aiming and pressing. A click that would hit something else does nothing.</summary>
+    private async Task<bool> TryClick(string name)
     {
-        string name = JsonSerializer.Serialize(text);
-        string found = $$"""
-            [...document.querySelectorAll('button, a, label, summary, [role=option]')].findLast(each => (each.innerText.trim() === {{name}}
-                || each.ariaLabel === {{name}} || each.querySelector('.name')?.innerText === {{name}}) && !each.disabled && each.checkVisibility())
-            """;
-        await Until(found, $"something called {text} to click on");
-        double[] place = await Ask<double[]>($$"""
+        double[]? place = await Ask<double[]?>($$"""
             (() => {
-                const thing = {{found}};
+                const find = () => [...(document.querySelector('dialog[open]') ?? document).querySelectorAll('button, a, label, summary, [role=option]')]
+                    .findLast(each => (each.innerText.trim() === {{name}} || each.ariaLabel === {{name}} || each.querySelector('.name')?.innerText === {{name}})
+                        && !each.disabled && each.checkVisibility());
+                const thing = find();
+                if (!thing) return null;
                 thing.scrollIntoView({ block: 'nearest' });
+                window.aim = new AbortController();
+                addEventListener('click', event => {
+                    aim.hit = !!find()?.contains(event.target);
+                    if (!aim.hit) { event.preventDefault(); event.stopImmediatePropagation(); }
+                }, { capture: true, once: true, signal: aim.signal });
                 const box = thing.getBoundingClientRect();
                 return [box.x + Math.min(box.width / 2, 60), box.y + box.height / 2];
             })()
             """);
+        if (place is null) return false;
         foreach (string kind in new[] { "mousePressed", "mouseReleased" })
         {
             await Send("Input.dispatchMouseEvent", new()
@@ -117,6 +137,8 @@ internal sealed class Tab : IAsyncDisposable
                 ["clickCount"] = 1,
             });
         }
+
+        return await Ask<bool>("aim.abort(), !!aim.hit");
     }
 
     /// <summary>Puts the cursor into the field with this label and types, in place of what is there.</summary>
@@ -124,8 +146,7 @@ internal sealed class Tab : IAsyncDisposable
     {
         string name = JsonSerializer.Serialize(label);
         string field = $"[...document.querySelectorAll('input, textarea')].findLast(each => (each.ariaLabel ?? each.name) === {name})";
-        await Until(field, $"the field {label}");
-        await Run($"{field}.focus(); {field}.select()");
+        await Until($"(field => field && (field.focus(), field.select(), document.activeElement === field))({field})", $"the field {label}");
         await Send("Input.insertText", new() { ["text"] = text });
     }
 
@@ -165,8 +186,11 @@ internal sealed class Tab : IAsyncDisposable
     {
         string[] errors = [.. _errors.Where(error => Expected is null || !error.Contains(Expected, StringComparison.Ordinal))];
         await _tools.SendAsync("Target.closeTarget", new() { ["targetId"] = _target });
-        if (_context is not null) await _tools.SendAsync("Target.disposeBrowserContext", new() { ["browserContextId"] = _context });
-        Assert.Empty(errors);
+        // One that is still closing would hand its token to the next test, and hold a connection.
+        await Deadline.True(
+            async () => (await _tools.SendAsync("Target.getTargets"))["targetInfos"]!.AsArray().All(each => (string?)each!["targetId"] != _target),
+            "the end of the tab");
+        Assert.True(errors.Length == 0, string.Join('\n', errors));
     }
 
     private void Note(string name, JsonNode data)
@@ -182,6 +206,11 @@ internal sealed class Tab : IAsyncDisposable
                 break;
             case "Log.entryAdded" when (string?)data["entry"]!["level"] is "error" or "warning":
                 _errors.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{data["entry"]!["text"]} {data["entry"]!["url"]}"));
+                break;
+            case "Page.frameNavigated" when (string?)data["frame"]!["url"] != "about:blank":
+                // The requests of a page that was left end without a word.
+                _open.Clear();
+                _loaded = true;
                 break;
             case "Network.requestWillBeSent":
                 string address = (string)data["request"]!["url"]!;

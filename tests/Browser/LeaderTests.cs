@@ -1,0 +1,41 @@
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.Browser.Tests;
+
+/// <summary>The page on a cluster that loses its majority.</summary>
+[Collection(StageCollection.Name)]
+public sealed class LeaderTests(Stage stage)
+{
+    [BrowserFact]
+    public async Task Leader_is_lost_and_found_on_three_servers()
+    {
+        using Agent one = Server("s1"), two = Server("s2", $"-retry-join={one.LanAddress}"), three = Server("s3", $"-retry-join={one.LanAddress}");
+        await Task.WhenAll(one.WaitForLeader(), two.WaitForLeader(), three.WaitForLeader());
+        await Until.True(async () => (await one.Api.Put("/v1/kv/motd", "Hello")).Status == 200, "a write");
+        await Until.True(async () => (await one.Api.Get("/v1/kv/motd?stale")).Status == 200, "its copy");
+        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        tab.Expected = "status of 500";
+        await Task.WhenAll(two.KillAsync(), three.KillAsync());
+        await Until.True(async () => (await one.Api.Get("/v1/status/leader")).Json.GetString() is "", "the end of the leader");
+        await tab.GoAsync($"http://{one.HttpAddress}/ui/");
+        await tab.Sees("The cluster has no leader: nothing can be written");
+        await tab.Sees("Raft at s1");
+        Assert.Equal(0, await tab.Ask<int>("document.querySelectorAll('table .sign.passing').length"));
+        await tab.Move("dc1/kv/motd/edit");
+        await tab.Sees("Hello");
+        await tab.Sees("The cluster has had no leader since");
+        Assert.Equal("Nothing can be written now", await tab.Ask<string>("document.querySelector('.value button:disabled').title"));
+
+        two.Start();
+        await tab.SeesNot("out of date");
+        await tab.Click("Edit");
+    }
+
+    private static Agent Server(string name, params string[] flags) => Agent.Launch(new AgentOptions
+    {
+        NodeName = name,
+        Server = false,
+        Config = """{"performance":{"raft_multiplier":1}}""",
+        Flags = ["-server", "-bootstrap-expect=3", $"-node={name}", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", "-ui", "-retry-interval=1s", .. flags],
+    });
+}
