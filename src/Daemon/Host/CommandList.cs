@@ -114,6 +114,7 @@ internal static class CommandList
         new ConnectCaGetConfigCommand(),
         new ConnectCaSetConfigCommand(),
         new ConnectEnvoyCommand(),
+        new ConnectExposeCommand(),
         new ConnectProxyCommand(),
     ];
 

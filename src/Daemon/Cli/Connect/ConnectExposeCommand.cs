@@ -1,0 +1,133 @@
+using System.Globalization;
+using System.Text.Json;
+using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Config.Entries;
+using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Net.Text;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Cli.Connect;
+
+/// <summary><c>consul connect expose</c>: puts a service on a listener of an ingress gateway, and allows the gateway to call it.</summary>
+internal sealed class ConnectExposeCommand : ClientCommand
+{
+    private const int NotFound = 404;
+    private const string IntentionPath = "/v1/connect/intentions/exact";
+
+    private readonly Flag<string> _gateway;
+    private readonly Flag<string> _service;
+    private readonly Flag<long> _port;
+    private readonly Flag<string> _protocol;
+    private readonly Flag<List<string>> _hosts;
+
+    public ConnectExposeCommand()
+        : base(ClientFlagSets.Server)
+    {
+        _gateway = Flags.String("ingress-gateway", "The name of the ingress gateway. Required.");
+        _service = Flags.String("service", "The name of the service to expose. Required.");
+        _port = Flags.Int("port", "The port of the gateway's listener. Required.");
+        _protocol = Flags.String("protocol", "The protocol of the listener and the service. Defaults to 'tcp'.", "tcp");
+        _hosts = Flags.Strings("host", "A host name that leads to the service. May be specified multiple times.");
+    }
+
+    public override string Name => "connect expose";
+
+    public override string Synopsis => "Expose a Connect-enabled service through an Ingress gateway";
+
+    protected override string Usage => """
+        Usage: consul connect expose [options]
+
+          Adds a service to a listener in the configuration entry of an ingress gateway,
+          and writes an intention that allows the gateway to call it. Another intention
+          between the two is replaced.
+
+          $ consul connect expose -service=web -ingress-gateway=ingress -port=8080
+        """;
+
+    protected override string ConnectPrefix => "Error initializing client: ";
+
+    protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
+    {
+        const string NameForm = "it must be NAME or default/NAME";
+        if (_service.Value.Length == 0) return context.Fail("A service name must be given via the -service flag.");
+        if (NameOf(_service.Value) is not { } service) return context.Fail($"Invalid service name: {NameForm}");
+        if (_gateway.Value.Length == 0) return context.Fail("An ingress gateway service must be given via the -ingress-gateway flag.");
+        if (NameOf(_gateway.Value) is not { } gateway) return context.Fail($"Invalid ingress gateway name: {NameForm}");
+        if (_port.Value == 0) return context.Fail("A port must be provided via the -port flag.");
+        if (_port.Value is < 0 or > ushort.MaxValue) return context.Fail($"Invalid port {_port.Value}: it must be from 1 to 65535");
+        using ConsulClient? client = Connect(context);
+        if (client is null) return ExitCode.Error;
+        string? error = await ListenAsync(client, gateway, service, context.Out) ?? await AllowAsync(client, gateway, service, context.Out);
+        return error is null ? ExitCode.Success : context.Fail(error);
+    }
+
+    private async Task<string?> ListenAsync(ConsulClient client, string gateway, string service, TextWriter output)
+    {
+        Reply stored = await client.GetAsync($"/v1/config/{ConfigEntryKinds.IngressGateway}/{gateway}");
+        if (EntryOf(stored, gateway, out string unread) is not { } entry)
+            return $"Error fetching existing ingress gateway configuration: {unread}";
+        IngressListener? old = entry.Listeners?.FirstOrDefault(listener => listener.Port == _port.Value);
+        if (old is not null && !old.Protocol.Equals(_protocol.Value, StringComparison.OrdinalIgnoreCase))
+            return $"Listener on port {old.Port} already configured with conflicting protocol {GoText.Quote(old.Protocol)}";
+        IngressService? exposed = old?.Services?.FirstOrDefault(one => one.Name == service);
+        if (exposed is not null)
+            output.WriteLine($"Updating service definition for {GoText.Quote(_service.Value)} on listener with port {_port.Value}");
+        var wanted = new IngressService(service, _hosts.Value.Count == 0 ? null : _hosts.Value, exposed?.Meta);
+        var next = new IngressListener(_port.Value, _protocol.Value, Put(old?.Services, exposed, wanted));
+        using var body = new MemoryStream();
+        await using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact))
+            ConfigEntryJson.Write(writer, entry with { Listeners = Put(entry.Listeners, old, next) });
+        QueryText unchanged = new QueryText().Add("cas", entry.ModifyIndex.ToString(CultureInfo.InvariantCulture));
+        Reply written = await client.PutAsync("/v1/config", unchanged, new ByteArrayContent(body.ToArray()));
+        if (written.Error is { } refused) return $"Error writing ingress config entry: {refused}";
+        if (!written.IsTrue) return "Ingress config entry was changed while attempting to update, please try again.";
+        output.WriteLine($"Successfully updated config entry for ingress service {GoText.Quote(gateway)}");
+        return null;
+    }
+
+    private async Task<string?> AllowAsync(ConsulClient client, string gateway, string service, TextWriter output)
+    {
+        string pair = $"{GoText.Quote(_gateway.Value)} -> {GoText.Quote(_service.Value)}";
+        Reply old = await client.GetAsync(IntentionPath, Between());
+        string? action = null;
+        if (old.Status != NotFound && !old.TryRead(static root => root.Text("Action"), out action, out string unread))
+            return $"Error looking up existing intention: {unread}";
+        if (action == SourceIntention.Allow)
+        {
+            output.WriteLine($"Intention already exists for {pair}");
+            return null;
+        }
+
+        using var body = new ByteArrayContent("""{"SourceType":"consul","Action":"allow"}"""u8.ToArray());
+        if ((await client.PutAsync(IntentionPath, Between(), body)).Error is { } refused) return $"Error upserting intention: {refused}";
+        output.WriteLine($"Successfully set up intention for {pair}");
+        return null;
+
+        QueryText Between() => new QueryText().Add("source", gateway).Add("destination", service);
+    }
+
+    /// <summary>The stored entry, or a new one; null with the text of the fault.</summary>
+    private static IngressGatewayConfigEntry? EntryOf(Reply stored, string gateway, out string error)
+    {
+        error = stored.Error ?? "";
+        if (stored.Status == NotFound) return new IngressGatewayConfigEntry { Kind = ConfigEntryKinds.IngressGateway, Name = gateway };
+        if (stored.Error is not null || !FileSource.TryParseRaw(stored.Body, out ConfigObject? written, out error)) return null;
+        if (!EntryDecoder.TryDecode(written, out IConfigEntry? entry, out error)) return null;
+        error = $"the entry is of the kind {entry.EntryKind}";
+        return entry as IngressGatewayConfigEntry;
+    }
+
+    /// <summary>The list with an item in the place of the old one, or at its end when there is none.</summary>
+    private static T[] Put<T>(IReadOnlyList<T>? list, T? old, T next)
+        where T : class => old is null ? [.. list ?? [], next] : [.. list!.Select(one => ReferenceEquals(one, old) ? next : one)];
+
+    /// <summary>Null when it names another namespace than the only one.</summary>
+    private static string? NameOf(string target) => target.Split('/') switch
+    {
+        [var name] => name,
+        [Intention.DefaultNamespace, { Length: > 0 } name] => name,
+        _ => null,
+    };
+}
