@@ -94,7 +94,7 @@ internal sealed class AgentTls
         VerifyIncoming = config.Tls.VerifyIncoming,
         VerifyIncomingRpc = config.Tls.VerifyIncomingRpc,
         VerifyOutgoing = config.Tls.VerifyOutgoing || (config.AutoEncrypt.Tls && config.Tls.CaFile.Length + config.Tls.CaPath.Length > 0),
-        AwaitsCertificate = config.AutoEncrypt.Tls,
+        AwaitsCertificate = config.AutoEncrypt.Tls || config.AutoConfig.Enabled,
         VerifyServerHostname = config.Tls.VerifyServerHostname,
         Domain = config.Dns.Domain,
         Datacenter = config.Node.Datacenter,
@@ -104,7 +104,7 @@ internal sealed class AgentTls
     {
         VerifyIncomingHttps = config.Tls.VerifyIncoming || config.Tls.VerifyIncomingHttps,
         HttpsKeys = config.Tls.ForHttps().OwnFiles,
-        AwaitsCertificate = config.AutoEncrypt.Tls,
+        AwaitsCertificate = config.AutoEncrypt.Tls || config.AutoConfig.Enabled,
         ServesHttps = config.Addresses.Https.Any(static address => address.EndPoint is not null),
     };
 

@@ -91,6 +91,18 @@ internal sealed class TokenStore(ILogger? logger = null)
         return fault;
     }
 
+    /// <summary>Lets the next agent token from the servers follow the last, unless the operator has set another.</summary>
+    public void ReplaceGiven(string last, string next)
+    {
+        lock (_changing)
+        {
+            if (_tokens.Agent != last) return;
+            _tokens = _tokens with { Agent = next };
+        }
+
+        SyncWanted?.Invoke();
+    }
+
     private AclTokens Kept()
     {
         if (_file is null) return new AclTokens();

@@ -31,34 +31,37 @@ public sealed record CASignRequest : IDatacenterRequest
 }
 
 /// <summary>A certificate of a service or of an agent.</summary>
-[ConsulStruct]
+[ConsulStruct(Lenient = true, EnterpriseMeta = 10, RaftIndex = 11)]
 public sealed record IssuedCert
 {
     /// <summary>In hex.</summary>
+    [Field(Number = 1)]
     public string SerialNumber { get; init; } = "";
 
     /// <summary>With the certificates between it and the root behind it.</summary>
-    [Field("CertPEM")]
+    [Field("CertPEM", Number = 2)]
     public string CertPem { get; init; } = "";
 
     /// <summary>Known to the agent alone that asked for the certificate.</summary>
-    [Field("PrivateKeyPEM", OmitEmpty = true)]
+    [Field("PrivateKeyPEM", OmitEmpty = true, Number = 3)]
     public string PrivateKeyPem { get; init; } = "";
 
-    [Field(OmitEmpty = true)]
+    [Field(OmitEmpty = true, Number = 4)]
     public string Service { get; init; } = "";
 
-    [Field("ServiceURI", OmitEmpty = true)]
+    [Field("ServiceURI", OmitEmpty = true, Number = 5)]
     public string ServiceUri { get; init; } = "";
 
-    [Field(OmitEmpty = true)]
+    [Field(OmitEmpty = true, Number = 6)]
     public string Agent { get; init; } = "";
 
-    [Field("AgentURI", OmitEmpty = true)]
+    [Field("AgentURI", OmitEmpty = true, Number = 7)]
     public string AgentUri { get; init; } = "";
 
+    [Field(Number = 8)]
     public GoTime ValidAfter { get; init; }
 
+    [Field(Number = 9)]
     public GoTime ValidBefore { get; init; }
 
     public ulong CreateIndex { get; init; }

@@ -59,11 +59,6 @@ internal sealed class ClientNode : IAsyncDisposable
         new("server", "false"),
     ]);
 
-    /// <summary>Asks a server for the certificate that all other calls may need.</summary>
-    public ValueTask<RpcResponse<RpcResult<SignedResponse>>> SignFirstAsync(
-        RpcServerAddress server, CASignRequest request, CancellationToken cancellation) =>
-        _pool.CallInsecureAsync(server, InsecureMethods.Sign, request, cancellation);
-
     /// <summary>Applies what may change while running.</summary>
     public void Reload(AgentConfig config) => _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
 

@@ -46,6 +46,8 @@ internal sealed record AgentConfig
 
     public AutoEncryptConfig AutoEncrypt { get; init; } = new();
 
+    public AutoConfigSettings AutoConfig { get; init; } = new();
+
     public TelemetryConfig Telemetry { get; init; } = new();
 
     public LoggingConfig Logging { get; init; } = new();

@@ -8,11 +8,17 @@ namespace Consul.Fast.Daemon.Config;
 internal sealed record ConfigEnvironment(
     IReadOnlyDictionary<string, string> Variables, INetworkInterfaces Interfaces, Func<string> HostName)
 {
+    /// <summary>Consul's variable for <c>auto_config.intro_token</c>; empty when it is not set.</summary>
+    public string IntroToken { get; init; } = "";
+
     /// <summary>This host, with the given variables.</summary>
     public static ConfigEnvironment ForHost(IReadOnlyDictionary<string, string> variables) =>
-        new(variables, new HostNetworkInterfaces(), ReadHostName);
+        new(variables, new HostNetworkInterfaces(), ReadHostName)
+        {
+            IntroToken = Environment.GetEnvironmentVariable("CONSUL_INTRO_TOKEN") ?? "",
+        };
 
-    /// <summary>This host without any variable.</summary>
+    /// <summary>This host without the variables that stand for keys and flags.</summary>
     public static ConfigEnvironment ForHost() => ForHost(new Dictionary<string, string>());
 
     private static string ReadHostName()

@@ -10,7 +10,11 @@ namespace Consul.Fast.Daemon.Config;
 /// <param name="Files">Files and directories in order.</param>
 /// <param name="DefinitionsOnly">No agent will run with it; what counts are the services and checks.</param>
 internal sealed record ConfigInput(
-    ConfigObject Flags, IReadOnlyList<string> Files, string? Format, IReadOnlyList<string> Hcl, bool? Dev, bool DefinitionsOnly = false);
+    ConfigObject Flags, IReadOnlyList<string> Files, string? Format, IReadOnlyList<string> Hcl, bool? Dev, bool DefinitionsOnly = false)
+{
+    /// <summary>What the servers gave, not yet decoded; every other source beats it.</summary>
+    public ConfigObject? Given { get; init; }
+}
 
 /// <param name="Warnings">To be shown or logged; they change nothing.</param>
 /// <param name="NotYetEffective">Keys that ask for something by a part that is not built.</param>
@@ -53,6 +57,7 @@ internal static class ConfigLoader
 
         // Top-level lists come first, so that in a joined list the entries of flags stand before those of files.
         List<ConfigObject> sources = [TopLevelLists(flags, wanted: true), TopLevelLists(variableValues, wanted: true)];
+        if (input.Given is { } given) sources.Insert(0, SourceDecoder.Decode(given, "the settings from the servers"));
         sources.AddRange(FileSource.Read([.. variables.ConfigFiles(), .. input.Files], format, warnings));
         sources.Add(TopLevelLists(variableValues, wanted: false));
         if (variables.Hcl() is { } fragment) sources.Add(Fragment(fragment, "environment.hcl"));

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Build;
@@ -75,14 +76,36 @@ internal sealed class AgentCommand : ICommand
         metrics.Declare(KnownMetrics.For(config.Server.Enabled));
         using var gauges = new RuntimeGauges(metrics, new DropReports(metrics, [.. logging.Sinks, error.Sink, .. sinks.All], logger));
         logging.Start(config.Logging.Json ? "" : Banner.Format(config));
+        AutoConfigEnrollment? servers = config.AutoConfig.Enabled
+            ? new(config, Load, TimeProvider.System, logging.CreateLogger("agent.auto_config")) : null;
         LoadedConfig running = loaded with { Config = config };
-        var process = new AgentProcessContext(config, logging, metrics, () => Reread(running, environment, logger), TimeProvider.System)
+        int exitCode = ExitCode.Error;
+        if (servers is null || await new StartStep(signals.Caught, logger).RunAsync(ConfigureAsync, context.Cancellation))
         {
-            ConfigFiles = [.. new EnvironmentSource(environment.Variables).ConfigFiles(), .. _flags.ConfigFiles],
-        };
-        int exitCode = await RunAsync(process, signals, logger, error, context.Cancellation);
+            var process = new AgentProcessContext(
+                running.Config, logging, metrics, () => Reread(running, Load(servers?.Source), logger), TimeProvider.System)
+            {
+                ConfigFiles = [.. new EnvironmentSource(environment.Variables).ConfigFiles(), .. _flags.ConfigFiles],
+                AutoConfig = servers,
+            };
+            exitCode = await RunAsync(process, signals, logger, error, context.Cancellation);
+        }
+
         logger.ExitCode(exitCode);
         return exitCode;
+
+        // The identity of the node stays.
+        LoadedConfig Load(ConfigObject? given)
+        {
+            LoadedConfig next = ConfigLoader.Load(Input() with { Given = given }, environment);
+            return next with { Config = next.Config with { Node = next.Config.Node with { Id = config.Node.Id } } };
+        }
+
+        async Task ConfigureAsync(CancellationToken cancellation)
+        {
+            running = await servers.ConfigureAsync(cancellation);
+            StartupChecks.Check(running.Config);
+        }
     }
 
     private async Task<int> RunAsync(
@@ -113,14 +136,13 @@ internal sealed class AgentCommand : ICommand
         return config with { Node = config.Node with { Id = NodeIdFile.Resolve(config.Node) } };
     }
 
-    /// <summary>Reads everything again for a reload; the identity of the node stays.</summary>
-    private AgentConfig Reread(LoadedConfig running, ConfigEnvironment environment, ILogger logger)
+    /// <summary>What was read again for a reload, with what of it waits for a start.</summary>
+    private static AgentConfig Reread(LoadedConfig running, LoadedConfig loaded, ILogger logger)
     {
-        LoadedConfig loaded = ConfigLoader.Load(Input(), environment);
         LogRemarks(loaded, logger);
         IReadOnlyList<string> waiting = ReloadReport.Waiting(running.Source, loaded.Source);
         foreach (string key in waiting) logger.KeyWaitsForStart(key);
-        return loaded.Config with { Node = loaded.Config.Node with { Id = running.Config.Node.Id }, WaitForRestart = waiting };
+        return loaded.Config with { WaitForRestart = waiting };
     }
 
     private static void LogRemarks(LoadedConfig loaded, ILogger logger)

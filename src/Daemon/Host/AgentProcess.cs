@@ -88,8 +88,9 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         RpcServices services = _server?.Services ?? _client!.Services;
         ITokenResolver callers = _server?.Tokens ?? _client!.Tokens;
         _kept = new KeptAnswers(config, services, _client, _tls.Cluster, context);
-        _certificate = config.AutoEncrypt.Tls && _client is not null ? CertificateOf(_client) : null;
-        _trust = config.AutoEncrypt.AllowTls ? new MeshTrust(_kept.Cache, _tls, context.Time, _logger) : null;
+        _certificate = _client is null ? null : CertificateOf(_client);
+        bool certifies = config.AutoEncrypt.AllowTls || (config.AutoConfig.Authorizes && config.Connect.Enabled);
+        _trust = certifies ? new MeshTrust(_kept.Cache, _tls, context.Time, _logger) : null;
         _local = new LocalAgentHost(
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);
@@ -265,9 +266,16 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         return new CoordinateSender(_pools.Lan, servers, options, () => _tokens.Agent, callers, _context.Time, _logger);
     }
 
-    private AgentCertificate CertificateOf(ClientNode client) => new(
-        _config, _tls, client.SignFirstAsync, _kept.Leaves, _kept.Cache, () => _tokens.Agent, _context.Time,
-        _context.Logging.CreateLogger("agent.auto_config"));
+    /// <summary>Null for a client whose certificate does not come from the servers.</summary>
+    private AgentCertificate? CertificateOf(ClientNode client)
+    {
+        ILogger logger = _context.Logging.CreateLogger("agent.auto_config");
+        if (_context.AutoConfig is { } given) given.TokenReplaced += _tokens.ReplaceGiven;
+        Enrollment? enrollment = _config.AutoEncrypt.Tls
+            ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _context.Time, logger) : _context.AutoConfig;
+        return enrollment is null ? null : new AgentCertificate(
+            enrollment, _tls, _kept.Leaves, _kept.Cache, () => _tokens.Agent, () => client.Servers.Head?.EndPoint, _context.Time, logger);
+    }
 
     private DnsServer DnsServerOf(RpcServices servers)
     {

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
@@ -13,6 +14,9 @@ internal sealed record AgentProcessContext(
 {
     /// <summary>Files and directories that the configuration is read from.</summary>
     public IReadOnlyList<string> ConfigFiles { get; init; } = [];
+
+    /// <summary>Has what the servers gave a client with <c>auto_config</c>; null for all other agents.</summary>
+    public AutoConfigEnrollment? AutoConfig { get; init; }
 
     /// <summary>
     /// Applies the log level and the metric filters of a new configuration; an unknown level is reported and the old

@@ -19,7 +19,7 @@ internal sealed class AgentRunner(
 
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
-        if (!await StartAsync(cancellation)) return Cli.ExitCode.Error;
+        if (!await new StartStep(signals, _logger).RunAsync(process.StartAsync, cancellation)) return Cli.ExitCode.Error;
         _logger.Running();
         if (FirstSteps.AddressOf(context.Config) is { } address)
         {
@@ -44,52 +44,6 @@ internal sealed class AgentRunner(
             if (signal.IsCanceled) return Cli.ExitCode.Error;
             if (!signals.TryRead(out PosixSignal caught)) continue;
             if (await HandleAsync(caught) is { } exitCode) return exitCode;
-        }
-    }
-
-    /// <summary>Starts the agent; a signal meanwhile cancels that.</summary>
-    private async Task<bool> StartAsync(CancellationToken cancellation)
-    {
-        using var cancelStart = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var stopWatching = new CancellationTokenSource();
-        Task watching = WatchDuringStartAsync(cancelStart, stopWatching.Token);
-        try
-        {
-            await process.StartAsync(cancelStart.Token);
-            return true;
-        }
-        catch (Exception e)
-        {
-            _logger.StartFailed(e);
-            return false;
-        }
-        finally
-        {
-            await stopWatching.CancelAsync();
-            await watching;
-        }
-    }
-
-    private async Task WatchDuringStartAsync(CancellationTokenSource cancelStart, CancellationToken stop)
-    {
-        try
-        {
-            await foreach (PosixSignal signal in signals.ReadAllAsync(stop))
-            {
-                if (signal == PosixSignal.SIGHUP)
-                {
-                    _logger.RefusedSignal(ProcessSignals.Name(signal), "cannot reload before agent started");
-                    continue;
-                }
-
-                if (signal == ProcessSignals.UserOne) continue;
-                _logger.CaughtSignal(ProcessSignals.Name(signal));
-                await cancelStart.CancelAsync();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The start is over; from now on signals mean something else.
         }
     }
 

@@ -1,11 +1,12 @@
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Enrollment;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>Faults of the configuration that only the start of an agent reports, never its validation.</summary>
+/// <summary>Faults of the configuration that its loading lets pass and the start of an agent does not.</summary>
 internal static class StartupChecks
 {
     private const int MinProtocol = 2;
@@ -20,6 +21,7 @@ internal static class StartupChecks
         }
 
         CheckProtocol(config.Node.Protocol);
+        if (IntroTokens.Check(config.AutoConfig) is { } fault) throw new ConfigException(fault);
         // Read here already: like Consul, an agent reports unusable certificates before anything else.
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (config.Server.Enabled) ServerStorage.CheckOwner(config);

@@ -11,7 +11,8 @@ namespace Consul.Fast.Daemon.Json;
 [JsonReaders(
     typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(ServiceDefinition), typeof(PreparedQuery), typeof(AclToken),
     typeof(AclPolicy), typeof(AclRole), typeof(LegacyAcl), typeof(AclQuestion),
-    typeof(AclAuthMethod), typeof(AclBindingRule), typeof(LoginParameters), typeof(CAConfiguration), typeof(IntentionPermission))]
+    typeof(AclAuthMethod), typeof(AclBindingRule), typeof(LoginParameters), typeof(CAConfiguration), typeof(IntentionPermission),
+    typeof(AutoConfigResponse))]
 internal static partial class RecordInput
 {
     /// <summary>

@@ -19,6 +19,7 @@ namespace Consul.Fast.Daemon.Json;
 [JsonWriters(typeof(LoginParameters))]
 [JsonWriters(typeof(IndexedCARoots), typeof(CAConfiguration), typeof(IssuedCert), typeof(AuthorizationQuestion))]
 [JsonWriters(typeof(ServiceConfigEntry), typeof(ProxyConfigEntry), typeof(ServiceRouterConfigEntry), typeof(ServiceSplitterConfigEntry))]
+[JsonWriters(typeof(AutoConfigResponse))]
 [JsonWriters(typeof(ServiceResolverConfigEntry), typeof(IngressGatewayConfigEntry), typeof(TerminatingGatewayConfigEntry))]
 [JsonWriters(typeof(ServiceIntentionsConfigEntry), typeof(MeshEntry), typeof(CompiledDiscoveryChain))]
 [JsonWriters(typeof(ServerCondition))]

@@ -26,6 +26,15 @@ internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subje
         }
     }
 
+    /// <summary>Whose certificate it asks for; null when it names nobody.</summary>
+    /// <exception cref="CertificateException">It names several, or the name is none of the mesh.</exception>
+    public SpiffeId? ReadIdentity() => Names.Uris switch
+    {
+        [] => null,
+        [var uri] => SpiffeId.TryParse(uri, out SpiffeId? id, out string? error) ? id : throw new CertificateException(error!),
+        _ => throw new CertificateException($"CSR SAN contains an invalid number of URIs: {Names.Uris.Count}"),
+    };
+
     /// <summary>Asks for a certificate of a service or an agent.</summary>
     /// <exception cref="CertificateException">A name cannot be part of a certificate.</exception>
     public static string Create(

@@ -56,7 +56,7 @@ internal sealed class RetryJoin(RetryJoinOptions options, JoinAttempt join, Time
         }
     }
 
-    private static string? ProviderFault(string text)
+    public static string? ProviderFault(string text)
     {
         int start = text.IndexOf(ProviderMark, StringComparison.Ordinal);
         if (start < 0) return null;

@@ -12,6 +12,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Backup;
 using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Intentions;
@@ -102,11 +103,9 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         IMetrics metrics,
         ILoggerFactory loggers)
     {
-        _config = config;
-        (_lan, _wan) = (lan, wan);
+        (_config, _lan, _wan) = (config, lan, wan);
         _servers = new ServerLookup(config.Node.Datacenter);
-        Time = time;
-        Metrics = metrics;
+        (Time, Metrics) = (time, metrics);
         Options = OptionsOf(config);
         Acl = PlaceOf(config, replicationToken);
         ILogger logger = _logger = loggers.CreateLogger("agent.server");
@@ -148,14 +147,16 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
             new EventService(lan, gate), _keyrings, _coordinates, wanMap,
             request => others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), loggers);
         replication.AddTo(local);
-        new ConnectCaService(connect, acl.Queries, authority).AddTo(local);
+        var signing = new ConnectCaService(connect, acl.Queries, authority);
+        signing.AddTo(local);
         AddRecovery(local, cluster, tls, authority, logger);
         AclServices.AddTo(local, acl, config.Node.DataDir, aclLogger);
         _routes = new ServerRoutes(
             config, this, gate, _servers, others, local, new GuardedSnapshots(_snapshots, Tokens), Pool, dialer, logger);
         _grpc = new GrpcServer(config, Store, gate.AwaitStaleAsync, _datacenters, tcp, Tokens, timers, metrics, rpcLogger);
+        AutoConfigService? settings = config.AutoConfig.Authorizes ? new(config, _routes.Leader, acl, signing, lan, tls) : null;
         _port = new RpcPort(
-            config, local.OnWire(_routes.Others, Watch), _routes.Others, _transport, _grpc, tls, timers, metrics, loggers);
+            config, local.OnWire(_routes.Others, Watch), _routes.Others, settings, _transport, _grpc, tls, timers, metrics, loggers);
         if (config.Server.BootstrapExpect > 0) _bootstrapper = BootstrapperOf(config.Server.BootstrapExpect);
     }
 

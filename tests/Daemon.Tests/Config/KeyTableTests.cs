@@ -19,6 +19,7 @@ public sealed class KeyTableTests
         ["advertise_addr_ipv6"] = "\"fd00::9\"",
         ["advertise_addr_wan_ipv4"] = "\"10.9.9.9\"",
         ["advertise_addr_wan_ipv6"] = "\"fd00::9\"",
+        ["auto_config.ip_sans"] = "[\"10.9.9.9\"]",
         ["bind_addr"] = "\"10.9.9.9\"",
         ["client_addr"] = "\"10.9.9.9\"",
         ["serf_lan"] = "\"10.9.9.9\"",
@@ -73,7 +74,7 @@ public sealed class KeyTableTests
         ["addresses.grpc"] = "ports { grpc = 8502 }",
         ["addresses.https"] = "ports { https = 8501 }",
         ["tls.grpc"] = "ports { grpc = 8502 }",
-        ["auto_config."] = "auto_config { authorization { enabled = true } }",
+        ["auto_config."] = "cert_file = \"c\"",
         ["auto_encrypt."] = "auto_encrypt { allow_tls = true }",
         ["ui_config.content"] = "ui = true",
         ["ui_content"] = "ui = true",
@@ -162,8 +163,9 @@ public sealed class KeyTableTests
         var setup = new ConfigSetup();
         string json = value is null ? "" : Wrap(path, value);
         string[] extra = value is null ? [] : [$"-hcl={json}"];
-        bool client = path is "advertise_reconnect_timeout" or "auto_encrypt.tls";
+        bool client = path is "advertise_reconnect_timeout" or "auto_encrypt.tls" or "auto_config.enabled";
         string[] role = client ? ["-hcl=server = false"] : [];
+        if (path == "auto_config.enabled") role = [.. role, """-hcl=verify_outgoing = true auto_config { intro_token = "t" server_addresses = ["s"] }"""];
         string[] gateway = path == "service.kind" || path.StartsWith("primary_gateways", StringComparison.Ordinal) ? ["-hcl=primary_datacenter = \"other\""] : [];
         string[] switches = [.. Switches.Where(pair => !client && path.StartsWith(pair.Key, StringComparison.Ordinal)).Select(static pair => $"-hcl={pair.Value}")];
         return setup.Load([.. ConfigSetup.ServerFlags, .. role, .. gateway, .. switches, .. extra]);

@@ -29,19 +29,13 @@ public sealed class MissingGuardTests
     public void Flags_and_variables_are_refused_alike()
     {
         Assert.StartsWith(
-            "auto_config.enabled: ",
-            Assert.Throws<ConfigException>(() => new ConfigSetup().Load("-dev", "-hcl=auto_config { enabled = true }")).Message,
+            "connect.enable_mesh_gateway_wan_federation: ",
+            Assert.Throws<ConfigException>(() => new ConfigSetup().Load("-dev", "-hcl=connect { enable_mesh_gateway_wan_federation = true }")).Message,
             StringComparison.Ordinal);
         var setup = new ConfigSetup();
-        setup.Variables["CONSUL_FAST_AUTO_CONFIG__ENABLED"] = "true";
-        Assert.StartsWith("auto_config.enabled: ", Assert.Throws<ConfigException>(() => setup.Load("-dev")).Message, StringComparison.Ordinal);
+        setup.Variables["CONSUL_FAST_CONNECT__ENABLE_MESH_GATEWAY_WAN_FEDERATION"] = "true";
+        Assert.StartsWith("connect.enable_mesh_gateway_wan_federation: ", Assert.Throws<ConfigException>(() => setup.Load("-dev")).Message, StringComparison.Ordinal);
     }
-
-    [Fact]
-    public void Several_are_reported_together() => Assert.StartsWith(
-        "2 errors occurred:\n\t* ",
-        ConfigSetup.Refusal("auto_config { enabled = true }\nconnect { enabled = true, enable_mesh_gateway_wan_federation = true }"),
-        StringComparison.Ordinal);
 
     [Fact]
     public void Changes_that_wait_for_a_start_are_found()

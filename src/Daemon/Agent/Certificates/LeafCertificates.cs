@@ -107,18 +107,13 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 
     /// <param name="seen">Wait until they are newer; 0 for the present ones.</param>
     /// <param name="wait">For how long.</param>
-    private async ValueTask<RpcResult<IndexedCARoots>> RootsAsync(LeafRequest request, ulong seen, TimeSpan wait)
+    private ValueTask<RpcResult<IndexedCARoots>> RootsAsync(LeafRequest request, ulong seen, TimeSpan wait) => cache.RootsAsync(new()
     {
-        var asked = new DcSpecificRequest
-        {
-            Datacenter = request.Datacenter,
-            MinQueryIndex = seen,
-            MaxQueryTime = wait,
-            Cancellation = request.Cancellation,
-        };
-        return cache.TryGet(CacheTypes.ConnectCaRoots, asked, out CacheAnswer<IndexedCARoots> answer)
-            ? answer.Result : (await cache.WaitAsync(CacheTypes.ConnectCaRoots, asked)).Result;
-    }
+        Datacenter = request.Datacenter,
+        MinQueryIndex = seen,
+        MaxQueryTime = wait,
+        Cancellation = request.Cancellation,
+    });
 
     private async Task<RpcResult<IssuedCert>> SignAsync(KeptLeaf leaf, LeafRequest request, string trustDomain)
     {

@@ -3,24 +3,42 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>Log messages about the certificate that the agent gets from its servers. Ids 6420 to 6429.</summary>
+/// <summary>Log messages about the certificate that the agent gets from its servers. Ids 6420 to 6439.</summary>
 internal static partial class CertificateLog
 {
     [LoggerMessage(6420, LogLevel.Information, "automatically upgraded to TLS")]
     public static partial void Upgraded(ILogger logger);
 
-    [LoggerMessage(6421, LogLevel.Error, "AutoEncrypt.Sign RPC failed: addr={Server} error=\"{Error}\"")]
-    public static partial void NotSigned(ILogger logger, IPEndPoint server, string error);
+    [LoggerMessage(6421, LogLevel.Error, "{Method} RPC failed: addr={Server} error=\"{Error}\"")]
+    public static partial void NotSigned(ILogger logger, string method, IPEndPoint server, string error);
 
-    [LoggerMessage(6422, LogLevel.Error, "no auto-encrypt server addresses available for use; set retry_join")]
-    public static partial void NoServers(ILogger logger);
+    [LoggerMessage(6422, LogLevel.Error, "no {Kind} server addresses available for use; set {Key}")]
+    public static partial void NoServers(ILogger logger, string kind, string key);
 
-    [LoggerMessage(6423, LogLevel.Error, "No servers successfully responded to the auto-encrypt request: retry_in={Pause}")]
-    public static partial void WillRetry(ILogger logger, TimeSpan pause);
+    [LoggerMessage(6423, LogLevel.Error, "No servers successfully responded to the {Kind} request: retry_in={Pause}")]
+    public static partial void WillRetry(ILogger logger, string kind, TimeSpan pause);
 
     [LoggerMessage(6424, LogLevel.Error, "certificate of the servers cannot be used: error=\"{Error}\"")]
     public static partial void NotUsable(ILogger logger, string error);
 
     [LoggerMessage(6425, LogLevel.Warning, "cannot find a server for the first certificate: error=\"{Error}\"")]
     public static partial void NotResolved(ILogger logger, string error);
+
+    [LoggerMessage(6426, LogLevel.Warning, "agent's client certificate has expired")]
+    public static partial void Expired(ILogger logger);
+
+    [LoggerMessage(6427, LogLevel.Warning, "cannot follow the agent's client certificate: error=\"{Error}\"")]
+    public static partial void NotRenewed(ILogger logger, string error);
+
+    [LoggerMessage(6428, LogLevel.Information, "retrieving initial agent auto configuration remotely")]
+    public static partial void AskingForSettings(ILogger logger);
+
+    [LoggerMessage(6429, LogLevel.Information, "read persisted configuration: path={Path}")]
+    public static partial void SettingsRead(ILogger logger, string path);
+
+    [LoggerMessage(6430, LogLevel.Error, "Failed to read intro token from file: error=\"{Error}\"")]
+    public static partial void NoIntroToken(ILogger logger, string error);
+
+    [LoggerMessage(6431, LogLevel.Error, "failed to write auto-config data; the next start may need an intro token: error=\"{Error}\"")]
+    public static partial void SettingsNotKept(ILogger logger, string error);
 }

@@ -30,8 +30,7 @@ internal sealed class MeshTrust(AgentCache cache, AgentTls tls, TimeProvider tim
         while (!stopping.IsCancellationRequested)
         {
             var asked = new DcSpecificRequest { MinQueryIndex = index, Cancellation = stopping };
-            RpcResult<IndexedCARoots> roots = cache.TryGet(CacheTypes.ConnectCaRoots, asked, out CacheAnswer<IndexedCARoots> kept)
-                ? kept.Result : (await cache.WaitAsync(CacheTypes.ConnectCaRoots, asked)).Result;
+            RpcResult<IndexedCARoots> roots = await cache.RootsAsync(asked);
             bool isNews = roots.Error is null && roots.Meta.Index != index && roots.Value.Roots.Count > 0;
             if (!isNews)
             {

@@ -50,6 +50,7 @@ internal sealed class ConfigBuilder
             Acl = new AclBuilder(_reader).Build(),
             Connect = sections.Connect(),
             AutoEncrypt = sections.AutoEncrypt(),
+            AutoConfig = AutoConfigSection.Read(_reader, _environment.IntroToken),
             Logging = sections.Logging(),
             Dns = InterfaceSections.Dns(_reader),
             Http = InterfaceSections.Http(_reader),
@@ -66,6 +67,7 @@ internal sealed class ConfigBuilder
         if (_reader.Errors.Count > 0) throw new ConfigException(ErrorList.Format(_reader.Errors));
         ServiceValidator.Check(config.ServiceDefinitions);
         ConfigValidator.CheckRoles(config, _reader);
+        if (!definitionsOnly) AutoConfigSection.Check(config, _reader.Warnings);
         if (!definitionsOnly) MissingGuards.Check(_reader);
         ConfigWarnings.Add(config, _reader);
         return WithBootstrap(config);

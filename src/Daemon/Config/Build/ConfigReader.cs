@@ -76,6 +76,19 @@ internal sealed class ConfigReader(ConfigObject merged, AddressTemplate template
         return value;
     }
 
+    /// <summary>The IP addresses of a list that is called <paramref name="name"/> in the warnings about its other texts.</summary>
+    public IReadOnlyList<IPAddress> ReadableAddresses(string path, string name)
+    {
+        var addresses = new List<IPAddress>();
+        foreach (string text in Strings(path))
+        {
+            if (IPAddress.TryParse(text, out IPAddress? address)) addresses.Add(address);
+            else Warnings.Add($"Cannot parse ip \"{text}\" from {name}");
+        }
+
+        return addresses;
+    }
+
     public IReadOnlyList<IPNetwork> Cidrs(string path, Func<IReadOnlyList<string>, string> describe)
     {
         var faults = new List<string>();

@@ -11,8 +11,6 @@ internal static class MissingGuards
     /// <summary>What to do about every such key.</summary>
     private static readonly Dictionary<string, string> Remedies = new(StringComparer.Ordinal)
     {
-        ["auto_config.enabled"] = "settings from the servers are not available yet. Remove it and write what they would give, gossip "
-            + "key, certificates and tokens, into the configuration.",
         ["connect.enable_mesh_gateway_wan_federation"] = "mesh gateways are not available yet. Remove it only if traffic between "
             + "datacenters may go without them.",
     };

@@ -168,23 +168,13 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         return shared with { OwnHttps = OwnHttps(shared) };
     }
 
-    public AutoEncryptConfig AutoEncrypt()
+    public AutoEncryptConfig AutoEncrypt() => new()
     {
-        var addresses = new List<IPAddress>();
-        foreach (string text in reader.Strings("auto_encrypt.ip_san"))
-        {
-            if (IPAddress.TryParse(text, out IPAddress? address)) addresses.Add(address);
-            else reader.Warnings.Add($"Cannot parse ip \"{text}\" from AutoEncrypt.IPSAN");
-        }
-
-        return new AutoEncryptConfig
-        {
-            Tls = reader.Flag("auto_encrypt.tls"),
-            AllowTls = reader.Flag("auto_encrypt.allow_tls"),
-            DnsSan = reader.Strings("auto_encrypt.dns_san"),
-            IpSan = addresses,
-        };
-    }
+        Tls = reader.Flag("auto_encrypt.tls"),
+        AllowTls = reader.Flag("auto_encrypt.allow_tls"),
+        DnsSan = reader.Strings("auto_encrypt.dns_san"),
+        IpSan = reader.ReadableAddresses("auto_encrypt.ip_san", "AutoEncrypt.IPSAN"),
+    };
 
     /// <summary>Who is to hand out certificates of the mesh's authority turns the mesh on.</summary>
     public ConnectConfig Connect() => new()

@@ -9,20 +9,19 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// </summary>
 internal static class DebugConfigAbsent
 {
-    public static DebugGroup AutoConfig { get; } = Group(
+    public static DebugGroup AutoConfig(AutoConfigSettings settings) => Group(
         ("Authorizer", Group(
             ("AllowReuse", false),
             ("AuthMethod", Group(
                 ("ACLAuthMethodEnterpriseFields", Group()),
-                ("Config", Group(
-                    ("BoundAudiences", null), ("BoundIssuer", ""), ("ClaimMappings", null), ("ClockSkewLeeway", 0), ("ExpirationLeeway", 0),
-                    ("JWKSCACert", ""), ("JWKSURL", ""), ("JWTSupportedAlgs", null), ("JWTValidationPubKeys", null),
-                    ("ListClaimMappings", null), ("NotBeforeLeeway", 0), ("OIDCDiscoveryCACert", ""), ("OIDCDiscoveryURL", ""))),
+                ("Config", DebugGroup.Map(settings.Method)),
                 ("Description", ""), ("DisplayName", ""), ("EnterpriseMeta", Group()), ("MaxTokenTTL", TimeSpan.Zero),
                 ("Name", "Auto Config Authorizer"), ("RaftIndex", Group(("CreateIndex", 0), ("ModifyIndex", 0))), ("TokenLocality", ""),
                 ("Type", "jwt"))),
-            ("ClaimAssertions", None), ("Enabled", false))),
-        ("DNSSANs", None), ("Enabled", false), ("IPSANs", None), ("IntroToken", Hidden), ("IntroTokenFile", ""), ("ServerAddresses", None));
+            ("ClaimAssertions", settings.ClaimAssertions), ("Enabled", settings.Authorizes))),
+        ("DNSSANs", settings.DnsSans), ("Enabled", settings.Enabled),
+        ("IPSANs", settings.IpSans.Select(static address => address.ToString())), ("IntroToken", Hidden),
+        ("IntroTokenFile", settings.IntroTokenFile), ("ServerAddresses", settings.ServerAddresses));
 
     public static DebugGroup Telemetry(TelemetryConfig telemetry) => new(
     [

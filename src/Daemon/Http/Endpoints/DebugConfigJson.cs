@@ -42,7 +42,7 @@ internal static class DebugConfigJson
         new("AdvertiseAddrWAN", static c => c.Addresses.AdvertiseWan.ToString()),
         new("AdvertiseReconnectTimeout", static c => c.Gossip.AdvertiseReconnectTimeout),
         new("AllowWriteHTTPFrom", static c => c.Http.AllowWriteFrom.Select(static n => n.ToString())),
-        new("AutoConfig", static _ => DebugConfigAbsent.AutoConfig),
+        new("AutoConfig", static c => DebugConfigAbsent.AutoConfig(c.AutoConfig)),
         new("AutoEncryptAllowTLS", static c => c.AutoEncrypt.AllowTls),
         new("AutoEncryptDNSSAN", static c => c.AutoEncrypt.DnsSan),
         new("AutoEncryptIPSAN", static c => c.AutoEncrypt.IpSan.Select(static address => address.ToString())),

@@ -19,6 +19,28 @@ internal sealed class TokenWriter(AclContext acl)
             return RpcResult<AclToken>.Fail("Cannot upsert global tokens within this datacenter");
         if (new TokenRules(acl.State, acl.NewTokenId, acl.Now).Complete(ref token, isNew, isLogin) is { } fault)
             return RpcResult<AclToken>.Fail(fault);
+        return await StoreAsync(token, isLogin);
+    }
+
+    /// <summary>Makes a local token for the agent of a node, whose name may have dots and capitals as host names do.</summary>
+    public ValueTask<RpcResult<AclToken>> WriteForNodeAsync(string node, string description)
+    {
+        string datacenter = acl.Server.Datacenter;
+        if (!acl.Place.KeepsTokens) return new(RpcResult<AclToken>.Fail($"Local tokens are disabled in this datacenter: {datacenter}"));
+        var token = new AclToken
+        {
+            AccessorId = acl.NewTokenId(),
+            SecretId = acl.NewTokenId(),
+            Description = description,
+            Local = true,
+            NodeIdentities = [new AclNodeIdentity(node, datacenter)],
+            CreateTime = acl.Now,
+        };
+        return StoreAsync(token with { Hash = AclHash.Of(token) }, isLogin: false);
+    }
+
+    private async ValueTask<RpcResult<AclToken>> StoreAsync(AclToken token, bool isLogin)
+    {
         var command = new AclTokenSetRequest { Tokens = [token], AllowMissingLinks = isLogin, ProhibitUnprivileged = isLogin };
         if (await acl.ApplyAsync(command, AclCommandCodec.Encode) is { } error)
             return RpcResult<AclToken>.Fail("Failed to apply token write request: " + error);

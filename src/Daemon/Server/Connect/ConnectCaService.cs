@@ -96,9 +96,8 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         try
         {
             SigningRequest asked = SigningRequest.Read(request.Csr);
-            if (asked.Names.Uris.Count == 0) return RpcResult<IssuedCert>.Fail(NotOfLeaf);
-            if (!SpiffeId.TryParse(asked.Names.Uris[0], out SpiffeId? id, out string? error)) return RpcResult<IssuedCert>.Fail(error!);
-            return Refuse(id!, caller.Authorizer) is { } refused ? RpcResult<IssuedCert>.Fail(refused) : await SignAsync(asked, id!);
+            if (asked.ReadIdentity() is not { } id) return RpcResult<IssuedCert>.Fail(NotOfLeaf);
+            return Refuse(id, caller.Authorizer) is { } refused ? RpcResult<IssuedCert>.Fail(refused) : await SignAsync(asked, id);
         }
         catch (CertificateException fault)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Calls.Methods;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
@@ -39,6 +40,23 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
 
             if (step.IsFinal || held.IsOver || !await PauseAsync(held, cancellation)) return RpcResult<TReply>.Fail(error!);
         }
+    }
+
+    /// <summary>The same for a write of an agent without a certificate, which servers take on no other kind of connection.</summary>
+    public async ValueTask<RpcResult<TReply>> CallInsecureAsync<TRequest, TReply>(
+        RpcMethodCall<TRequest, RpcResult<TReply>> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> answer)
+    {
+        var held = new HoldTimer(hold, time);
+        RouteStep step;
+        while ((step = route.Next(isRead: false)).Error is { } error)
+        {
+            if (step.IsFinal || held.IsOver || !await PauseAsync(held, CancellationToken.None)) return RpcResult<TReply>.Fail(error);
+        }
+
+        if (step.Leader is not { } leader) return await answer(request);
+        // Such agents repeat their calls themselves.
+        RpcResponse<RpcResult<TReply>> response = await InsecureMethods.CallAsync(pool, leader, method, request, time, stopping);
+        return response.IsSuccess ? response.Value : RpcResult<TReply>.Fail(response.Error!);
     }
 
     /// <summary>A call that never left certainly changed nothing, so that it is as safe to repeat as one that found no leader.</summary>

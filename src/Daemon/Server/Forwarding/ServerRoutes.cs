@@ -30,7 +30,7 @@ internal sealed class ServerRoutes : IAsyncDisposable
         ILogger logger)
     {
         LeaderRoute route = _route = new LeaderRoute(server, gate, servers.ByAddress, logger);
-        var leader = new LeaderCaller(route, pool, server.Options.RpcHoldTimeout, server.Time, _stopping.Token);
+        LeaderCaller leader = Leader = new LeaderCaller(route, pool, server.Options.RpcHoldTimeout, server.Time, _stopping.Token);
         var archives = new SnapshotCaller(dialer, server.Datacenter);
         var remoteArchives = new DatacenterSnapshots(others.Routes, archives, others.IsLocalToken);
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, server.Time), server.Metrics);
@@ -41,6 +41,8 @@ internal sealed class ServerRoutes : IAsyncDisposable
             new(new RoutedMethods(local, leader, others, server.Acl, limiter),
                 new RoutedSnapshots(route, archives, snapshots, remoteArchives, limiter));
     }
+
+    public LeaderCaller Leader { get; }
 
     /// <summary>The services for this agent's own calls.</summary>
     public RpcServices Own { get; }

@@ -2,6 +2,7 @@ using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
@@ -32,12 +33,14 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
 
     /// <param name="methods">What it answers to calls.</param>
     /// <param name="services">Has archives, and the answers to agents without a certificate.</param>
+    /// <param name="settings">Gives such agents their settings; null when they get none.</param>
     /// <param name="raft">Takes the connections of other servers.</param>
     /// <param name="grpc">Takes those of subscribers.</param>
     public RpcPort(
         AgentConfig config,
         RpcRegistry methods,
         RpcServices services,
+        AutoConfigService? settings,
         RaftTransport raft,
         GrpcServer grpc,
         TlsContext tls,
@@ -52,7 +55,8 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _logger = loggers.CreateLogger("agent.server.rpc");
         _server = new RpcServer(methods, new RpcServerSettings(), timers, _logger, metrics);
         string refusal = config.Connect.Enabled ? InsecureMethods.NotAllowed : AclPlace.MeshDisabled;
-        RpcRegistry insecure = InsecureMethods.Create(services, tls, config.AutoEncrypt.AllowTls ? null : refusal);
+        RpcRegistry insecure = InsecureMethods.Create(
+            services, tls, config.AutoEncrypt.AllowTls ? null : refusal, settings is null ? null : settings.ConfigureAsync);
         _insecure = new RpcServer(insecure, new RpcServerSettings(), timers, _logger, metrics);
         _snapshots = new SnapshotExchange(services.Snapshots);
         _limiter = new ConnectionLimiter(config.Limits.RpcMaxConnectionsPerClient);

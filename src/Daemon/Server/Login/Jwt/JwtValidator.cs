@@ -19,44 +19,30 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
     /// <summary>Prepares a method. What it names is really looked at, so that a mistake shows when it is made.</summary>
     public static async ValueTask<RpcResult<ILoginValidator>> CreateAsync(JwtSettings settings, ProbeClient client, TimeProvider time)
     {
-        if (settings.CheckSources() is { } noSource) return Fail(noSource);
+        if (Check(settings) is { } fault) return Fail(fault);
         RemoteKeys? remote = null;
         if (settings.KeysUrl.Length > 0)
         {
-            if (!TryReadAuthorities(settings.KeysAuthorities, out X509Certificate2Collection? authorities, out string unread))
-                return Fail($"error checking JWKSCACert: {unread}");
-            remote = new RemoteKeys(settings.KeysUrl, new IdentityWeb(client, authorities), time);
+            remote = new RemoteKeys(settings.KeysUrl, new IdentityWeb(client, AuthoritiesOf(settings.KeysAuthorities)), time);
             if (await remote.TryAsync() is { } unreachable) return Fail($"error checking JWKSURL: {unreachable}");
         }
-        else if (settings.KeysAuthorities.Length > 0)
+        else if (settings.DiscoveryUrl.Length > 0)
         {
-            return Fail("'JWKSCACert' should not be set unless 'JWKSURL' is set");
-        }
-
-        var keys = new VerificationKey[settings.PublicKeys.Count];
-        for (int i = 0; i < keys.Length; i++)
-        {
-            if (PemKeys.Read(settings.PublicKeys[i]) is { } key) keys[i] = key;
-            else return Fail($"error parsing public key JWTValidationPubKeys[{i}]: "
-                + "data does not contain any valid RSA, ECDSA, or ED25519 public keys");
-        }
-
-        if (settings.DiscoveryUrl.Length > 0)
-        {
-            if (!TryReadAuthorities(settings.DiscoveryAuthorities, out X509Certificate2Collection? authorities, out string unread))
-                return Fail($"error checking OIDCDiscoveryCACert: {unread}");
-            var web = new IdentityWeb(client, authorities);
+            var web = new IdentityWeb(client, AuthoritiesOf(settings.DiscoveryAuthorities));
             RpcResult<string> found = await Discovery.FindKeysAsync(settings.DiscoveryUrl, web);
             if (found.Error is { } unfound) return Fail($"error checking OIDCDiscoveryURL: {unfound}");
             remote = new RemoteKeys(found.Value, web, time);
         }
-        else if (settings.DiscoveryAuthorities.Length > 0)
-        {
-            return Fail("'OIDCDiscoveryCACert' should not be set unless 'OIDCDiscoveryURL' is set");
-        }
 
-        return settings.CheckClaims() is { } fault ? Fail(fault) : new JwtValidator(settings, keys, remote, time);
+        return new JwtValidator(settings, [.. settings.PublicKeys.Select(static pem => PemKeys.Read(pem)!)], remote, time);
     }
+
+    /// <summary>Null, or what is wrong with the settings as far as that shows without asking the provider.</summary>
+    public static string? Check(JwtSettings settings) => settings.CheckSources()
+        ?? CheckAuthorities("JWKS", settings.KeysUrl, settings.KeysAuthorities)
+        ?? CheckKeys(settings.PublicKeys)
+        ?? CheckAuthorities("OIDCDiscovery", settings.DiscoveryUrl, settings.DiscoveryAuthorities)
+        ?? settings.CheckClaims();
 
     /// <inheritdoc/>
     public async ValueTask<RpcResult<LoginIdentity>> CheckAsync(string bearer)
@@ -129,12 +115,21 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         return DateTimeOffset.FromUnixTimeSeconds(shown).ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture) + " +0000 UTC";
     }
 
-    private static bool TryReadAuthorities(string text, out X509Certificate2Collection? authorities, out string error)
+    private static string? CheckKeys(IReadOnlyList<string> pems)
     {
-        authorities = text.Length == 0 ? null : PemKeys.Certificates(text);
-        error = authorities is { Count: 0 } ? "could not parse CA PEM value successfully" : "";
-        return error.Length == 0;
+        const string Unread = "data does not contain any valid RSA, ECDSA, or ED25519 public keys";
+        for (int i = 0; i < pems.Count; i++)
+            if (PemKeys.Read(pems[i]) is null) return $"error parsing public key JWTValidationPubKeys[{i}]: {Unread}";
+        return null;
     }
+
+    private static string? CheckAuthorities(string source, string url, string pem)
+    {
+        if (url.Length == 0 && pem.Length > 0) return $"'{source}CACert' should not be set unless '{source}URL' is set";
+        return AuthoritiesOf(pem) is { Count: 0 } ? $"error checking {source}CACert: could not parse CA PEM value successfully" : null;
+    }
+
+    private static X509Certificate2Collection? AuthoritiesOf(string pem) => pem.Length == 0 ? null : PemKeys.Certificates(pem);
 
     private static RpcResult<ILoginValidator> Fail(string error) => RpcResult<ILoginValidator>.Fail(error);
 

@@ -1,0 +1,55 @@
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Text;
+
+namespace Consul.Fast.Daemon.Agent.Persistence;
+
+/// <summary>The file that keeps what the servers gave a client agent, secrets included. Only its owner can read it.</summary>
+internal sealed class AutoConfigFile(string dataDirectory)
+{
+    public string Path { get; } = System.IO.Path.Combine(dataDirectory, "auto-config.json");
+
+    /// <summary>Null when there is none; otherwise with settings, roots, and a certificate with its key.</summary>
+    /// <exception cref="ConfigException">It cannot be read, or is damaged.</exception>
+    public AutoConfigResponse? Read()
+    {
+        if (!System.IO.Path.Exists(Path)) return null;
+        try
+        {
+            AutoConfigResponse kept = AutoConfigJson.Decode(File.ReadAllBytes(Path), out string error) ?? throw Damaged(error);
+            if (kept is not { Config: not null, CaRoots: not null, Certificate: { } issued })
+                throw Damaged("Config, CARoots or Certificate is missing");
+            using X509Certificate2 certificate = CertificateText.Read(issued.CertPem);
+            using SigningKey key = SigningKey.Read(issued.PrivateKeyPem);
+            return key.BelongsTo(certificate) ? kept : throw Damaged("the key is not that of the certificate");
+        }
+        catch (CertificateException fault)
+        {
+            throw Damaged(fault.Message);
+        }
+        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        {
+            throw new ConfigException($"failed to load persisted auto-config data: {GoErrors.File("open", Path, fault)}", fault);
+        }
+    }
+
+    /// <summary>Null, or why the old file stays.</summary>
+    public string? Write(AutoConfigResponse given)
+    {
+        try
+        {
+            AtomicFile.Write(Path, AutoConfigJson.Encode(given), durable: true);
+            return null;
+        }
+        catch (Exception fault) when (GoErrors.IsFileFault(fault))
+        {
+            return GoErrors.File("open", Path, fault);
+        }
+    }
+
+    private ConfigException Damaged(string cause) =>
+        new($"failed to decode persisted auto-config data: {cause}; remove {Path} to ask the servers again");
+}

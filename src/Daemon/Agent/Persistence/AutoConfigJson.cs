@@ -1,0 +1,104 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text.Json;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Json;
+
+namespace Consul.Fast.Daemon.Agent.Persistence;
+
+/// <summary>
+/// What the servers gave a client agent, in the JSON of protobuf. That differs from Go's in two ways: numbers of 64 bits are texts, and
+/// the two indexes of a record stand in a part of their own.
+/// </summary>
+internal static class AutoConfigJson
+{
+    private const string Indexes = "RaftIndex";
+
+    /// <summary>Deeper than any part of the message.</summary>
+    private const int DepthMax = 16;
+
+    public static byte[] Encode(AutoConfigResponse given)
+    {
+        using JsonDocument plain = JsonDocument.Parse(Written(writer => RecordJson.Write(writer, given)));
+        return Written(writer => Copy(writer, plain.RootElement, "", ToProtobuf));
+    }
+
+    /// <summary>Null with the text of the fault.</summary>
+    public static AutoConfigResponse? Decode(byte[] content, out string error)
+    {
+        try
+        {
+            using JsonDocument kept = JsonDocument.Parse(content, new JsonDocumentOptions { MaxDepth = DepthMax });
+            using JsonDocument plain = JsonDocument.Parse(Written(writer => Copy(writer, kept.RootElement, "", FromProtobuf)));
+            var fields = new JsonFields(plain.RootElement, "pbautoconf.AutoConfigResponse");
+            AutoConfigResponse given = RecordInput.AutoConfigResponse(fields);
+            error = fields.Finish() ?? "";
+            return error.Length == 0 ? given : null;
+        }
+        catch (JsonException fault)
+        {
+            // Its message may quote the secrets around the place.
+            error = $"no valid JSON in line {fault.LineNumber + 1}";
+            return null;
+        }
+        catch (InvalidOperationException)
+        {
+            error = "a text is no valid Unicode";
+            return null;
+        }
+    }
+
+    private static void ToProtobuf(Utf8JsonWriter writer, JsonProperty field, string parent)
+    {
+        if (field.Name == "CreateIndex") writer.WriteStartObject(Indexes);
+        writer.WritePropertyName(field.Name);
+        if (IsWide(field.Name, parent)) writer.WriteStringValue(field.Value.GetRawText());
+        else Copy(writer, field.Value, field.Name, ToProtobuf);
+        if (field.Name == "ModifyIndex") writer.WriteEndObject();
+    }
+
+    private static void FromProtobuf(Utf8JsonWriter writer, JsonProperty field, string parent)
+    {
+        if (field is { Name: Indexes, Value.ValueKind: JsonValueKind.Object })
+        {
+            foreach (JsonProperty index in field.Value.EnumerateObject()) FromProtobuf(writer, index, Indexes);
+            return;
+        }
+
+        writer.WritePropertyName(field.Name);
+        if (IsWide(field.Name, parent) && ulong.TryParse(field.Value.ToString(), CultureInfo.InvariantCulture, out ulong number))
+            writer.WriteNumberValue(number);
+        else Copy(writer, field.Value, field.Name, FromProtobuf);
+    }
+
+    private static bool IsWide(string name, string parent) =>
+        name is "Index" or "CreateIndex" or "ModifyIndex" || (name == "SerialNumber" && parent == "Roots");
+
+    /// <param name="copyField">Gets each field of an object, with the name of the object or its list.</param>
+    private static void Copy(Utf8JsonWriter writer, JsonElement value, string name, Action<Utf8JsonWriter, JsonProperty, string> copyField)
+    {
+        switch (value.ValueKind)
+        {
+            case JsonValueKind.Object:
+                writer.WriteStartObject();
+                foreach (JsonProperty field in value.EnumerateObject()) copyField(writer, field, name);
+                writer.WriteEndObject();
+                break;
+            case JsonValueKind.Array:
+                writer.WriteStartArray();
+                foreach (JsonElement item in value.EnumerateArray()) Copy(writer, item, name, copyField);
+                writer.WriteEndArray();
+                break;
+            default:
+                value.WriteTo(writer);
+                break;
+        }
+    }
+
+    private static byte[] Written(Action<Utf8JsonWriter> write)
+    {
+        var content = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(content, JsonLayout.Indented)) write(writer);
+        return content.WrittenSpan.ToArray();
+    }
+}

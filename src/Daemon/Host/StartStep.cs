@@ -1,0 +1,56 @@
+using System.Runtime.InteropServices;
+using System.Threading.Channels;
+using Consul.Fast.Daemon.Cli;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Host;
+
+/// <summary>Runs a part of the start of an agent; a signal meanwhile cancels it.</summary>
+internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logger)
+{
+    /// <summary>False when it failed or was cancelled; the log says why.</summary>
+    public async Task<bool> RunAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
+    {
+        using var cancelStart = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        using var stopWatching = new CancellationTokenSource();
+        Task watching = WatchDuringStartAsync(cancelStart, stopWatching.Token);
+        try
+        {
+            await step(cancelStart.Token);
+            return true;
+        }
+        catch (Exception e)
+        {
+            logger.StartFailed(e);
+            return false;
+        }
+        finally
+        {
+            await stopWatching.CancelAsync();
+            await watching;
+        }
+    }
+
+    private async Task WatchDuringStartAsync(CancellationTokenSource cancelStart, CancellationToken stop)
+    {
+        try
+        {
+            await foreach (PosixSignal signal in signals.ReadAllAsync(stop))
+            {
+                if (signal == PosixSignal.SIGHUP)
+                {
+                    logger.RefusedSignal(ProcessSignals.Name(signal), "cannot reload before agent started");
+                    continue;
+                }
+
+                if (signal == ProcessSignals.UserOne) continue;
+                logger.CaughtSignal(ProcessSignals.Name(signal));
+                await cancelStart.CancelAsync();
+            }
+        }
+        catch (OperationCanceledException)
+        {
+            // The start is over; from now on signals mean something else.
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using System.Net;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Acl;
+using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Text;
+using Consul.Fast.Net.Tls;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Enrollment;
+
+/// <summary>The service <c>AutoConfig</c>: the leader gives a client agent all that it needs to take part. Thread safe.</summary>
+internal sealed class AutoConfigService(
+    AgentConfig config, LeaderCaller leader, AclContext acl, ConnectCaService authority, IGossipPool lan, TlsContext tls)
+{
+    private static readonly TimeSpan s_roleTtl = TimeSpan.FromSeconds(30);
+
+    private readonly IntroTokens _intro = new(config.AutoConfig, acl.Server.Time);
+
+    public ValueTask<RpcResult<AutoConfigResponse>> ConfigureAsync(AutoConfigRequest request) => leader.Route.IsOwn(request.Datacenter)
+        ? leader.CallInsecureAsync(InsecureMethods.Configure, request, AnswerAsync)
+        : new(Fail($"invalid datacenter {GoText.Quote(request.Datacenter)} - agent auto configuration cannot target a remote datacenter"));
+
+    /// <summary>Reads a request for a certificate, which must name this agent and nobody else.</summary>
+    /// <exception cref="CertificateException">It does not, or it is no request.</exception>
+    public static (SigningRequest Request, SpiffeAgent Id) ReadCsr(string pem, string datacenter, string node)
+    {
+        SigningRequest asked = SigningRequest.Read(pem);
+        SpiffeId id = asked.ReadIdentity() ?? throw new CertificateException("CSR didn't include any URI SANs");
+        if (id is not SpiffeAgent agent) throw new CertificateException("SPIFFE ID is not an Agent ID");
+        if (agent.Datacenter != datacenter)
+            throw new CertificateException($"SPIFFE ID in CSR from a different datacenter: {agent.Datacenter}, we are {datacenter}");
+        return agent.Node == node ? (asked, agent) : throw new CertificateException(
+            $"Spiffe ID agent name ({agent.Node}) of the certificate signing request is not for the correct node ({node})");
+    }
+
+    private async ValueTask<RpcResult<AutoConfigResponse>> AnswerAsync(AutoConfigRequest request)
+    {
+        if (await _intro.RefuseAsync(request) is { } refused) return Fail(refused);
+        if (request.Segment.Length > 0) return Fail("Network segments are not supported in this version of Consul");
+        RpcResult<AutoConfigResponse> response = config.Connect.Enabled ? await CertifyAsync(request) : new AutoConfigResponse();
+        if (response.Error is not null) return response;
+        if (!config.Acl.Enabled) return response.Value with { Config = SettingsOf(request.Node, tokens: null) };
+        // The token comes last: a client that is refused tries again, and would leave one behind each time.
+        RpcResult<AclToken> token = await new TokenWriter(acl).WriteForNodeAsync(
+            request.Node, $"Auto Config Token for Node {GoText.Quote(request.Node)}");
+        return token.Error is { } unwritten
+            ? Fail($"Failed to generate an ACL token for node {GoText.Quote(request.Node)} - {unwritten}")
+            : response.Value with { Config = SettingsOf(request.Node, new GivenTokens { Agent = token.Value.SecretId }) };
+    }
+
+    private async ValueTask<RpcResult<AutoConfigResponse>> CertifyAsync(AutoConfigRequest request)
+    {
+        IssuedCert? certificate = null;
+        if (request.Csr.Length > 0)
+        {
+            try
+            {
+                (SigningRequest asked, SpiffeAgent id) = ReadCsr(request.Csr, config.Node.Datacenter, request.Node);
+                RpcResult<IssuedCert> signed = await authority.SignAsync(asked, id);
+                if (signed.Error is { } unsigned) return Fail("Failed to sign CSR: " + unsigned);
+                certificate = signed.Value;
+            }
+            catch (CertificateException fault)
+            {
+                return Fail(fault.Message);
+            }
+        }
+
+        QueryOutcome<IndexedCARoots> roots = ConnectCaService.RootsOf(acl.State, watches: null);
+        return new AutoConfigResponse
+        {
+            Certificate = certificate,
+            CaRoots = GivenRoots.Of(roots.Value, roots.Index),
+            ExtraCaCertificates = tls.OwnAuthorities,
+        };
+    }
+
+    private GivenSettings SettingsOf(string node, GivenTokens? tokens) => new()
+    {
+        Datacenter = config.Node.Datacenter,
+        PrimaryDatacenter = config.Node.PrimaryDatacenter,
+        NodeName = node,
+        Acl = AclOf(config.Acl, tokens),
+        Gossip = new GivenGossip
+        {
+            RetryJoinLan = [.. lan.Members.Where(IsServer).Select(static one => new IPEndPoint(one.Address, one.Port).ToString())],
+            Encryption = lan.Keyring?.Primary is not { } key ? null : new GivenEncryption
+            {
+                Key = key.ToBase64(),
+                VerifyIncoming = config.Gossip.EncryptVerifyIncoming,
+                VerifyOutgoing = config.Gossip.EncryptVerifyOutgoing,
+            },
+        },
+        Tls = new GivenTls
+        {
+            VerifyOutgoing = tls.Settings.VerifyOutgoing,
+            VerifyServerHostname = tls.Settings.VerifyServerHostname,
+            CipherSuites = string.Join(',', tls.Settings.CipherSuites),
+            MinVersion = tls.Settings.MinVersion,
+            PreferServerCipherSuites = config.Tls.PreferServerCipherSuites,
+        },
+    };
+
+    private static GivenAcl AclOf(AclConfig own, GivenTokens? tokens) => new()
+    {
+        Enabled = own.Enabled,
+        PolicyTtl = GoDuration.Format(own.PolicyTtl),
+        RoleTtl = GoDuration.Format(own.RoleTtl == TimeSpan.Zero ? s_roleTtl : own.RoleTtl),
+        TokenTtl = GoDuration.Format(own.TokenTtl),
+        DownPolicy = own.DownPolicy,
+        DefaultPolicy = own.DefaultPolicy,
+        EnableKeyListPolicy = own.EnableKeyListPolicy,
+        Tokens = tokens,
+    };
+
+    private static bool IsServer(Member member) => member.Status != MemberStatus.Left && ServerTags.TryRead(member, out _);
+
+    private static RpcResult<AutoConfigResponse> Fail(string error) => RpcResult<AutoConfigResponse>.Fail(error);
+}

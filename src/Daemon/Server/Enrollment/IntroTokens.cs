@@ -1,0 +1,76 @@
+using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Server.Login;
+using Consul.Fast.Daemon.Server.Login.Jwt;
+using Consul.Fast.Net.Text;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Enrollment;
+
+/// <summary>
+/// Decides whether an intro token is good for a node. The identity provider is first asked when a client comes, so that a server starts
+/// without it. Thread safe.
+/// </summary>
+internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time)
+{
+    private const int NameMax = 256;
+
+    private readonly LoginMethods _methods = new(time);
+    private readonly AclAuthMethod _method = new() { Name = "Auto Config Authorizer", Type = "jwt", Config = settings.Method };
+
+    /// <summary>Null, or why no token could be checked with these settings.</summary>
+    public static string? Check(AutoConfigSettings settings)
+    {
+        const string Block = "auto_config.authorization.static";
+        if (!settings.Authorizes) return null;
+        JwtSettings? jwt = JwtSettings.Read(settings.Method, out string error);
+        if ((jwt is null ? error : JwtValidator.Check(jwt)) is { } fault) return $"{Block} has invalid configuration: {fault}";
+        foreach (string assertion in settings.ClaimAssertions)
+        {
+            if (Compile(assertion, "fake", "fake", jwt!.Terms, out error) is null)
+                return $"{Block}.claim_assertion {GoText.Quote(assertion)} is invalid: {error}";
+        }
+
+        return null;
+    }
+
+    /// <summary>Null when the caller may be the node that it names, otherwise why not.</summary>
+    public async ValueTask<string?> RefuseAsync(AutoConfigRequest request)
+    {
+        if (request.Node.Length == 0) return "Cannot generate auto config response without a node name";
+        if ((NameFault("node", request.Node) ?? NameFault("segment", request.Segment)) is { } unsafeName) return unsafeName;
+        RpcResult<ILoginValidator> validator = await _methods.PrepareAsync(_method);
+        if (validator.Error is { } unusable) return unusable;
+        RpcResult<LoginIdentity> identity = await validator.Value.CheckAsync(request.Jwt.Trim());
+        if (identity.Error is { } refused) return $"{AccessErrors.PermissionDenied}: Failed JWT authorization: {refused}";
+        if (LoginMethods.TermsOf(_method, out string error) is not { } terms) return error;
+        foreach (string assertion in settings.ClaimAssertions)
+        {
+            if (Compile(assertion, request.Node, request.Segment, terms, out error) is not { } holds)
+                return $"Failed to create evaluator for claim assertion {GoText.Quote(assertion)}: {error}";
+            if (!holds(identity.Value)) return $"{AccessErrors.PermissionDenied}: Failed JWT claim assertion";
+        }
+
+        return null;
+    }
+
+    /// <summary>Names become part of the assertions' text, where a quote or a blank would let the caller write its own.</summary>
+    private static string? NameFault(string field, string name)
+    {
+        if (name.Length > NameMax) return $"Invalid request field. {field} is longer than {NameMax} characters";
+        return name.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.')
+            ? null : $"Invalid request field. {field} = {GoText.Quote(name)}: only letters, digits, '-', '_' and '.' are allowed";
+    }
+
+    /// <summary>Null with the text of the fault.</summary>
+    private static Predicate<LoginIdentity>? Compile(string assertion, string node, string segment, LoginTerms terms, out string error)
+    {
+        var variables = SortedMap<string>.Create([new("node", node), new("segment", segment)]);
+        if (BindingName.Compute(assertion, variables, out error) is not { } filled) return null;
+        if (!FilterExpression.TryCompileSelector(filled, terms.Selectors, out Predicate<LoginIdentity>? test, out error)) return null;
+        if (test is null) error = "it is empty";
+        return test;
+    }
+}
