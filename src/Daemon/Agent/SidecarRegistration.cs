@@ -13,6 +13,9 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
     private const string LocalAddress = "127.0.0.1";
     private const long CheckIntervalNs = 10_000_000_000;
 
+    /// <summary>What was written of it, with the defaults.</summary>
+    public required ServiceDefinition Definition { get; init; }
+
     /// <summary>Sidecars go with their services, so their ids follow from those.</summary>
     public static string IdOf(string serviceId) => serviceId + Suffix;
 
@@ -70,7 +73,10 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
         return new SidecarRegistration(
             ServiceConversion.ToService(complete) with { LocallyRegisteredAsSidecar = true },
             ServiceRegistration.ChecksOf(complete),
-            asked.Token.Length > 0 ? asked.Token : token);
+            asked.Token.Length > 0 ? asked.Token : token)
+        {
+            Definition = complete,
+        };
     }
 
     private static string KindOf(ServiceDefinition asked) => asked.Kind.Length > 0 ? asked.Kind : ServiceKinds.ConnectProxy;

@@ -37,6 +37,26 @@ internal static class InitialAuthority
         };
     }
 
+    /// <summary>Null, or why a leader could not begin with it.</summary>
+    /// <exception cref="ConfigException">The cluster id is none.</exception>
+    public static string? Fault(ConnectConfig config)
+    {
+        RpcResult<ProviderSettings> read = ProviderSettings.Read(Of(config).Config);
+        if (read.Error is not null || read.Value.PrivateKey.Length == 0) return read.Error;
+        string part = "private_key";
+        try
+        {
+            SigningKey.Read(read.Value.PrivateKey).Dispose();
+            part = "root_cert";
+            if (read.Value.RootCertificate.Length > 0) _ = MeshAuthority.Read(read.Value.RootCertificate, read.Value.PrivateKey);
+            return null;
+        }
+        catch (CertificateException fault)
+        {
+            return $"{part}: {fault.Message}";
+        }
+    }
+
     /// <summary>A wrong one would stay for ever.</summary>
     private static string Check(object? id)
     {
