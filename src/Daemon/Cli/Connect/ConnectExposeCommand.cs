@@ -115,9 +115,9 @@ internal sealed class ConnectExposeCommand : ClientCommand
         if (stored.Status == NotFound) return new IngressGatewayConfigEntry { Kind = ConfigEntryKinds.IngressGateway, Name = gateway };
         if (stored.Error is not null || !FileSource.TryParseRaw(stored.Body, out ConfigObject? written, out error)) return null;
         if (!EntryDecoder.TryDecode(written, out IConfigEntry? entry, out error)) return null;
-        if (!stored.TryRead(static root => root.Number("ModifyIndex"), out ulong index, out error)) return null;
+        if (!stored.TryRead(root => entry.WithIndexes(0, root.Number("ModifyIndex")), out IConfigEntry? read, out error)) return null;
         error = $"the entry is of the kind {entry.EntryKind}";
-        return entry.WithIndexes(0, index) as IngressGatewayConfigEntry;
+        return read as IngressGatewayConfigEntry;
     }
 
     /// <summary>The list with an item in the place of the old one, or at its end when there is none.</summary>
