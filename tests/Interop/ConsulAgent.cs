@@ -62,7 +62,7 @@ internal sealed partial class ConsulAgent : IDisposable
 
     public ProcessOutput Output { get; private set; } = null!;
 
-    private static string? Program => Environment.GetEnvironmentVariable(Variable);
+    public static string? Program => Environment.GetEnvironmentVariable(Variable);
 
     /// <summary>Starts an agent and waits for nothing.</summary>
     public static ConsulAgent Launch(string node, params string[] more) => new(node, more);

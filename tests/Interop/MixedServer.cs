@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Consul.Fast.EndToEnd.Tests;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
@@ -7,6 +8,9 @@ namespace Consul.Fast.Interop.Tests;
 /// <summary>A server of a mixed cluster, ours or a real Consul.</summary>
 internal sealed class MixedServer : IDisposable
 {
+    /// <summary>The flag by which an agent does not take members on a busy machine for dead.</summary>
+    public const string Patient = """-hcl=gossip_lan { probe_interval = "2s" probe_timeout = "1s" suspicion_mult = 6 }""";
+
     private readonly Agent? _ours;
     private readonly ConsulAgent? _theirs;
 
@@ -25,17 +29,21 @@ internal sealed class MixedServer : IDisposable
 
     public Api Api => _ours?.Api ?? _theirs!.Api;
 
+    public string HttpAddress => _ours?.HttpAddress ?? _theirs!.HttpAddress;
+
     public string LanAddress => _ours?.LanAddress ?? _theirs!.LanAddress;
 
-    public string Output => (_ours?.Output ?? _theirs!.Output).Text;
+    public string Output => Log.Text;
 
-    private int ServerPort => _ours?.ServerPort ?? _theirs!.ServerPort;
+    public ProcessOutput Log => _ours?.Output ?? _theirs!.Output;
+
+    public int ServerPort => _ours?.ServerPort ?? _theirs!.ServerPort;
 
     private string DataDir => _ours?.DataDir ?? _theirs!.DataDir;
 
     /// <param name="join">Where it finds the others; null for the first.</param>
     /// <param name="multiplier">Of Raft's time-outs: the server with the smaller one stands for election first.</param>
-    /// <param name="more">Further words for a real server.</param>
+    /// <param name="more">Further flags.</param>
     public static MixedServer Launch(string name, bool ours, string? join, int multiplier, params string[] more)
     {
         string scale = multiplier.ToString(CultureInfo.InvariantCulture);
@@ -70,11 +78,15 @@ internal sealed class MixedServer : IDisposable
                 Flags =
                 [
                     "-server", "-bootstrap-expect=3", $"-node={name}", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}",
-                    .. joining,
+                    .. joining, .. more,
                 ],
             }),
             null);
     }
+
+    /// <summary>An agent with these flags alone, which may be a client too.</summary>
+    public static MixedServer LaunchWith(string name, bool ours, params string[] flags) =>
+        ours ? new(name, ClosedCluster.Launch(name, flags), null) : new(name, null, ConsulAgent.Launch(name, [Patient, .. flags]));
 
     public async Task KillAsync()
     {

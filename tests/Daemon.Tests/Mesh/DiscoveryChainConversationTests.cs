@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
@@ -8,6 +9,9 @@ public sealed class DiscoveryChainConversationTests
     /// <summary>The last change of the recorded server before it was asked, and the first one after the chains without entries.</summary>
     private const ulong Asked = 138, Configured = 141;
 
+    /// <summary>The last change of its federation state.</summary>
+    private const ulong Federated = 152;
+
     [Fact]
     public async Task Answers_are_those_of_a_real_server()
     {
@@ -15,6 +19,8 @@ public sealed class DiscoveryChainConversationTests
         Assert.Equal(10, await mesh.ReplayAsync("http-discovery-chain", static recorded => recorded.Number <= 10));
         mesh.Follow(Configured);
         Assert.Equal(18, await mesh.ReplayAsync("http-discovery-chain", static recorded => recorded.Number is > 10 and <= 28));
+        mesh.Follow(Federated);
+        Assert.Equal(5, await mesh.ReplayAsync("http-discovery-chain", static recorded => recorded.Number > 28));
     }
 
     [Fact]
@@ -25,11 +31,11 @@ public sealed class DiscoveryChainConversationTests
         Assert.Equal("true", (await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web"}""")).Body.Trim());
         ulong index = (await server.GetAsync("/v1/discovery-chain/web")).Index;
         Task<Reply> watch = server.GetAsync($"/v1/discovery-chain/web?index={index}&wait=60s");
-        while (server.Store.Watches.Sleeping == 0) await Task.Delay(10);
+        await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == 1, "the read waits");
         await server.PutAsync("/v1/config", """{"Kind":"proxy-defaults","Name":"global","Config":{"x":1}}""");
         await server.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"web","Expose":{"Checks":true}}""");
         await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"other"}""");
-        await Task.Delay(200);
+        await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == 1, "the read has looked and waits again");
         Assert.False(watch.IsCompleted);
         await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web","ConnectTimeout":"9s"}""");
         Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));

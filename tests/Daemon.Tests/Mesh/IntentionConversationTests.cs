@@ -75,32 +75,24 @@ public sealed partial class IntentionConversationTests
     [Fact]
     public async Task Waiting_reads_wake_for_what_concerns_them()
     {
-        string[] paths =
-        [
-            "/v1/connect/intentions", "/v1/connect/intentions/match?by=destination&name=wk", "/v1/connect/intentions/match?by=destination&name=zz",
-            "/v1/catalog/gateway-services/ing", "/v1/catalog/gateway-services/term", "/v1/catalog/connect/wk", "/v1/health/connect/wk",
-            "/v1/health/connect/db", "/v1/health/ingress/wk", "/v1/health/ingress/db", "/v1/internal/ui/services",
-            "/v1/internal/ui/service-topology/wk?kind=", "/v1/internal/ui/service-topology/web?kind=",
-        ];
+        // What needs an agent or the authority is tried on the whole program.
+        static bool IsOfState(string path) => !path.Contains("/agent/", StringComparison.Ordinal) && !path.Contains("/ca/", StringComparison.Ordinal);
+        string[] paths = [.. RecordedWrite.Reads.Where(IsOfState)];
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 104);
         TestServer server = mesh.Server;
-        foreach (string line in File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/wakeups.jsonl")))
+        foreach (RecordedWrite write in RecordedWrite.All.Where(static write => IsOfState(write.Target)))
         {
-            JsonElement write = JsonDocument.Parse(line).RootElement;
-            string name = write.GetProperty("write").GetString()!;
+            string name = write.Name;
             using var over = new CancellationTokenSource();
             var waiting = new Dictionary<string, (Reply Before, Task Next)>();
             foreach (string path in paths)
             {
                 Reply now = await server.GetAsync(path);
-                string target = $"{path}{(path.Contains('?') ? '&' : '?')}index={now.Index}&wait=60s";
-                waiting.Add(path, (now, server.Http.Client.GetAsync(target, over.Token)));
+                waiting.Add(path, (now, server.Http.Client.GetAsync(RecordedWrite.Waiting(path, now.Index), over.Token)));
             }
 
             await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == paths.Length, "all reads wait");
-            Reply written = await server.SendAsync(
-                new HttpMethod(write.GetProperty("method").GetString()!), write.GetProperty("path").GetString()!,
-                Encoding.UTF8.GetBytes(write.GetProperty("body").GetString()!));
+            Reply written = await server.SendAsync(write.Method, write.Target, Encoding.UTF8.GetBytes(write.Body));
             Assert.Equal(200, written.Status);
             foreach (string path in paths)
             {
@@ -111,9 +103,8 @@ public sealed partial class IntentionConversationTests
             }
 
             // Those of a real server wake for more: for entries that stand beside their own.
-            string[] mayWake = [.. write.GetProperty("woke").EnumerateArray().Select(static path => path.GetString()!)];
             string[] woken = [.. waiting.Where(static pair => pair.Value.Next.IsCompleted).Select(static pair => pair.Key)];
-            Assert.Equal((name, ""), (name, string.Join(' ', woken.Except(mayWake))));
+            Assert.Equal((name, ""), (name, string.Join(' ', woken.Except(write.Woke))));
             await over.CancelAsync();
             await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == 0, "no read waits any more");
         }

@@ -1,0 +1,123 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>Clients that get what they need from the servers: <c>auto_config</c> and <c>auto_encrypt</c>.</summary>
+public sealed class EnrollmentTests : IDisposable
+{
+    private const string Node = "web-1.example";
+
+    private readonly ClosedCluster _cluster = new();
+
+    private string KeptToken => (string)_cluster.Kept(Node)["Config"]!["ACL"]!["Tokens"]!["Agent"]!;
+
+    private string KeptCertificate => (string)_cluster.Kept(Node)["Certificate"]!["CertPEM"]!;
+
+    public void Dispose() => _cluster.Dispose();
+
+    [Fact]
+    public async Task Intro_token_is_needed_at_first_and_when_the_certificate_has_ended()
+    {
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
+        string intro = _cluster.Issuer.TokenOf(Node);
+        await File.WriteAllTextAsync(_cluster.IntroFile(Node), intro + "\n");
+        string own = Path.Combine(server.Folder, "client.hcl");
+        await File.WriteAllTextAsync(own, "acl { token_ttl = \"7s\" }");
+        using Agent client = ClosedCluster.Launch(Node, [.. _cluster.ClientFlags(Node, server.ServerPort), $"-config-file={own}"]);
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+        string token = KeptToken, first = KeptCertificate;
+        Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_cluster.KeptFile(Node)));
+
+        // A reload keeps what was given, and own settings win.
+        (await client.Api.Put($"/v1/agent/reload?{ClosedCluster.Manager}")).Expect(200);
+        (await client.Api.Get("/v1/agent/self")).Expect(403);
+        Answer self = await client.Api.Get($"/v1/agent/self?{ClosedCluster.Manager}");
+        JsonElement settings = self.Json.GetProperty("DebugConfig");
+        Assert.Equal(("deny", "7s"), (settings.GetProperty("ACLDefaultPolicy").GetString(), settings.GetProperty("ACLTokenTTL").GetString()));
+        foreach (string secret in (string[])[intro, token, ClosedCluster.GossipKey, "PRIVATE KEY"])
+            Assert.DoesNotContain(secret, self.Text + client.Output.Text + server.Output.Text, StringComparison.Ordinal);
+
+        // Late in its life the certificate is renewed with the agent's token.
+        File.Delete(_cluster.IntroFile(Node));
+        await RestartAsync(client, static kept => kept["ValidAfter"] = "2001-01-01T00:00:00Z");
+        await Until.True(() => KeptCertificate != first, "the next certificate in the file");
+        Assert.Equal(token, KeptToken);
+
+        await File.WriteAllTextAsync(_cluster.IntroFile(Node), intro);
+        string accessor = (await server.Api.Get($"/v1/acl/token/self?token={token}")).Json.GetProperty("AccessorID").GetString()!;
+        (await server.Api.Delete($"/v1/acl/token/{accessor}?{ClosedCluster.Manager}")).Expect(200);
+        await File.WriteAllTextAsync(own, "node_meta { life = \"third\" }");
+        using X509Certificate2 ended = _cluster.Authority.Issue("ended", [], fromDays: -2, toDays: -1);
+        await RestartAsync(client, kept =>
+        {
+            kept["CertPEM"] = ended.ExportCertificatePem();
+            kept["PrivateKeyPEM"] = ended.GetECDsaPrivateKey()!.ExportECPrivateKeyPem();
+        });
+        Assert.NotEqual(token, KeptToken);
+        await Until.True(
+            async () => (await server.Api.Get($"/v1/catalog/node/{Node}?{ClosedCluster.Manager}")).Text.Contains("third", StringComparison.Ordinal),
+            "a sync with the new token", 2 * Until.Deadline);
+    }
+
+    [Fact]
+    public async Task Client_that_cannot_start_says_why()
+    {
+        using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
+        await File.WriteAllTextAsync(_cluster.IntroFile(Node), _cluster.Issuer.TokenOf("another"));
+        using Agent client = ClosedCluster.Launch(Node, _cluster.ClientFlags(Node, server.ServerPort));
+        await Until.True(() => client.Output.Contains("Permission denied: Failed JWT claim assertion"), "the refusal");
+        client.Send(Signal.Interrupt);
+        Assert.Equal(1, await client.WaitForExit());
+        Assert.False(File.Exists(_cluster.KeptFile(Node)));
+
+        await File.WriteAllTextAsync(_cluster.KeptFile(Node), "{}");
+        client.Start();
+        Assert.Equal(1, await client.WaitForExit());
+        Assert.Contains($"remove {_cluster.KeptFile(Node)} to ask the servers again", client.Output.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Certificate_by_auto_encrypt_has_the_names_of_a_real_one()
+    {
+        using Agent server = await Agent.StartAsync(new AgentOptions
+        {
+            Flags =
+            [
+                _cluster.ServerFlag,
+                """-hcl=auto_encrypt { allow_tls = true } connect { ca_config { cluster_id = "edcb2a1e-962b-f327-a5ae-f9266bd310a0" } }""",
+            ],
+        });
+        int https = Ports.Free();
+        using Agent client = ClosedCluster.Launch(
+            "cl-enc", _cluster.TrustFlag, $"-encrypt={ClosedCluster.GossipKey}", $"-retry-join={server.LanAddress}",
+            $"-server-port={server.ServerPort}", $"-https-port={https}", $"-hcl=acl {{ tokens {{ agent = \"{ClosedCluster.Manager[6..]}\" }} }}",
+            """-hcl=auto_encrypt { tls = true dns_san = ["extra.example"] ip_san = ["127.0.160.5"] }""");
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+        var trust = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck };
+        trust.CustomTrustStore.ImportFromPem((await server.Api.Get("/v1/connect/ca/roots")).Json.GetProperty("Roots")[0].GetProperty("RootCert").GetString());
+        using var socket = new TcpClient();
+        await socket.ConnectAsync(IPAddress.Loopback, https);
+        await using var tls = new SslStream(socket.GetStream());
+        await tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions { TargetHost = "extra.example", CertificateChainPolicy = trust });
+        var shown = (X509Certificate2)tls.RemoteCertificate!;
+        string[] recorded = [.. File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/certificate-auto-encrypt.txt")).Select(static line => line.Trim())];
+        Assert.Contains("Subject: CN = " + shown.GetNameInfo(X509NameType.SimpleName, forIssuer: false), recorded);
+        Assert.Contains(shown.Extensions["2.5.29.17"]!.Format(multiLine: false), recorded);
+    }
+
+    private async Task RestartAsync(Agent client, Action<JsonNode> changeCertificate)
+    {
+        await client.KillAsync();
+        JsonNode kept = _cluster.Kept(Node);
+        changeCertificate(kept["Certificate"]!);
+        await File.WriteAllTextAsync(_cluster.KeptFile(Node), kept.ToJsonString());
+        client.Start();
+        await ClosedCluster.WritesAsync(client.Api, client.Output);
+    }
+}

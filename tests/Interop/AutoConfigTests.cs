@@ -1,0 +1,38 @@
+using Consul.Fast.EndToEnd.Tests;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.Interop.Tests;
+
+/// <summary><c>auto_config</c> between agents of ours and real ones: the call, its way to the leader, and the file.</summary>
+public sealed class AutoConfigTests
+{
+    [PeerTheory(ConsulAgent.Name)]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Client_is_configured_by_the_other_kind_which_then_starts_from_its_file(bool leaderIsOurs)
+    {
+        using var cluster = new ClosedCluster();
+        // The follower never gets a vote.
+        string[] server = [cluster.ServerFlag, "-server", "-retry-interval=1s", "-hcl=autopilot { server_stabilization_time = \"1h\" }"];
+        using MixedServer leader = MixedServer.LaunchWith("leader", leaderIsOurs, [.. server, "-bootstrap"]);
+        await ClosedCluster.WritesAsync(leader.Api, leader.Log);
+        using MixedServer follower = MixedServer.LaunchWith("follower", !leaderIsOurs, [.. server, $"-retry-join={leader.LanAddress}"]);
+        await ClosedCluster.WritesAsync(follower.Api, follower.Log);
+        foreach (MixedServer asked in (MixedServer[])[leader, follower])
+        {
+            string node = $"of-{asked.Name}";
+            string[] flags = cluster.ClientFlags(node, asked.ServerPort);
+            await File.WriteAllTextAsync(cluster.IntroFile(node), cluster.Issuer.TokenOf(node));
+            using (MixedServer client = MixedServer.LaunchWith(node, !asked.IsOurs, flags))
+            {
+                await ClosedCluster.WritesAsync(client.Api, client.Log);
+                await Until.True(() => client.Log.Contains("Synced node info"), "a sync with the given token", 2 * Until.Deadline);
+                flags = [.. flags, $"-serf-lan-port={client.LanAddress.Split(':')[1]}"];
+            }
+
+            File.Delete(cluster.IntroFile(node));
+            using MixedServer heir = MixedServer.LaunchWith(node, asked.IsOurs, flags);
+            await ClosedCluster.WritesAsync(heir.Api, heir.Log);
+        }
+    }
+}
