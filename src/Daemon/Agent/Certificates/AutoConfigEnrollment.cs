@@ -5,7 +5,6 @@ using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -98,17 +97,9 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     private async Task<string?> IntroTokenAsync(CancellationToken cancellation)
     {
         if (Config.AutoConfig.IntroToken.Length > 0) return Config.AutoConfig.IntroToken;
-        string path = Config.AutoConfig.IntroTokenFile;
-        try
-        {
-            if ((await File.ReadAllTextAsync(path, cancellation)).Trim() is { Length: > 0 } token) return token;
-            CertificateLog.NoIntroToken(Logger, $"{path} is empty");
-        }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
-        {
-            CertificateLog.NoIntroToken(Logger, GoErrors.File("open", path, fault));
-        }
-
+        RpcResult<string> read = await Task.Run(() => IntroTokenFile.Read(Config.AutoConfig.IntroTokenFile), cancellation);
+        if (read.Error is null) return read.Value;
+        CertificateLog.NoIntroToken(Logger, read.Error);
         return null;
     }
 
