@@ -105,6 +105,26 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
         Assert.EndsWith("CONSUL_PARTITION=a: Partitions are a Consul Enterprise feature\n", refused.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("catalog/nodes")]
+    [InlineData("kv/key")]
+    public async Task Partition_in_a_header_is_refused(string path)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { { "X-Consul-Partition", "a" } } };
+        using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{_agent.HttpAddress}/v1/{path}"));
+        Assert.Contains("Invalid header", (await Answer.Read(response)).Expect(400).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Root_lives_as_long_as_the_settings_say()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true,"ca_config":{"root_cert_ttl":"9000h"}}}""" });
+        Answer roots = null!;
+        await Until.True(async () => (roots = await agent.Api.Get("/v1/connect/ca/roots")).Text.Contains("NotAfter", StringComparison.Ordinal), "a root");
+        DateTimeOffset Time(string name) => roots.Json.GetProperty("Roots")[0].GetProperty(name).GetDateTimeOffset();
+        Assert.Equal(TimeSpan.FromHours(9000), Time("NotAfter") - Time("NotBefore"));
+    }
+
     [Fact]
     public async Task Tokens_are_listed_by_service()
     {

@@ -41,7 +41,7 @@ internal sealed class ValidateCommand : FlagCommand
             ConfigEnvironment environment = ConfigEnvironment.ForHost();
             LoadedConfig loaded = ConfigLoader.Load(
                 new ConfigInput(new ConfigObject(), arguments, _format.Value, [], Dev: null), environment);
-            string[] faults = [.. ServiceRegistration.Faults(loaded.Config.ServiceDefinitions, loaded.Config.CheckDefinitions)];
+            string[] faults = [.. LateFaults.Of(loaded.Config)];
             if (faults.Length > 0) return context.Fail($"Config validation failed: {ErrorList.Format(faults)}");
             if (_quiet.Value) return ExitCode.Success;
             foreach (string warning in loaded.Warnings.Concat(EffectNotes.Of(loaded))) context.Error.WriteLine(warning);

@@ -52,6 +52,8 @@ internal static class ConfigLoader
         ConfigObject variableValues = SourceDecoder.Decode(variables.Read(), "environment");
         // Not an error, as in a file: variables come from all around, and one that is no setting must not keep an agent down.
         warnings.AddRange(variables.Remarks());
+        if (environment.Variables.Keys.Any(static name => name.StartsWith("HCP_", StringComparison.Ordinal)))
+            warnings.Add("HCP_* variables have no effect: this program does not connect to HCP");
         bool devMode = input.Dev ?? variables.Dev() ?? false;
         string format = input.Format ?? variables.Format() ?? "";
 

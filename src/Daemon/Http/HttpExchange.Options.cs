@@ -47,13 +47,13 @@ internal sealed partial class HttpExchange
     /// <returns>False when the 400 answer is set.</returns>
     public bool TryParseQueryOptions(QueryRequest request)
     {
+        if (RefusesOthers()) return false;
         if (_query.Count == 0 && _options.DiscoveryMaxStale == TimeSpan.Zero && RequestHeaders.CacheControl.Count == 0)
         {
             request.Token = Token();
             return true;
         }
 
-        if (RefusesOthers()) return false;
         return TryParseConsistency(request) && TryParseCacheControl(request) && TryParseWait(request) && ParseTarget(request);
     }
 
@@ -128,12 +128,6 @@ internal sealed partial class HttpExchange
             return true;
         }
 
-        if (RequestHeaders["X-Consul-Partition"] is [{ Length: > 0 } partition] && partition != "default")
-        {
-            BadRequest("Invalid header: \"X-Consul-Partition\" - Partitions are a Consul Enterprise feature");
-            return true;
-        }
-
         if (string.IsNullOrEmpty(RequestHeaders["X-Consul-Namespace"])) return false;
         BadRequest("Invalid header: \"X-Consul-Namespace\"" + EnterpriseSuffix);
         return true;
@@ -141,6 +135,12 @@ internal sealed partial class HttpExchange
 
     private bool RefusesOthers()
     {
+        if (RequestHeaders["X-Consul-Partition"] is [{ Length: > 0 } header] && header != "default")
+        {
+            BadRequest("Invalid header: \"X-Consul-Partition\" - Partitions are a Consul Enterprise feature");
+            return true;
+        }
+
         if (_query.Count == 0) return false;
         if (_query.Get("partition") is { Length: > 0 } partition && partition != "default")
         {

@@ -61,7 +61,8 @@ internal sealed class MeshAuthority
 
     /// <summary>A certificate that vouches for itself.</summary>
     /// <exception cref="CertificateException">The text is no key.</exception>
-    public static string CreateRoot(string keyPem, string commonName, SpiffeSigning id, ulong serial, DateTimeOffset now)
+    public static string CreateRoot(
+        string keyPem, string commonName, SpiffeSigning id, ulong serial, DateTimeOffset now, TimeSpan lifetime = default)
     {
         using SigningKey key = ReadKey(keyPem);
         byte[] keyId = CertificateText.KeyId(key.PublicKey);
@@ -71,7 +72,8 @@ internal sealed class MeshAuthority
             s_authorityUsage, s_rootConstraints, new X509SubjectKeyIdentifierExtension(keyId, critical: false), KeyIdOf(keyId),
             new SubjectNames([], [], [id.ToString()]).ToExtension(),
         ];
-        return Sign(name, key.PublicKey, extensions, name, key.Generator, now, now.AddYears(RootYears), serial);
+        DateTimeOffset end = lifetime > TimeSpan.Zero ? now + lifetime : now.AddYears(RootYears);
+        return Sign(name, key.PublicKey, extensions, name, key.Generator, now, end, serial);
     }
 
     /// <summary>A certificate for a service or an agent.</summary>

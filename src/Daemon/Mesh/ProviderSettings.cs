@@ -20,6 +20,9 @@ internal sealed record ProviderSettings
 
     public TimeSpan IntermediateLifetime { get; private init; }
 
+    /// <summary>Of a root that is made; zero for ten years.</summary>
+    public TimeSpan RootLifetime { get; private init; }
+
     public string KeyType { get; private init; } = "";
 
     public int KeyBits { get; private init; }
@@ -44,6 +47,7 @@ internal sealed record ProviderSettings
         {
             LeafLifetime = fields.Duration("LeafCertTTL", TimeSpan.FromHours(72)),
             IntermediateLifetime = fields.Duration(IntermediateKey, TimeSpan.FromHours(8760)),
+            RootLifetime = fields.Duration("RootCertTTL", TimeSpan.Zero),
             KeyType = fields.Text("PrivateKeyType", "ec"),
             KeyBits = (int)Math.Clamp(fields.Number("PrivateKeyBits", 256), 0, int.MaxValue),
             PrivateKey = fields.Text("PrivateKey", ""),
@@ -65,6 +69,8 @@ internal sealed record ProviderSettings
         if (KeyType == "ec" && KeyBits is not (224 or 256 or 384 or 521)) return "EC key length must be one of (224, 256, 384, 521) bits";
         if (KeyType == "rsa" && KeyBits is not (2048 or 4096)) return "RSA key length must be 2048 or 4096 bits";
         if (IntermediateLifetime < TimeSpan.FromHours(3)) return "Intermediate Cert TTL must be greater or equal than 3h";
+        if (RootLifetime != TimeSpan.Zero && RootLifetime < IntermediateLifetime)
+            return $"root cert TTL must be at least the intermediate cert TTL of {GoDuration.Format(IntermediateLifetime)}";
         return IntermediateLifetime >= LeafLifetime * 3 ? null
             : $"Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>={GoDuration.Format(LeafLifetime * 3)}).";
     }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Storage.State;
 
@@ -12,12 +13,6 @@ namespace Consul.Fast.Storage.State;
 internal sealed class NewerRecords
 {
     private const int FirstEnterprise = 64;
-
-    private static readonly string[] s_configEntryKinds =
-    [
-        "exported-services", "sameness-group", "api-gateway", "bound-api-gateway", "tcp-route", "http-route", "inline-certificate",
-        "file-system-certificate", "jwt-provider", "control-plane-request-limit",
-    ];
 
     private readonly Dictionary<string, int> _skipped = [];
 
@@ -76,7 +71,7 @@ internal sealed class NewerRecords
         ReadOnlySpan<byte> wrapped = outer.ReadBytesInPlace(out _);
         var reader = new MsgPackReader(wrapped);
         string kind = reader.ReadString();
-        if (reader.Failed || !s_configEntryKinds.Contains(kind)) return false;
+        if (reader.Failed || ConfigEntryRules.LaterKind(kind) is null) return false;
         string name = TryFind(wrapped[reader.Consumed..], "Entry"u8, out MsgPackReader entry) ? TextOf(ref entry, "Name"u8) : "";
         Skip($"skipped config entry {kind}/{name}: kind not supported");
         return true;

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Cli.Client;
@@ -15,8 +14,6 @@ internal sealed class BenchCommand : ClientCommand
 
     private const int KeysPerConnection = 100;
     private const int ConnectionsMax = 10_000;
-
-    private static readonly TimeSpan ProgressPause = TimeSpan.FromSeconds(1);
 
     private readonly Flag<string> _work;
     private readonly Flag<string> _path;
@@ -67,7 +64,7 @@ internal sealed class BenchCommand : ClientCommand
         if (_work.Value != "path" && await WriteFirstAsync(client, folder) is { } refusal) return context.Fail(refusal);
         try
         {
-            BenchResult result = await MeasureAsync(new BenchRun(plan), interrupts.Token);
+            BenchResult result = await MeasureAsync(new BenchRun(plan), context, interrupts.Token);
             if (_chart.Value.Length > 0) await File.WriteAllTextAsync(_chart.Value, BenchChart.Draw(result), CancellationToken.None);
             context.Out.WriteLine(_format.Value == "json" ? result.ToJson() : result.ToText());
             return result.Latencies.Count > 0 && result.Failures.Count == 0 ? ExitCode.Success : ExitCode.Error;
@@ -164,41 +161,13 @@ internal sealed class BenchCommand : ClientCommand
         return reply.TryRead(static root => root.ToString(), out _, out string error) ? null : $"Error writing the first key: {error}";
     }
 
-    private async Task<BenchResult> MeasureAsync(BenchRun run, CancellationToken cancellation)
+    private async Task<BenchResult> MeasureAsync(BenchRun run, CommandContext context, CancellationToken cancellation)
     {
         long[] processes = ProcessIds();
         ServerUse before = ServerUse.Of(processes);
-        using var over = new CancellationTokenSource();
-        Task shown = Task.CompletedTask;
-        BenchResult result = await run.ExecuteAsync(
-            () =>
-            {
-                before = ServerUse.Of(processes);
-                if (!Console.IsErrorRedirected) shown = ShowProgressAsync(run, over.Token);
-            },
-            cancellation);
+        BenchResult result = await context.ShowAsync(
+            run.ExecuteAsync(() => before = ServerUse.Of(processes), cancellation), () => $"Measuring: {run.Answered} answers");
         ServerUse after = ServerUse.Of(processes);
-        await over.CancelAsync();
-        await shown;
         return processes.Length == 0 ? result : result with { ServerCpu = after.Cpu - before.Cpu, ServerMemory = after.Memory };
-    }
-
-    /// <summary>One line that is written over and over, and removed at the end.</summary>
-    private static async Task ShowProgressAsync(BenchRun run, CancellationToken over)
-    {
-        long begin = Stopwatch.GetTimestamp();
-        long last = 0;
-        while (true)
-        {
-            await Task.Delay(ProgressPause, over).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (over.IsCancellationRequested) break;
-            long answered = run.Answered;
-            double seconds = Stopwatch.GetElapsedTime(begin).TotalSeconds;
-            await Console.Error.WriteAsync(string.Create(
-                CultureInfo.InvariantCulture, $"\r{seconds:F0} s, {answered - last} answers a second   "));
-            last = answered;
-        }
-
-        await Console.Error.WriteAsync("\r" + new string(' ', 60) + "\r");
     }
 }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text;
-using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
@@ -52,9 +51,7 @@ internal sealed record BenchResult(
             Math.Round((ServerCpu ?? TimeSpan.Zero).TotalMicroseconds / requests, 2),
             ServerMemory ?? 0,
             Math.Round(OwnCpu.TotalMicroseconds / requests, 2));
-        using var text = new MemoryStream();
-        using (var writer = new Utf8JsonWriter(text, CliJson.Indented(' ', 4))) RecordJson.Write(writer, report);
-        return Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);
+        return CliJson.Text(writer => RecordJson.Write(writer, report));
     }
 
     private double Microseconds(double share) => Math.Round(Latencies.At(share) / 1000.0, 1);

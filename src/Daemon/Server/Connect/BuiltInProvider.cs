@@ -166,7 +166,7 @@ internal sealed class BuiltInProvider
         string name = CommonNames.OfAuthority(Name, CommonNames.NewUnique(), _clusterId, isPrimary: true);
         try
         {
-            return MeshAuthority.CreateRoot(key, name, new SpiffeSigning(_clusterId), serial, _context.Now);
+            return MeshAuthority.CreateRoot(key, name, new SpiffeSigning(_clusterId), serial, _context.Now, Settings.RootLifetime);
         }
         catch (CertificateException fault)
         {

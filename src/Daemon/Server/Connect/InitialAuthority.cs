@@ -16,6 +16,7 @@ internal static class InitialAuthority
         ["private_key"] = "PrivateKey",
         ["root_cert"] = "RootCert",
         ["intermediate_cert_ttl"] = ProviderSettings.IntermediateKey,
+        ["root_cert_ttl"] = "RootCertTTL",
         ["leaf_cert_ttl"] = "LeafCertTTL",
         ["csr_max_per_second"] = "CSRMaxPerSecond",
         ["csr_max_concurrent"] = "CSRMaxConcurrent",
