@@ -42,7 +42,9 @@ public sealed class DatacenterTests(ITestOutputHelper output)
             await copying;
             for (int index = 0; index < loads.Length; index++)
             {
-                LabHttp[] ways = [.. wan.Agents.Select(server => new LabHttp(server.Address, s_patience, wan.Datacenters[index]))];
+                // The first one lists the journal, which grows too large for the lab's long links.
+                IEnumerable<LabServer> agents = wan.Agents.OrderBy(agent => wan.Places[agent.Index] != index);
+                LabHttp[] ways = [.. agents.Select(agent => new LabHttp(agent.Address, s_recoveryMax, wan.Datacenters[index]))];
                 await FinalChecks.EverythingIsThere(ways, loads[index], diary);
                 foreach (LabHttp way in ways) way.Dispose();
                 loads[index].Dispose();
