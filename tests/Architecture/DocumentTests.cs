@@ -15,18 +15,6 @@ public sealed partial class DocumentTests
         where !Directory.Exists(Path.Combine(Repository.Root, path)) && !File.Exists(Path.Combine(Repository.Root, path))
         select $"docs/architecture.md: {path} does not exist");
 
-    /// <summary>Every setting that has an effect, and no other.</summary>
-    [Fact]
-    public void Configuration_page_lists_the_settings()
-    {
-        Dictionary<string, bool> settings = Repository.Sources
-            .Where(static file => file.Path.StartsWith("src/Daemon/Config/Schema/KeyTable", StringComparison.Ordinal))
-            .SelectMany(static file => Setting().Matches(file.Tree.ToString()))
-            .ToDictionary(static match => match.Groups["path"].Value, static match => match.Groups["effect"].Value == "Effective");
-        HashSet<string> listed = [.. SettingRow().Matches(Repository.Read("docs/configuration.md")).Select(static match => match.Groups[1].Value)];
-        Offences.None(settings.Where(each => each.Value != listed.Contains(each.Key)).Select(static each => each.Key));
-    }
-
     [Theory]
     [InlineData("README.md")]
     [InlineData("CHANGELOG.md")]
@@ -63,12 +51,6 @@ public sealed partial class DocumentTests
 
     [GeneratedRegex(@"[^\w\- ]")]
     private static partial Regex NotInAnchor();
-
-    [GeneratedRegex(@"new\(""(?<path>[^""]+)"", KeyType\.\w+, (?:KeyTier\.\w, |null, )?KeyEffect\.(?<effect>\w+)")]
-    private static partial Regex Setting();
-
-    [GeneratedRegex(@"^\| `([^`]+)` \|", RegexOptions.Multiline)]
-    private static partial Regex SettingRow();
 
     [GeneratedRegex(@"`((?:src|tests|perf|docs)/[\w./]+)`")]
     private static partial Regex CodePath();

@@ -15,18 +15,11 @@ internal static class ProgramFile
     private static string Find()
     {
         string path = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } published
-            ? Path.GetFullPath(published, RepositoryRoot())
-            : Path.Combine(RepositoryRoot(), "src", "Daemon", "bin", Configuration(), "net10.0", "consul-fast");
+            ? Path.GetFullPath(published, Checkout.Root())
+            : Path.Combine(Checkout.Root(), "src", "Daemon", "bin", Configuration(), "net10.0", "consul-fast");
         return File.Exists(path) ? path : throw new FileNotFoundException($"The program to test does not exist: {path}");
     }
 
     private static string Configuration() => typeof(ProgramFile).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>()
         .First(attribute => attribute.Key == "Configuration").Value!;
-
-    private static string RepositoryRoot()
-    {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, "Consul.Fast.sln"))) folder = Path.GetDirectoryName(folder);
-        return folder ?? throw new InvalidOperationException("Consul.Fast.sln was not found above the tests.");
-    }
 }
