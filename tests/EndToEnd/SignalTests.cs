@@ -31,17 +31,19 @@ public sealed class SignalTests
     }
 
     [Fact]
-    public async Task Blocked_queries_do_not_hold_up_the_end()
+    public async Task Blocked_queries_are_answered_and_do_not_hold_up_the_end()
     {
-        using Agent agent = await Agent.StartAsync();
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"telemetry":{"prometheus_retention_time":"60s"}}""" });
         await agent.Api.Put("/v1/kv/k", "1");
         ulong index = (await agent.Api.Get("/v1/kv/k")).Index;
-        Task<Answer>[] blocked = [.. Enumerable.Range(0, 50).Select(_ => agent.Api.Get($"/v1/kv/k?index={index}&wait=5m"))];
-        await agent.Api.Put("/v1/kv/other", "1");
+        Task<Answer>[] blocked = [.. Enumerable.Range(0, 50).Select(_ => agent.Api.Get($"/v1/kv/k?raw&index={index}&wait=5m"))];
+        await Until.True(async () => await SnapshotTests.WaitingAsync(agent) >= blocked.Length, "the queries sleep");
         agent.Send(Signal.Terminate);
         await agent.WaitForExit(TimeSpan.FromSeconds(10));
-        await Assert.ThrowsAnyAsync<Exception>(() => Task.WhenAll(blocked).WaitAsync(TimeSpan.FromSeconds(10)));
-        Assert.All(blocked, task => Assert.True(task.IsCompleted));
+        await Until.True(() => blocked.All(static task => task.IsCompleted), "the queries end");
+        // The server's own few waits were counted too, so that as many queries may have come too late.
+        Answer[] answers = await Task.WhenAll(blocked.Where(static task => task.IsCompletedSuccessfully));
+        Assert.InRange(answers.Count(static answer => answer is { Status: 200, Text: "1" }), 40, 50);
     }
 
     [Fact]

@@ -31,7 +31,7 @@ public sealed class SnapshotTests
         Assert.Equal(expected, restored);
     }
 
-    private static async Task<int> WaitingAsync(Agent agent)
+    internal static async Task<int> WaitingAsync(Agent agent)
     {
         string metrics = (await agent.Api.Get("/v1/agent/metrics?format=prometheus")).Text;
         string line = metrics.Split('\n').First(static each => each.Contains("rpc_queries_blocking ", StringComparison.Ordinal) && each[0] != '#');

@@ -443,6 +443,8 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _snapshots.Dispose();
         _keyrings.Dispose();
         _storage.Dispose();
+        // Queries that wait over HTTP get what they last saw, before their connections end.
+        Store.Watches.TimeOutAll();
     }
 
     /// <summary>Whether a token is known to this datacenter alone.</summary>

@@ -76,14 +76,21 @@ public sealed class WatchHub(TimerWheel timers)
     /// <summary>Wakes all waiters: a restored snapshot replaced the state by that of <paramref name="version"/>.</summary>
     public void Abandon(ulong version)
     {
-        List<Waiter>? woken = null;
+        List<Waiter>? woken;
         lock (_gate)
         {
             _publishedVersion = version;
-            foreach (TopicIndex table in _tables) table.MatchAll(_matches);
-            woken = Wake(WakeReason.Abandoned, woken);
+            woken = WakeAll(WakeReason.Abandoned);
         }
 
+        Complete(woken);
+    }
+
+    /// <summary>Ends every wait as if its time were over: the server stops.</summary>
+    public void TimeOutAll()
+    {
+        List<Waiter>? woken;
+        lock (_gate) woken = WakeAll(WakeReason.TimedOut);
         Complete(woken);
     }
 
@@ -121,6 +128,12 @@ public sealed class WatchHub(TimerWheel timers)
         {
             if (_pool.Count < PooledWaiters) _pool.Push(waiter);
         }
+    }
+
+    private List<Waiter>? WakeAll(WakeReason reason)
+    {
+        foreach (TopicIndex table in _tables) table.MatchAll(_matches);
+        return Wake(reason, woken: null);
     }
 
     private List<Waiter>? Wake(WakeReason reason, List<Waiter>? woken)
