@@ -73,7 +73,7 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
     {
         try
         {
-            return await stream.ReadAsync(buffer, cancellation).ConfigureAwait(false);
+            return await stream.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false);
         }
         catch (InvalidDataException damage)
         {
