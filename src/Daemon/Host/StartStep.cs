@@ -21,7 +21,8 @@ internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logg
         }
         catch (Exception e)
         {
-            logger.StartFailed(e);
+            bool isStopped = e is OperationCanceledException && cancelStart.IsCancellationRequested;
+            logger.StartFailed(isStopped ? new OperationCanceledException("stopped before it had started") : e);
             return false;
         }
         finally

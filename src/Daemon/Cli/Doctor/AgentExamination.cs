@@ -35,8 +35,14 @@ internal static class AgentExamination
 
         Reply metrics = await client.GetAsync("/v1/agent/metrics");
         if (!metrics.TryRead(ReadEnd, out double[]? ends, out error)) diagnosis.CannotSee("certificates of this agent", error);
+        string node = settings?.Node ?? "this agent";
         foreach (double seconds in ends ?? [])
-            ServerExamination.LookAtCertificate(settings?.Node ?? "this agent", DateTimeOffset.UtcNow.AddSeconds(seconds), diagnosis);
+        {
+            if (settings is not { RenewsCertificate: true })
+                ServerExamination.LookAtCertificate(node, DateTimeOffset.UtcNow.AddSeconds(seconds), diagnosis);
+            else if (seconds <= 0)
+                diagnosis.Critical("certificates", $"that of {node} has ended, and the servers gave it no other", "consul-fast monitor");
+        }
     }
 
     private static string RemedyFor(string what, string reason) =>
@@ -50,14 +56,17 @@ internal static class AgentExamination
             .Select(static gauge => gauge.Field("Value").Real()).Take(1),
     ];
 
-    private sealed record Settings(string Node, string[] WithoutEffect, string[] WaitForRestart, (string What, string Reason)[] Refused)
+    private sealed record Settings(
+        string Node, string[] WithoutEffect, string[] WaitForRestart, (string What, string Reason)[] Refused, bool RenewsCertificate)
     {
         public static Settings Read(JsonElement root)
         {
             JsonElement stats = root.Field("Stats").Field("configuration");
+            JsonElement config = root.Field("DebugConfig");
             return new Settings(
                 root.Field("Config").Text("NodeName"), List(stats, "without_effect"), List(stats, "wait_for_restart"),
-                [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))]);
+                [.. root.Field("Stats").Members("catalog_refuses").Select(static each => (each.Name, each.Value.Text()))],
+                config.Flag("AutoEncryptTLS") || config.Field("AutoConfig").Flag("Enabled"));
         }
 
         private static string[] List(JsonElement stats, string name) => stats.Text(name).Split(", ", StringSplitOptions.RemoveEmptyEntries);

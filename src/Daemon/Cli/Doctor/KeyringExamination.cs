@@ -22,7 +22,8 @@ internal static class KeyringExamination
         Reply reply = await client.GetAsync("/v1/operator/keyring");
         if (!reply.TryRead(static root => root.Items().Select(Read).ToArray(), out Pool[]? pools, out string error))
         {
-            diagnosis.CannotSee(Area, error, "keyring:read");
+            bool isClient = error.Contains("must run against a server", StringComparison.Ordinal);
+            diagnosis.CannotSee(Area, isClient ? "only a server can list them: ask one with -http-addr" : error, "keyring:read");
             return;
         }
 

@@ -61,7 +61,7 @@ internal static class ServerExamination
                 "quorum",
                 $"{server.Node} was given up by \"operator raft recover\": what it answers is old, and what it writes reaches nobody. "
                 + "If the cluster that went on is well, stop all that were given up, and then start each without its log",
-                "mv /var/lib/consul-fast/raft /var/lib/consul-fast/raft.old && systemctl start consul-fast");
+                "mv DATA_DIR/raft DATA_DIR/raft.old && systemctl start consul-fast");
         }
 
         return true;
@@ -104,7 +104,7 @@ internal static class ServerExamination
         if (server is { InRaft: false, Status: "alive" })
         {
             diagnosis.Warn(
-                "quorum", $"{name} is in the pool but no server of Raft yet: it joins once the leader reaches {server.Address}",
+                "quorum", $"{name} is in the pool but no server of Raft yet: the leader tries {server.Address} once a minute",
                 "consul-fast operator autopilot state");
         }
         else if (server.Answers && server.Error.Length > 0)

@@ -42,7 +42,11 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         if (!reply.TryRead(Read, out Server[]? servers, out string error)) return context.Fail($"Error looking at the servers: {error}");
         Server[] lost = [.. servers.Where(static server => !server.Answers)];
         if (servers.FirstOrDefault(static server => server.Leader.Length > 0) is { } following)
-            return context.Fail($"Nothing is to be recovered: {following.Name} knows a leader at {following.Leader}");
+        {
+            return context.Fail($"Nothing is to be recovered: {following.Name} knows a leader at {following.Leader}. "
+                + "If that one was lost just now, try again in ten seconds");
+        }
+
         if (lost.Length == 0) return context.Fail("All servers answer: they elect a leader by themselves");
         context.Out.WriteLine(Describe(servers, lost));
         string given = _giveUp.Value;
