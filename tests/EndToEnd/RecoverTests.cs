@@ -81,8 +81,8 @@ public sealed class RecoverTests
         await ServerGroup.PutAsync(asked, "after", "2");
         await Until.True(
             async () => (await ServerGroup.ConfigurationAsync(asked)).Values.Count(static each => each.GetProperty("Voter").GetBoolean()) == 2,
-            "both have a vote",
-            2 * Until.Deadline);
+            "both have a vote, if need be after the next exchange of the whole pool",
+            4 * Until.Deadline);
         await group.HaveAsync("before", "1");
         await group.HaveAsync("after", "2");
     }

@@ -57,7 +57,16 @@ public sealed class MixedMeshTests
     private static async Task PassAsync(List<MixedServer> servers)
     {
         MixedServer real = servers[0];
-        Assert.Equal(real, await MixedClusterTests.LeaderAsync(servers));
+        await Until.True(
+            async () =>
+            {
+                MixedServer first = await MixedClusterTests.LeaderAsync(servers);
+                // Its shorter time-outs make the real server the likely winner, no more.
+                if (first.IsOurs) await first.Api.Send(HttpMethod.Post, "/v1/operator/raft/transfer-leader", []);
+                return !first.IsOurs;
+            },
+            "the real server leads",
+            s_deadline);
         await Until.True(async () => (await real.AskAsync("/v1/connect/ca/roots")).Contains("\"Active\":true", StringComparison.Ordinal), "roots", s_deadline);
         foreach (string entry in s_entries) await PutAsync(real, "/v1/config", entry);
         await WriteMeshAsync(real, "one");

@@ -51,7 +51,7 @@ internal sealed class SingleServer : IAsyncDisposable
     {
         SingleServer server = new(log, snapshots, configure, machine, store);
         await server.Node.StartAsync(Alone);
-        await UntilAsync(() => server.Node.Status.Role == RaftRole.Leader && server.Node.Status.CommitIndex == server.Node.Status.LastLogIndex);
+        await UntilAsync(() => server.Node.Status is { Role: RaftRole.Leader } status && status.AppliedIndex == status.LastLogIndex);
         return server;
     }
 

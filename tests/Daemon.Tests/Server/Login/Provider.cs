@@ -9,9 +9,12 @@ namespace Consul.Fast.Daemon.Tests.Server.Login;
 /// <summary>An identity provider on a free loopback port: it signs tokens, and publishes its keys and what it is.</summary>
 internal sealed class Provider : IAsyncDisposable
 {
+    /// <summary>Making a key takes longer than most tests.</summary>
+    private static readonly RSAParameters s_key = RSA.Create(2048).ExportParameters(includePrivateParameters: true);
+
     private HttpTestServer _server = null!;
 
-    public RSA Key { get; } = RSA.Create(2048);
+    public RSA Key { get; } = RSA.Create(s_key);
 
     public string Url => $"http://{_server.EndPoint}";
 
