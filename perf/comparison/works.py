@@ -165,7 +165,7 @@ def snapshots(options, program):
 
 
 def pauses(options, programs):
-    yield [f"{options.minutes:g} minutes, 130 000 keys saved every 10 s", "p99", "p99.9", "longest"]
+    yield [f"{options.minutes:g} min, 130 000 keys saved every 10 s", "p99", "p99.9", "longest"]
     works = {"5 000 reads a second": ["-work=get", "-rate=5000"], "1 000 writes a second": ["-work=put", "-rate=1000"]}
     with cluster(programs[0], 1) as servers:
         servers[0].call("/v1/snapshot", archive(130_000))
