@@ -108,7 +108,8 @@ public sealed class MixedMeshTests
         Assert.Contains("\"ID\"", old.Expect(200).Text);
         Assert.Equal(500, (await real.Api.Put("/v1/config", """{"Kind":"service-splitter","Name":"db","Splits":[{"Weight":100}]}""")).Status);
         Assert.Equal(500, (await real.Api.Delete("/v1/config/service-resolver/web")).Status);
-        (await real.Api.Get($"/v1/agent/connect/ca/leaf/{name}")).Expect(200);
+        // Not of the service itself: Consul 1.10.8 does not answer for a leaf that a sidecar waits for.
+        (await real.Api.Get($"/v1/agent/connect/ca/leaf/{name}-native")).Expect(200);
         // Another kind of key makes another root.
         await PutAsync(real, "/v1/connect/ca/configuration", $$$"""
             {"Provider":"consul","Config":{"LeafCertTTL":"{{{(name == "one" ? 24 : 36)}}}h","PrivateKeyType":"rsa","PrivateKeyBits":2048}}
