@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Threading.Tasks.Sources;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Node;
 
@@ -59,9 +60,10 @@ internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<P
         Release();
     }
 
-    /// <summary>Completes this one and those chained to it.</summary>
+    /// <summary>Completes this one and those chained to it; answers to one connection leave together.</summary>
     void IThreadPoolWorkItem.Execute()
     {
+        using WorkBatch batch = WorkBatch.Begin();
         Proposal? finished = this;
         while (finished is not null)
         {

@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Transport;
+
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>Something posted to a <see cref="SerialLoop"/>; in one queue at a time.</summary>
@@ -8,30 +10,37 @@ internal abstract class LoopItem
 
 /// <summary>
 /// An owner of state: items posted from any thread are processed one after the other, by at most one thread, without a
-/// thread of its own. Posting is one compare-and-swap and allocates nothing.
+/// thread of its own. Posting takes no lock and allocates nothing.
 /// </summary>
 internal abstract class SerialLoop : IThreadPoolWorkItem
 {
     /// <summary>Rounds a borrowed thread works before it hands over to the pool.</summary>
     private const int MaxRounds = 3;
 
-    /// <summary>Ends the chain of new items while a thread works on earlier ones.</summary>
-    private static readonly LoopItem Busy = new Marker();
-
+    private readonly WorkItem _runIfFree;
     private LoopItem? _head;
+    private bool _isOwned;
+
+    protected SerialLoop() => _runIfFree = new WorkItem(RunIfFree);
 
     void IThreadPoolWorkItem.Execute() => Run();
 
     /// <summary>Posts an item; the pool processes it.</summary>
     public void Post(LoopItem item)
     {
-        if (TryPush(item)) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        Push(item);
+        if (TryOwn()) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 
-    /// <summary>Posts an item and processes it on this thread unless another one is at work: saves a thread switch.</summary>
+    /// <summary>
+    /// Posts an item and processes it on this thread unless another one is at work: saves a thread switch. What is posted within a
+    /// <see cref="WorkBatch"/> makes one round at its end, unless another thread comes first.
+    /// </summary>
     public void PostInline(LoopItem item)
     {
-        if (TryPush(item)) Run();
+        Push(item);
+        using WorkBatch batch = WorkBatch.Begin();
+        batch.Defer(_runIfFree);
     }
 
     protected abstract void Process(LoopItem item);
@@ -45,17 +54,19 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
     /// <summary>Work of the finished round that needs no ownership any more, or null. It may block without harm.</summary>
     protected virtual IThreadPoolWorkItem? TakeAfterwork() => null;
 
-    /// <summary>True when this thread became the owner.</summary>
-    private bool TryPush(LoopItem item)
+    private void Push(LoopItem item)
     {
-        LoopItem? head = Volatile.Read(ref _head);
-        while (true)
-        {
-            item.Next = head;
-            LoopItem? seen = Interlocked.CompareExchange(ref _head, item, head);
-            if (seen == head) return head is null;
-            head = seen;
-        }
+        LoopItem? head;
+        do item.Next = head = Volatile.Read(ref _head);
+        while (Interlocked.CompareExchange(ref _head, item, head) != head);
+    }
+
+    /// <summary>True when there are items and this thread became their owner.</summary>
+    private bool TryOwn() => Volatile.Read(ref _head) is not null && !Interlocked.Exchange(ref _isOwned, true);
+
+    private void RunIfFree()
+    {
+        if (TryOwn()) Run();
     }
 
     private void Run()
@@ -64,7 +75,9 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         {
             RunRound();
             IThreadPoolWorkItem? afterwork = TakeAfterwork();
-            if (Interlocked.CompareExchange(ref _head, null, Busy) == Busy)
+            // A full fence: either this thread sees a new item, or the one that posts it sees no owner.
+            Interlocked.Exchange(ref _isOwned, false);
+            if (!TryOwn())
             {
                 afterwork?.Execute();
                 return;
@@ -81,7 +94,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
     {
         try
         {
-            LoopItem? item = InOrder(Interlocked.Exchange(ref _head, Busy));
+            LoopItem? item = InOrder(Interlocked.Exchange(ref _head, null));
             while (item is not null)
             {
                 LoopItem? next = item.Next;
@@ -102,7 +115,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
     private static LoopItem? InOrder(LoopItem? newest)
     {
         LoopItem? ordered = null;
-        while (newest is not null && newest != Busy)
+        while (newest is not null)
         {
             LoopItem? older = newest.Next;
             newest.Next = ordered;
@@ -112,6 +125,4 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
 
         return ordered;
     }
-
-    private sealed class Marker : LoopItem;
 }

@@ -178,6 +178,8 @@ internal sealed class AppendPipeline(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask WriteAsync(PeerConnection connection, EntryLoader loader, AppendRequest request)
     {
+        // The disk is not read on the thread that woke this loop.
+        if (request.Entries is null) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         if (loader.Load(request, out string error) is not { } entries)
         {
             reports.AppendFailed(error);

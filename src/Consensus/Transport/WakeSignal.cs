@@ -1,25 +1,26 @@
 using System.Threading.Tasks.Sources;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// Wakes one loop: a signal that comes while the loop runs is kept, several are one. Signalling never runs the loop on the calling
-/// thread and allocates nothing.
+/// Wakes one loop: a signal that comes while the loop runs is kept, several are one. Signalling allocates nothing and returns
+/// before the loop goes on: at the end of the caller's <see cref="WorkBatch"/>, or else on the thread pool.
 /// </summary>
-internal sealed class WakeSignal : IValueTaskSource
+internal sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem
 {
     private const int Idle = 0;
     private const int Signalled = 1;
     private const int Waiting = 2;
 
-    private ManualResetValueTaskSourceCore<bool> _source = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<bool> _source;
     private int _state;
 
     /// <summary>Thread safe.</summary>
     public void Set()
     {
         if (Interlocked.CompareExchange(ref _state, Signalled, Idle) != Waiting) return;
-        if (Interlocked.CompareExchange(ref _state, Idle, Waiting) == Waiting) _source.SetResult(true);
+        if (Interlocked.CompareExchange(ref _state, Idle, Waiting) == Waiting) WorkBatch.Schedule(this);
     }
 
     /// <summary>
@@ -32,6 +33,8 @@ internal sealed class WakeSignal : IValueTaskSource
         Interlocked.Exchange(ref _state, Idle);
         return ValueTask.CompletedTask;
     }
+
+    void IThreadPoolWorkItem.Execute() => _source.SetResult(true);
 
     void IValueTaskSource.GetResult(short token) => _source.GetResult(token);
 

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Yamux;
 
@@ -62,22 +63,17 @@ public sealed partial class YamuxSession
     /// <summary>Handles what one read brought; answers given meanwhile leave in one write. False when the session is over.</summary>
     private bool HandleBatch(in ReadOnlySequence<byte> buffer)
     {
-        HoldFlush();
-        try
+        using WorkBatch batch = WorkBatch.Begin();
+        // Pings and credit make work, too.
+        batch.Defer(_writeHeld);
+        foreach (ReadOnlyMemory<byte> part in buffer)
         {
-            foreach (ReadOnlyMemory<byte> part in buffer)
-            {
-                if (!Feed(part.Span)) return false;
-            }
+            if (!Feed(part.Span)) return false;
+        }
 
-            // The rest of the frame may take long; its reader gets what there is.
-            if (_payloadStream is not null) Deliver(_payloadStream, _payloadId);
-            return !_ended;
-        }
-        finally
-        {
-            ReleaseFlush();
-        }
+        // The rest of the frame may take long; its reader gets what there is.
+        if (_payloadStream is not null) Deliver(_payloadStream, _payloadId);
+        return !_ended;
     }
 
     /// <summary>Consumes every byte: parts of a header are kept here, parts of a payload go to its stream.</summary>

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using Consul.Fast.Net.Buffers;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Yamux;
 
@@ -20,7 +21,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     /// <summary>A flush waits while a stream has this much queued, until half of it has left.</summary>
     private const int QueueMark = 64 * 1024;
 
-    /// <summary>Answers a batch of frames may gather before they are written although the batch is not at its end.</summary>
+    /// <summary>Bytes that a batch may gather before they are written although the batch is not at its end.</summary>
     private const int HoldMax = 64 * 1024;
 
     /// <summary>Blocks written on the thread that started it; the rest is for the thread pool, so that a caller goes on.</summary>
@@ -32,6 +33,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     private static readonly FlushResult s_over = new(isCanceled: false, isCompleted: true);
 
     private readonly Action _onWritten;
+    private readonly WorkItem _writeHeld;
 
     /// <summary>Encoded frames without payload, in order.</summary>
     private readonly BlockBuffer _control;
@@ -48,7 +50,6 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     private long _queuedBytes;
     private bool _writing;
     private volatile bool _writePending;
-    private int _holdingThread;
     private IMemoryOwner<byte>? _block;
     private ConfiguredValueTaskAwaitable.ConfiguredValueTaskAwaiter _write;
     private TaskCompletionSource? _writtenWait;
@@ -69,21 +70,6 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     }
 
     void IThreadPoolWorkItem.Execute() => Pump();
-
-    /// <summary>
-    /// Until <see cref="ReleaseFlush"/>, what this thread sends stays queued, so that the answers to a batch leave in one
-    /// write. Other threads write meanwhile.
-    /// </summary>
-    internal void HoldFlush() => _holdingThread = Environment.CurrentManagedThreadId;
-
-    /// <summary>Ends the hold and writes what has gathered.</summary>
-    internal void ReleaseFlush()
-    {
-        bool claimed;
-        _holdingThread = 0;
-        lock (Gate) claimed = HasWork && ClaimWriter();
-        if (claimed) Pump();
-    }
 
     /// <summary>Takes over what the owner has written. See <see cref="YamuxStream.Output"/> for when it completes.</summary>
     internal ValueTask<FlushResult> Flush(YamuxStream stream, CancellationToken cancellation)
@@ -176,12 +162,20 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     }
 
     /// <summary>True when the caller has to write; it then calls <see cref="Pump"/> without the gate.</summary>
+    /// <param name="held">What a thread sends within a <see cref="WorkBatch"/> leaves with one write at its end.</param>
     private bool ClaimWriter(bool held = true)
     {
         if (_writing || _ended) return false;
-        if (held && _holdingThread == Environment.CurrentManagedThreadId && _queuedBytes + _control.Length < HoldMax) return false;
+        if (held && _queuedBytes + _control.Length < HoldMax && WorkBatch.TryDefer(_writeHeld)) return false;
         _writing = true;
         return true;
+    }
+
+    private void WriteHeld()
+    {
+        bool claimed;
+        lock (Gate) claimed = HasWork && ClaimWriter(held: false);
+        if (claimed) Pump();
     }
 
     private bool IsControlFull()

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Yamux;
@@ -70,6 +71,7 @@ public sealed partial class YamuxSession : IAsyncDisposable
         _nextId = role == YamuxRole.Client ? 1u : 2u;
         _control = new BlockBuffer(pool);
         _onWritten = OnWritten;
+        _writeHeld = new WorkItem(WriteHeld);
         _timer = new YamuxTimer(this);
     }
 

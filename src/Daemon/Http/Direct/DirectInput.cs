@@ -1,16 +1,12 @@
 using System.Buffers;
-using System.Net.Sockets;
-using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
 /// What a client has sent and nobody has answered yet. Most requests fit into a small array that stays with the connection; a larger one
-/// is borrowed while it holds something. One user at a time, beside the watch.
+/// is borrowed while it holds something. One user at a time.
 /// </summary>
-#pragma warning disable CA1001 // Without a time limit the source has nothing to dispose, and who waits may still hold it.
-internal sealed class DirectInput(Socket socket)
-#pragma warning restore CA1001
+internal sealed class DirectInput
 {
     private const int SmallSize = 512;
     private const int HeadMax = 8 * 1024;
@@ -20,10 +16,8 @@ internal sealed class DirectInput(Socket socket)
     private int _start;
     private int _end;
 
-    // Listens while a request is answered. There is nothing unread as long as it runs.
-    private Task? _watch;
-    private CancellationTokenSource? _gone;
-    private volatile bool _isClosed;
+    /// <summary>Whether the last request was too long for the small array; the next one will hardly be shorter.</summary>
+    private bool _expectsLarge;
 
     /// <summary>Bytes that nobody has answered yet.</summary>
     public int Count => _end - _start;
@@ -33,41 +27,31 @@ internal sealed class DirectInput(Socket socket)
     private byte[] Array => _large ?? _small;
 
     /// <summary>Looks whether a request begins here.</summary>
-    public HeadKind ReadHead(RequestHead head)
-    {
-        if (Count == 0) return HeadKind.Incomplete;
-        // Whoever listens while it is answered needs room for a byte.
-        if (_end == Array.Length) Reserve(Count + 1);
-        return head.Read(Array, _start, _end);
-    }
+    public HeadKind ReadHead(RequestHead head) => Count == 0 ? HeadKind.Incomplete : head.Read(Array, _start, _end);
+
+    /// <summary>The body of the request that begins here.</summary>
+    public ReadOnlyMemory<byte> Body(RequestHead head) => Array.AsMemory(_start + head.Length, head.BodyLength);
 
     /// <summary>Ends a request of this length.</summary>
     public void Consume(int length)
     {
         _start += length;
-        _gone = null;
-        if (_watch is null) Rewind();
+        _expectsLarge = length >= SmallSize;
+        Rewind();
     }
 
-    /// <summary>Where what comes next belongs.</summary>
-    public Memory<byte> Room => Array.AsMemory(_end, Array.Length - _end - 1);
-
-    /// <summary>The wait for the client that an earlier request began; null when there is none.</summary>
-    public Task? Watching => _watch;
-
-    /// <summary>The body of the request that begins here.</summary>
-    public ReadOnlyMemory<byte> Body(RequestHead head) => Array.AsMemory(_start + head.Length, head.BodyLength);
-
-    /// <summary>Takes what was received into <see cref="Room"/>.</summary>
-    public void Add(int count) => _end += count;
-
-    /// <summary>Takes what the finished watch has received.</summary>
-    /// <returns>False when the client has ended.</returns>
-    public bool EndWatch()
+    /// <summary>Where what comes next belongs; <see cref="Add"/> follows at once.</summary>
+    public Span<byte> GetRoom()
     {
-        _watch = null;
+        if (Count == 0 && _expectsLarge) Reserve(HeadMax - 1);
+        return Array.AsSpan(_end);
+    }
+
+    /// <summary>Takes what was received into the room.</summary>
+    public void Add(int count)
+    {
+        _end += count;
         Rewind();
-        return !_isClosed;
     }
 
     /// <summary>
@@ -76,12 +60,12 @@ internal sealed class DirectInput(Socket socket)
     public bool TryMakeRoomForHead()
     {
         if (Count == 0) return true;
-        if (_end < Array.Length - 1 || Count >= HeadMax - 1) return false;
-        Reserve(_start > 0 ? Count + 1 : HeadMax);
+        if (_end < Array.Length || Count >= HeadMax) return false;
+        Reserve(_start > 0 ? Count : HeadMax - 1);
         return true;
     }
 
-    /// <summary>Makes room for this many bytes in all.</summary>
+    /// <summary>Makes room for this many bytes in all, and one more: a read that fills the array must be followed by another.</summary>
     public void Reserve(int length)
     {
         if (_start + length < Array.Length) return;
@@ -94,42 +78,11 @@ internal sealed class DirectInput(Socket socket)
         _start = 0;
     }
 
-    /// <summary>Fires when the client goes away while the present request is answered. Who sends more meanwhile is there.</summary>
-    /// <param name="requestLength">Of the present request.</param>
-    public CancellationToken Watch(int requestLength)
-    {
-        if (_gone is not null) return _gone.Token;
-        _gone = new CancellationTokenSource();
-        if (_isClosed) _gone.Cancel();
-        else if (Count == requestLength) _watch ??= WatchAsync();
-        return _gone.Token;
-    }
-
-    /// <summary>Gives back what is borrowed. What somebody still listens into is left to the garbage collector.</summary>
+    /// <summary>Gives back what is borrowed.</summary>
     public void Release()
     {
-        if (_watch is not null) return;
         _start = _end;
         Rewind();
-    }
-
-    private async Task WatchAsync()
-    {
-        int count = 0;
-        try
-        {
-            count = await socket.ReceiveAsync(Array.AsMemory(_end), SocketFlags.None);
-        }
-        catch (Exception gone) when (CloseReason.IsLoss(gone))
-        {
-            // The same as its end.
-        }
-
-        _end += count;
-        if (count > 0) return;
-        _isClosed = true;
-        // Who waits for this does so with code of its own, which must not run in the middle of ours.
-        if (_gone is { } request) ThreadPool.UnsafeQueueUserWorkItem(static request => request.Cancel(), request, preferLocal: false);
     }
 
     private void Rewind()

@@ -14,14 +14,21 @@ namespace Consul.Fast.Daemon.Http.Direct;
 internal sealed class DirectServer(HttpApplication application, HttpConnectionLimiter limiter, int headMax, ILogger logger)
     : IConnectionListenerFactory
 {
+    /// <summary>The fewer, the more requests each finds when it looks; the other cores have Raft and the thread pool to run.</summary>
+    private static readonly int PollerCount = (Environment.ProcessorCount + 1) / 2;
+
     private readonly HashSet<DirectSession> _sessions = [];
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private SocketPoller[] _pollers = [];
+    private int _nextPoller;
     private bool _isStopping;
 
     public async ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)
     {
         IConnectionListener sockets = await new HttpListenerFactory(logger).BindAsync(endpoint, cancellationToken);
-        return endpoint is HttpsEndPoint ? sockets : new DirectListener(sockets, this);
+        if (endpoint is HttpsEndPoint) return sockets;
+        if (_pollers.Length == 0) _pollers = [.. Enumerable.Range(0, PollerCount).Select(static _ => new SocketPoller("http"))];
+        return new DirectListener(sockets, this);
     }
 
     /// <summary>Answers what is plain, then hands the connection over or ends it.</summary>
@@ -34,7 +41,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
             {
                 await HttpConnectionLimiter.RefuseAsync(connection);
             }
-            else if (TryAdd(session = new DirectSession(connection, application, headMax)) && !await session.AnswerAllAsync())
+            else if ((session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
             {
                 connection.Unread = session.Unread.ToArray();
                 if (webServer.TryWrite(connection)) return;
@@ -63,6 +70,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
     public void Abort()
     {
         foreach (DirectSession session in Close()) session.Abort();
+        foreach (SocketPoller poller in _pollers) poller.Dispose();
     }
 
     /// <summary>Takes no more sessions, and gives those that are left.</summary>
@@ -76,9 +84,17 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
         }
     }
 
-    private bool TryAdd(DirectSession session)
+    /// <summary>Null when the server stops.</summary>
+    private DirectSession? TryAdd(DirectConnection connection)
     {
-        lock (_sessions) return !_isStopping && _sessions.Add(session);
+        lock (_sessions)
+        {
+            if (_isStopping) return null;
+            _nextPoller = (_nextPoller + 1) % _pollers.Length;
+            var session = new DirectSession(connection, _pollers[_nextPoller], application, headMax);
+            _sessions.Add(session);
+            return session;
+        }
     }
 
     private void Remove(DirectSession session)

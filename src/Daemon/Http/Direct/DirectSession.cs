@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -13,10 +14,10 @@ internal sealed class DirectSession
     private const int UnsentMax = 64 * 1024;
 
     private readonly DirectConnection _connection;
-    private readonly Socket _socket;
+    private readonly PolledSocket _polled;
     private readonly HttpApplication _application;
     private readonly int _headMax;
-    private readonly DirectInput _input;
+    private readonly DirectInput _input = new();
     private readonly AnswerWriter _output;
     private readonly DirectExchange _exchange;
     private readonly RequestHead _head;
@@ -25,18 +26,15 @@ internal sealed class DirectSession
     private volatile bool _isAborted;
 
     /// <param name="headMax">A longer head is for the web server to refuse.</param>
-    public DirectSession(DirectConnection connection, HttpApplication application, int headMax)
+    public DirectSession(DirectConnection connection, SocketPoller poller, HttpApplication application, int headMax)
     {
         _connection = connection;
-        _socket = connection.Socket;
+        _polled = poller.Add(connection.Socket);
         _application = application;
         _headMax = headMax;
-        _input = new DirectInput(_socket);
-        _output = new AnswerWriter(_socket);
+        _output = new AnswerWriter(connection.Socket);
         _exchange = new DirectExchange(this, connection, _output);
         _head = _exchange.Request;
-        // A call that would have to wait returns instead.
-        _socket.Blocking = false;
     }
 
     /// <summary>What has come and is not answered.</summary>
@@ -51,18 +49,6 @@ internal sealed class DirectSession
     {
         for (int turns = 0; !_isAborted;)
         {
-            if (_input.Watching is { } watching)
-            {
-                // Nothing is unread as long as somebody listens.
-                if (!watching.IsCompleted && (!await FlushAsync() || !TryBecomeIdle())) return true;
-                await watching;
-                if (!_input.EndWatch())
-                {
-                    await FlushAsync();
-                    return true;
-                }
-            }
-
             HeadKind kind = _input.ReadHead(_head);
             if (kind == HeadKind.Plain && _head.Length > _headMax) kind = HeadKind.Special;
             if (kind == HeadKind.Plain && _input.Count >= _head.WholeLength)
@@ -82,10 +68,11 @@ internal sealed class DirectSession
             if (kind == HeadKind.Plain) _input.Reserve(_head.WholeLength);
             else if (!_input.TryMakeRoomForHead()) return false;
             if (!TryBecomeIdle()) return true;
-            ValueTask<int> received = _socket.ReceiveAsync(_input.Room, SocketFlags.None);
-            turns = received.IsCompleted ? turns + 1 : 0;
-            int count = await received;
-            if (count == 0) return true;
+            ValueTask arrival = _polled.WaitAsync();
+            turns = arrival.IsCompleted ? turns + 1 : 0;
+            await arrival;
+            bool hasReceived = _polled.TryReceive(_input.GetRoom(), out int count);
+            if (hasReceived && count == 0) return true;
             _input.Add(count);
             if (turns < TurnMax) continue;
             turns = 0;
@@ -104,7 +91,7 @@ internal sealed class DirectSession
         try
         {
             // Ends the wait for the next request.
-            _socket.Shutdown(SocketShutdown.Receive);
+            _connection.Socket.Shutdown(SocketShutdown.Receive);
         }
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
         {
@@ -117,14 +104,16 @@ internal sealed class DirectSession
     {
         _isAborted = true;
         _connection.Abort();
+        _polled.OnClosed();
     }
 
-    /// <summary>Fires when the client of the present request goes away.</summary>
-    public CancellationToken WatchClient() => _input.Watch(_head.WholeLength);
+    /// <summary>Fires when the client of the present request goes away. Who has sent more is there.</summary>
+    public CancellationToken WatchClient() => _input.Count > _head.WholeLength ? CancellationToken.None : _polled.Gone;
 
     /// <summary>Gives back all memory. Nobody uses the session after this.</summary>
     public void Release()
     {
+        _polled.Dispose();
         _output.Complete();
         _input.Release();
     }
@@ -140,6 +129,7 @@ internal sealed class DirectSession
     {
         _application.DisposeContext(context, null);
         _exchange.End();
+        _polled.ForgetListeners();
         _output.End();
         _input.Consume(_head.WholeLength);
     }

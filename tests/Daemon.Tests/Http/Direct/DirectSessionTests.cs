@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Direct;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Tests.Http.Direct;
@@ -80,6 +81,24 @@ public sealed class DirectSessionTests
         await client.SendAsync("GET /echo?next HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n"u8.ToArray());
 
         Assert.Equal(["?next "], Bodies(Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client))));
+    }
+
+    /// <summary>Watchers ask again and again on one connection, and the web server would keep twice the memory for each.</summary>
+    [Fact]
+    public async Task Client_that_waits_again_and_again_is_never_handed_to_the_web_server()
+    {
+        await using HttpTestServer server = await StartAsync(routes => routes.Add("/wait", "GET", static async exchange =>
+        {
+            await Task.Delay(1, exchange.Aborted);
+            exchange.Text(StatusCodes.Status200OK, exchange.RequestHeaders is RequestHead ? "direct" : "handed over");
+        }));
+        using Socket client = await server.ConnectAsync();
+        byte[] answer = new byte[2000];
+        for (int round = 0; round < 50; round++)
+        {
+            await client.SendAsync(Encoding.ASCII.GetBytes($"GET /wait HTTP/1.1\r\nHost: a\r\nX: {new string('x', round * 37 % 700)}\r\n\r\n"));
+            Assert.EndsWith("direct", Encoding.ASCII.GetString(answer, 0, await client.ReceiveAsync(answer)), StringComparison.Ordinal);
+        }
     }
 
     /// <summary>A refusal looks whether its client is still there, and the next request ends anywhere in the buffer.</summary>

@@ -1,0 +1,83 @@
+using System.Net.Sockets;
+
+namespace Consul.Fast.Net.Transport;
+
+/// <summary>
+/// A thread that waits for sockets and runs their readers, all that are ready as one <see cref="WorkBatch"/>. The runtime's own loop does
+/// not tell where such a batch ends, nor that a peer has closed without reading from it. Thread safe.
+/// </summary>
+public sealed class SocketPoller : IDisposable
+{
+    /// <summary>Sockets of one batch: the first of them waits for the work of the last.</summary>
+    private const int BatchMax = 128;
+
+    private readonly Lock _gate = new();
+    private readonly Epoll _epoll = new(BatchMax);
+
+    /// <summary>By descriptor.</summary>
+    private volatile PolledSocket?[] _sockets = new PolledSocket?[64];
+    private uint _added;
+    private bool _isDisposed;
+
+    /// <param name="name">Of the thread.</param>
+    /// <exception cref="IOException">The process has no descriptors left.</exception>
+    public SocketPoller(string name) => new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
+
+    /// <summary>Waits for a socket until the result is disposed. The socket stays its owner's, and is non-blocking from here on.</summary>
+    /// <exception cref="IOException">The system watches no more sockets.</exception>
+    public PolledSocket Add(Socket socket)
+    {
+        ArgumentNullException.ThrowIfNull(socket);
+        socket.Blocking = false;
+        int descriptor = (int)socket.SafeHandle.DangerousGetHandle();
+        lock (_gate)
+        {
+            ObjectDisposedException.ThrowIf(_isDisposed, this);
+            // An event may come late, when another socket has the descriptor.
+            var polled = new PolledSocket(this, socket, ((ulong)++_added << 32) | (uint)descriptor);
+            if (descriptor >= _sockets.Length) _sockets = [.. _sockets, .. new PolledSocket?[descriptor]];
+            _sockets[descriptor] = polled;
+            _epoll.Add(socket.SafeHandle, polled.Tag);
+            return polled;
+        }
+    }
+
+    /// <summary>Ends the thread. Sockets that are left are told nothing more.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            if (!_isDisposed) _epoll.Interrupt();
+            _isDisposed = true;
+        }
+    }
+
+    internal void Remove(PolledSocket polled, Socket socket)
+    {
+        lock (_gate)
+        {
+            if (Find(polled.Tag) is null) return;
+            _sockets[(uint)polled.Tag] = null;
+            _epoll.Remove(socket.SafeHandle);
+        }
+    }
+
+    private PolledSocket? Find(ulong tag) => _sockets[(uint)tag] is { } polled && polled.Tag == tag ? polled : null;
+
+    private void Run()
+    {
+        for (bool goesOn = true; goesOn;)
+        {
+            int count = _epoll.Wait();
+            using WorkBatch batch = WorkBatch.Begin();
+            for (int i = 0; i < count; i++)
+            {
+                (ulong tag, bool hasEnded) = _epoll.EventAt(i);
+                if (tag == 0) goesOn = false;
+                else Find(tag)?.OnArrival(hasEnded);
+            }
+        }
+
+        _epoll.Dispose();
+    }
+}

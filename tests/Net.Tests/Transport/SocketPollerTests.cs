@@ -1,0 +1,91 @@
+using System.Net.Sockets;
+using Consul.Fast.Net.Transport;
+
+namespace Consul.Fast.Net.Tests.Transport;
+
+public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
+{
+    private readonly SocketPoller _poller = new("test");
+    private NetworkStream _near = null!;
+    private NetworkStream _far = null!;
+    private PolledSocket _polled = null!;
+
+    public async Task InitializeAsync()
+    {
+        (_far, _near) = await LoopbackStreams.CreateAsync();
+        _polled = _poller.Add(_near.Socket);
+    }
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        _polled.Dispose();
+        _near.Dispose();
+        _far.Dispose();
+        _poller.Dispose();
+    }
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(512)]
+    [InlineData(1 << 20)]
+    public async Task Every_byte_and_the_end_arrive_however_they_are_cut(int room)
+    {
+        var random = new Random(room);
+        byte[] sent = new byte[Math.Min(room * 2000, 4 << 20)];
+        random.NextBytes(sent);
+        Task<byte[]> received = ReadToEndAsync(room);
+        for (int at = 0, length; at < sent.Length; at += length)
+            await _far.WriteAsync(sent.AsMemory(at, length = Math.Min(random.Next(1, 3 * room), sent.Length - at)));
+        _far.Socket.Shutdown(SocketShutdown.Send);
+        Assert.Equal(sent, await received.WaitAsync(Eventually.Limit));
+    }
+
+    [Fact]
+    public async Task Peer_is_gone_only_when_what_it_sent_is_received()
+    {
+        await _far.WriteAsync("last"u8.ToArray());
+        _far.Socket.Shutdown(SocketShutdown.Send);
+        await _polled.WaitAsync();
+        Assert.False(_polled.Gone.IsCancellationRequested);
+        Assert.Equal("last"u8.ToArray(), await ReadToEndAsync(100).WaitAsync(Eventually.Limit));
+        await Eventually.TrueAsync(() => _polled.Gone.IsCancellationRequested, "the peer is gone");
+    }
+
+    [Theory]
+    [InlineData("closed")]
+    [InlineData("reset")]
+    [InlineData("closed here")]
+    public async Task End_is_told_while_nobody_reads_but_not_to_earlier_listeners(string how)
+    {
+        bool isEarlierTold = false;
+        _polled.Gone.Register(() => isEarlierTold = true);
+        _polled.ForgetListeners();
+        var told = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _polled.Gone.Register(told.SetResult);
+        if (how == "closed") _far.Socket.Shutdown(SocketShutdown.Send);
+        if (how == "reset") _far.Socket.Close(0);
+        if (how == "closed here")
+        {
+            _near.Socket.Dispose();
+            _polled.OnClosed();
+        }
+
+        await told.Task.WaitAsync(Eventually.Limit);
+        Assert.False(isEarlierTold);
+    }
+
+    private async Task<byte[]> ReadToEndAsync(int room)
+    {
+        using var all = new MemoryStream();
+        byte[] buffer = new byte[room];
+        while (true)
+        {
+            await _polled.WaitAsync().ConfigureAwait(false);
+            if (!_polled.TryReceive(buffer, out int count)) continue;
+            if (count == 0) return all.ToArray();
+            all.Write(buffer, 0, count);
+        }
+    }
+}
