@@ -68,6 +68,9 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
     /// <summary>Newest verify round this peer confirmed.</summary>
     public ulong ConfirmedRound { get; set; }
 
+    /// <summary>Until then verify rounds are left to the peers that answered sooner.</summary>
+    public TimeSpan SpareUntil { get; set; }
+
     public void Begin(AppendRequest request)
     {
         Inflight++;

@@ -5,6 +5,9 @@ internal sealed partial class RaftCore
 {
     private static readonly TimeSpan LeaseRecheckFloor = TimeSpan.FromMilliseconds(10);
 
+    /// <summary>A peer that confirmed after the quorum sits out verify rounds this long: the most that a read loses by it.</summary>
+    private static readonly TimeSpan SpareTime = TimeSpan.FromMilliseconds(5);
+
     /// <summary>Bytes of entries in one request; a single entry may be larger.</summary>
     private const int MaxRequestBytes = 1 << 20;
 
@@ -37,7 +40,7 @@ internal sealed partial class RaftCore
 
         foreach (Peer peer in _peers)
         {
-            if (!peer.HeartbeatInflight) SendHeartbeat(now, peer);
+            if (!peer.HeartbeatInflight) AskForRound(now, peer);
         }
 
         return _verifyRound;
@@ -126,9 +129,16 @@ internal sealed partial class RaftCore
             return;
         }
 
+        if (request.Round > peer.ConfirmedRound) peer.SpareUntil = request.Round <= VerifiedRound ? now + SpareTime : now;
         peer.ConfirmedRound = Math.Max(peer.ConfirmedRound, request.Round);
         VerifiedRound = Math.Max(VerifiedRound, QuorumPosition(_verifyRound, static p => p.ConfirmedRound));
-        if (peer.SentRound < _verifyRound) SendHeartbeat(now, peer);
+        if (peer.SentRound < _verifyRound) AskForRound(now, peer);
+    }
+
+    private void AskForRound(TimeSpan now, Peer peer)
+    {
+        if (now >= peer.SpareUntil) SendHeartbeat(now, peer);
+        else if (peer.SpareUntil < peer.HeartbeatAt) peer.HeartbeatAt = peer.SpareUntil;
     }
 
     private void OnEntriesAnswered(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)

@@ -167,6 +167,24 @@ public class LeaderTests
     }
 
     [Fact]
+    public void Peer_that_answered_late_sits_out_rounds_until_the_other_keeps_them_waiting()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Elapse(TimeSpan.Zero);
+        bed.Accept("b");
+        bed.Accept("c");
+        bed.Step((core, now) => core.VerifyLeader(now));
+        bed.Accept("b");
+        bed.Accept("c");
+        ulong round = 0;
+        bed.Step((core, now) => round = core.VerifyLeader(now));
+        Assert.Single(bed.Sent, s => s.Request is AppendRequest { Heartbeat: true });
+        bed.Elapse(TimeSpan.FromMilliseconds(5));
+        bed.Accept("c");
+        Assert.Equal(round, bed.Core.VerifiedRound);
+    }
+
+    [Fact]
     public void A_refused_heartbeat_while_verifying_ends_leadership()
     {
         CoreBed bed = CoreBed.Leader();
