@@ -20,6 +20,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     /// <summary>As many as the server applies together under load.</summary>
     private const int Batch = 512;
 
+    private const int Commands = 400 * Batch;
     private const int KeysPerPrefix = 1000;
 
     /// <summary>Few enough for the time slice of a busy machine: the best round is then one that nobody interrupted.</summary>
@@ -30,7 +31,6 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     private readonly StateStore _store = new(new WatchHub(new TimerWheel(TimeProvider.System)), TimeProvider.System);
     private readonly Random _random = new(1);
     private readonly object?[] _results = new object?[Batch];
-    private readonly LogEntry[] _entries = new LogEntry[Batch];
     private ulong _index;
 
     /// <summary>Writes all keys in random order, as they would come.</summary>
@@ -39,26 +39,25 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         long before = Settled();
         int[] order = [.. Enumerable.Range(0, keys)];
         _random.Shuffle(order);
-        for (int start = 0; start < keys; start += Batch) ApplyBatch(order.AsSpan(start, Math.Min(Batch, keys - start)));
+        foreach (int[] batch in order.Chunk(Batch)) ApplyAll(Array.ConvertAll(batch, Entry));
         order = [];
         long bytes = Settled() - before;
         Report("memory of the keys", $"{bytes / 1e6:F0} MB", $"{bytes / keys} bytes a key, {Environment.WorkingSet / 1e6:F0} MB resident");
     }
 
-    /// <summary>Changes keys that are there.</summary>
+    /// <summary>Changes keys that are there. The commands are made before, so that all collections fall into the measured time.</summary>
     public void Apply()
     {
-        int[] order = new int[100 * Batch];
         TimeSpan best = TimeSpan.MaxValue;
         for (int round = 0; round < rounds; round++)
         {
-            for (int i = 0; i < order.Length; i++) order[i] = _random.Next(keys);
-            TimeSpan taken = TimeSpan.Zero;
-            for (int start = 0; start < order.Length; start += Batch) taken += ApplyBatch(order.AsSpan(start, Batch));
+            LogEntry[] entries = [.. Enumerable.Range(0, Commands).Select(_ => Entry(_random.Next(keys)))];
+            GC.Collect();
+            TimeSpan taken = Best(1, () => ApplyAll(entries));
             if (taken < best) best = taken;
         }
 
-        Report("commands applied", $"{order.Length / best.TotalSeconds:N0} /s", $"{best.TotalMicroseconds / order.Length:F2} us each");
+        Report("commands applied", $"{Commands / best.TotalSeconds:N0} /s", $"{best.TotalMicroseconds / Commands:F2} us each");
     }
 
     public void Read()
@@ -164,21 +163,22 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         return best;
     }
 
-    private TimeSpan ApplyBatch(ReadOnlySpan<int> numbers)
+    private void ApplyAll(ReadOnlySpan<LogEntry> entries)
     {
-        for (int i = 0; i < numbers.Length; i++) _entries[i] = Entry(++_index, numbers[i]);
-        TimeSpan start = Environment.CpuUsage.TotalTime;
-        _store.Apply(_entries.AsSpan(0, numbers.Length), _results.AsSpan(0, numbers.Length));
-        return Environment.CpuUsage.TotalTime - start;
+        for (int start = 0; start < entries.Length; start += Batch)
+        {
+            int count = Math.Min(Batch, entries.Length - start);
+            _store.Apply(entries.Slice(start, count), _results.AsSpan(0, count));
+        }
     }
 
-    private LogEntry Entry(ulong index, int number)
+    private LogEntry Entry(int number)
     {
         byte[] value = new byte[valueBytes];
         _random.NextBytes(value);
         var output = new ArrayBufferWriter<byte>(256);
         var entry = new DirEntry { Key = KeyOf(number), Value = value };
         CommandCodec.Encode(new KvsRequest { Datacenter = "dc1", Op = KvsOp.Set, DirEnt = entry }, output);
-        return new LogEntry(index, 1, EntryType.Command, output.WrittenSpan.ToArray());
+        return new LogEntry(++_index, 1, EntryType.Command, output.WrittenSpan.ToArray());
     }
 }

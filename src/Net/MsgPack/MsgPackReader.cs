@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Consul.Fast.Net.MsgPack;
@@ -376,6 +377,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return value;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private bool TryTake(int count, out ReadOnlySpan<byte> taken)
     {
         if (Failed || count > _input.Length - _position)

@@ -32,10 +32,10 @@ internal sealed class ByteMap<TValue>(ByteMapNode? root, int count)
 
     internal static bool TryGet(ByteMapNode? node, ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out TValue value)
     {
-        while (node is ByteMapInner inner) node = inner.Items[inner.ChildOf(key)];
+        while (node is ByteMapInner inner) node = inner.Items[inner.Keys.ChildOf(key)];
         if (node is not null)
         {
-            int position = node.Search(key, out bool found);
+            int position = node.Keys.Search(key, out bool found);
             if (found)
             {
                 // A node that is no inner one is a leaf of this map.

@@ -87,7 +87,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     {
         if (node is not ByteMapInner shared) return SetInLeaf((ByteMapNode<TValue>)node, key, value, out split);
         ByteMapInner inner = shared.EditableBy(_owner);
-        int position = inner.LowerBound(key, out bool found);
+        int position = inner.Keys.LowerBound(key, out bool found);
         if (position == 0 && !found) inner.SetKey(0, key);
         else if (!found) position--;
         inner.Items[position] = Set(inner.Items[position], key, value, out ByteMapNode? childSplit);
@@ -98,7 +98,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     private ByteMapNode<TValue> SetInLeaf(ByteMapNode<TValue> shared, byte[] key, TValue value, out ByteMapNode? split)
     {
         ByteMapNode<TValue> leaf = shared.EditableBy(_owner);
-        int position = leaf.LowerBound(key, out bool found);
+        int position = leaf.Keys.LowerBound(key, out bool found);
         split = null;
         if (found)
         {
@@ -136,12 +136,12 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         {
             if (node.Count == 1) return null;
             ByteMapNode<TValue> leaf = ((ByteMapNode<TValue>)node).EditableBy(_owner);
-            leaf.RemoveRun(leaf.LowerBound(key, out _), 1);
+            leaf.RemoveRun(leaf.Keys.LowerBound(key, out _), 1);
             return leaf;
         }
 
         ByteMapInner inner = shared.EditableBy(_owner);
-        int position = inner.ChildOf(key);
+        int position = inner.Keys.ChildOf(key);
         ReplaceChild(inner, position, RemoveExisting(inner.Items[position], key));
         return inner.Count == 0 ? null : inner;
     }
@@ -150,13 +150,13 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     {
         if (node is not ByteMapInner shared) return RemovePrefixInLeaf((ByteMapNode<TValue>)node, prefix);
         ByteMapInner inner = shared.EditableBy(_owner);
-        int position = inner.ChildOf(prefix);
+        int position = inner.Keys.ChildOf(prefix);
         ByteMapNode? first = RemovePrefix(inner.Items[position], prefix);
         if (first is null) inner.RemoveRun(position, 1);
         else inner.Items[position++] = first;
 
         // A child lies in the range as a whole when its own lower bound and its successor's are inside.
-        int last = inner.EndOf(prefix, position) - 1;
+        int last = inner.Keys.EndOf(prefix, position) - 1;
         if (last >= position)
         {
             for (int i = position; i < last; i++) _count -= CountOf(inner.Items[i]);
@@ -171,8 +171,8 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
 
     private ByteMapNode<TValue>? RemovePrefixInLeaf(ByteMapNode<TValue> leaf, ReadOnlySpan<byte> prefix)
     {
-        int position = leaf.LowerBound(prefix, out _);
-        int length = leaf.EndOf(prefix, position) - position;
+        int position = leaf.Keys.LowerBound(prefix, out _);
+        int length = leaf.Keys.EndOf(prefix, position) - position;
         if (length == 0) return leaf;
         _count -= length;
         if (length == leaf.Count) return null;
