@@ -54,6 +54,7 @@ internal sealed class BatchWriter : IDisposable
             _log.Commit();
             if (_log.FlushedUntilAddress < _log.TailAddress) throw new InvalidOperationException("FASTER left part of a commit unwritten");
             if (_device!.Failure is { } failure) throw new IOException($"cannot write the raft log: {failure.Message}", failure);
+            _files.WriteAhead(Tail.Address, _log.TailAddress);
             _files.Sync();
             Tail = new LogTail(_log.TailAddress, link, Tail.Batch + 1);
             _abandoned = -1;

@@ -27,6 +27,10 @@ internal interface IDiskIo
 /// </summary>
 internal sealed partial class DiskIo : IDiskIo
 {
+    private const uint WaitThenWrite = 1 | 2;
+    private const int NotPermitted = 1;
+    private const int NoSuchCall = 38;
+
     public static readonly DiskIo Instance = new();
 
     public SafeFileHandle Open(string path, long size)
@@ -43,6 +47,14 @@ internal sealed partial class DiskIo : IDiskIo
     public void Sync(SafeFileHandle file)
     {
         if (DataSync(file) != 0) throw Failure("fdatasync");
+    }
+
+    /// <summary>Waits for what is on its way to the disk, and sends the rest on its way. Makes nothing durable.</summary>
+    public void WriteBack(SafeFileHandle file)
+    {
+        if (SyncRange(file, 0, 0, WaitThenWrite) == 0) return;
+        if (Marshal.GetLastPInvokeError() is not (NotPermitted or NoSuchCall)) throw Failure("sync_file_range");
+        Sync(file);
     }
 
     public void Delete(string path) => File.Delete(path);
@@ -80,6 +92,9 @@ internal sealed partial class DiskIo : IDiskIo
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FileSync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
+    private static partial int SyncRange(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     private static partial int Reserve(SafeFileHandle file, long offset, long length);

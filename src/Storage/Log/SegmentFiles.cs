@@ -11,6 +11,8 @@ internal sealed class SegmentFiles : IDisposable
 {
     internal const string Suffix = ".seg";
 
+    private static readonly byte[] s_zeros = new byte[256 << 10];
+
     private readonly Lock _gate = new();
     private readonly SortedList<int, SafeFileHandle> _open = [];
     private readonly HashSet<SafeFileHandle> _unsynced = [];
@@ -90,6 +92,20 @@ internal sealed class SegmentFiles : IDisposable
         var file = OpenForWriting(number);
         _unsynced.Add(file);
         _io.Write(file, bytes, offset);
+    }
+
+    /// <summary>
+    /// Writes zeros ahead of the log's end, when that has entered a new stretch. The first write to a reserved block changes the file's
+    /// metadata, which doubles the time of its sync: so one sync pays that for a whole stretch.
+    /// </summary>
+    /// <param name="before">The end before the last write.</param>
+    public void WriteAhead(long before, long end)
+    {
+        var stretch = Math.Min(s_zeros.Length, Size);
+        var rest = (int)(-end & (stretch - 1));
+        // Large batches would write everything twice, and save little.
+        if (rest == 0 || (before - 1) / stretch == end / stretch || end - before > stretch / 4) return;
+        Write((int)(end / Size), end % Size, s_zeros.AsSpan(0, rest));
     }
 
     public void Sync()

@@ -11,7 +11,7 @@ internal sealed class BlockWriter : Stream
     /// Written bytes are pushed to the disk in portions of this size: a sync of the Raft log on the same file system must not
     /// wait for a whole snapshot.
     /// </summary>
-    private const int SyncEvery = 4 << 20;
+    private const int WriteBackEvery = 1 << 20;
 
     private readonly FileStream _file;
     private readonly byte[] _raw = new byte[BlockStream.BlockSize];
@@ -124,8 +124,8 @@ internal sealed class BlockWriter : Stream
         _file.Write(_stored, 0, BlockStream.HeaderSize + size);
         _filled = 0;
         _unsynced += BlockStream.HeaderSize + size;
-        if (_unsynced < SyncEvery) return;
-        DiskIo.Instance.Sync(_file.SafeFileHandle);
+        if (_unsynced < WriteBackEvery) return;
+        DiskIo.Instance.WriteBack(_file.SafeFileHandle);
         _unsynced = 0;
     }
 }

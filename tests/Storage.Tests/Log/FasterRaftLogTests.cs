@@ -37,6 +37,22 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
+    public void Zeros_are_written_ahead_once_for_each_stretch_and_cost_no_sync()
+    {
+        var io = new FaultyIo();
+        LogEntry[] entries = [.. Enumerable.Range(1, 100).Select(i => Entry((ulong)i, size: 10_000))];
+        using (var log = FasterRaftLog.Open(_directory.Path, new RaftLogOptions { Io = io, SegmentSize = 2 << 20 }))
+        {
+            int syncs = io.Syncs;
+            foreach (var entry in entries) log.AppendAndSync(entry);
+            // A megabyte: three stretches behind the first.
+            Assert.Equal((3, entries.Length), (io.WritesOfZeros, io.Syncs - syncs));
+        }
+        using var reopened = FasterRaftLog.Open(_directory.Path, new RaftLogOptions { SegmentSize = 2 << 20 });
+        AssertHolds(reopened, entries);
+    }
+
+    [Fact]
     public void Entries_that_were_not_synced_are_gone_after_reopening()
     {
         using (var log = Open(_directory.Path))

@@ -8,6 +8,8 @@ internal sealed class FaultyIo : IDiskIo
 {
     public int Writes { get; private set; }
 
+    public int WritesOfZeros { get; private set; }
+
     public int Syncs { get; private set; }
 
     /// <summary>The calls (writes, syncs, openings) that still succeed; negative for all.</summary>
@@ -25,6 +27,7 @@ internal sealed class FaultyIo : IDiskIo
     public void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset)
     {
         Writes++;
+        if (bytes.Length > LogFixture.PageSize && !bytes.ContainsAnyExcept((byte)0)) WritesOfZeros++;
         try
         {
             Spend("no space left on device");
