@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.CompilerServices;
 
 namespace Consul.Fast.Net.Datagrams;
 
@@ -24,7 +25,8 @@ public sealed class DatagramBatch : IDisposable
 
     private const int CacheLine = 64;
 
-    private readonly IMemoryOwner<byte>[] _blocks;
+    private readonly MemoryPool<byte> _pool;
+    private readonly IMemoryOwner<byte>?[] _blocks;
     private readonly MemoryHandle[] _pins;
     private readonly Datagram[] _datagrams;
     private readonly int _stride;
@@ -49,11 +51,7 @@ public sealed class DatagramBatch : IDisposable
         _datagrams = new Datagram[capacity];
         _blocks = new IMemoryOwner<byte>[(capacity + _slotsPerBlock - 1) / _slotsPerBlock];
         _pins = new MemoryHandle[_blocks.Length];
-        for (int i = 0; i < _blocks.Length; i++)
-        {
-            _blocks[i] = pool.Rent(_slotsPerBlock * _stride);
-            _pins[i] = _blocks[i].Memory.Pin();
-        }
+        _pool = pool;
     }
 
     /// <summary>Datagrams the batch has room for.</summary>
@@ -139,21 +137,16 @@ public sealed class DatagramBatch : IDisposable
         for (int i = 0; i < _blocks.Length; i++)
         {
             _pins[i].Dispose();
-            _blocks[i].Dispose();
+            _blocks[i]?.Dispose();
         }
     }
 
     /// <summary>All bytes of a slot, one more than <see cref="SlotBytes"/> at least.</summary>
     internal Span<byte> Slot(int index) => Memory(index).Span;
 
-    internal Memory<byte> Memory(int index)
-    {
-        ObjectDisposedException.ThrowIf(Volatile.Read(ref _users) == 0, this);
-        return _blocks[index / _slotsPerBlock].Memory.Slice(index % _slotsPerBlock * _stride, _stride);
-    }
+    internal Memory<byte> Memory(int index) => Block(index / _slotsPerBlock).Slice(index % _slotsPerBlock * _stride, _stride);
 
-    internal unsafe byte* SlotPointer(int index) =>
-        (byte*)_pins[index / _slotsPerBlock].Pointer + (index % _slotsPerBlock * _stride);
+    internal unsafe byte* SlotPointer(int index) => (byte*)Unsafe.AsPointer(ref Slot(index)[0]);
 
     internal void SetReceived(int index, PeerAddress from, int length, bool isTruncated, PeerAddress local = default)
     {
@@ -172,4 +165,14 @@ public sealed class DatagramBatch : IDisposable
     }
 
     internal void SetStatus(int index, DatagramStatus status) => _datagrams[index].Status = status;
+
+    /// <summary>Rented at its first use: room for a burst costs nothing until there is one.</summary>
+    private Memory<byte> Block(int number)
+    {
+        ObjectDisposedException.ThrowIf(Volatile.Read(ref _users) == 0, this);
+        if (_blocks[number] is { } block) return block.Memory;
+        _blocks[number] = block = _pool.Rent(_slotsPerBlock * _stride);
+        _pins[number] = block.Memory.Pin();
+        return block.Memory;
+    }
 }

@@ -29,7 +29,6 @@ internal sealed unsafe class MessageVector
         _names = GC.AllocateArray<byte>(batch.Capacity * NameStride, pinned: true);
         for (int i = 0; i < batch.Capacity; i++)
         {
-            _parts[i].Start = batch.SlotPointer(i);
             ref MessageHeader header = ref _messages[i].Header;
             header.Name = (byte*)Unsafe.AsPointer(ref _names[i * NameStride]);
             header.Parts = (MessagePart*)Unsafe.AsPointer(ref _parts[i]);
@@ -49,6 +48,7 @@ internal sealed unsafe class MessageVector
         for (int i = 0; i < _messages.Length; i++)
         {
             _messages[i].Header.NameLength = NameStride;
+            _parts[i].Start = _batch.SlotPointer(i);
             _parts[i].Length = (nuint)_batch.SlotBytes;
             SetControl(i, tellsOrigin ? PacketOrigin.RoomBytes : 0);
         }
@@ -61,6 +61,7 @@ internal sealed unsafe class MessageVector
         {
             ref readonly Datagram datagram = ref _batch[i];
             _messages[i].Header.NameLength = (uint)WriteName(datagram.Address, isV6, Name(i));
+            _parts[i].Start = _batch.SlotPointer(i);
             _parts[i].Length = (nuint)datagram.Length;
             if (datagram.Local != default) _controls ??= GC.AllocateArray<byte>(_batch.Capacity * PacketOrigin.RoomBytes, pinned: true);
             SetControl(i, _controls is null ? 0 : PacketOrigin.Write(datagram.Local, isV6, Control(i)));

@@ -61,10 +61,13 @@ internal sealed class PemFiles(TlsSettings settings)
     /// <summary>Changes with the content of any of the files, also when one appears or goes.</summary>
     public string Fingerprint()
     {
+        string[] paths = Array.FindAll(
+            [settings.CaFile, settings.CertFile, settings.KeyFile, .. FilesBelowOrNone(settings.CaPath)], static path => path.Length > 0);
+        // The first hash loads OpenSSL, which an agent without certificates may never need.
+        if (paths.Length == 0) return "";
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        foreach (string path in (string[])[settings.CaFile, settings.CertFile, settings.KeyFile, .. FilesBelowOrNone(settings.CaPath)])
+        foreach (string path in paths)
         {
-            if (path.Length == 0) continue;
             hash.AppendData(Encoding.UTF8.GetBytes(path));
             hash.AppendData(ReadOrNothing(path));
         }

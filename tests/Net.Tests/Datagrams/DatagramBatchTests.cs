@@ -28,10 +28,13 @@ public sealed class DatagramBatchTests
     }
 
     [Fact]
-    public void Small_slots_share_blocks()
+    public void Small_slots_share_blocks_that_are_rented_when_needed()
     {
         var pool = new PinnedBlockPool(PinnedBlockPool.LargeBlock);
-        using var batch = new DatagramBatch(pool, capacity: 32, slotBytes: 1472);
+        using var batch = new DatagramBatch(pool, capacity: 512, slotBytes: 1472);
+        Assert.Equal(0, pool.Outstanding);
+        for (int i = 0; i < 32; i++) batch.Append(Anyone, 1472);
+        for (int i = 0; i < 32; i++) batch.Payload(i).Clear();
         Assert.Equal(1, pool.Outstanding);
     }
 

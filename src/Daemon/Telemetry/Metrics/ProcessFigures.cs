@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Globalization;
 using System.IO.Enumeration;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
@@ -10,7 +11,7 @@ namespace Consul.Fast.Daemon.Telemetry.Metrics;
 /// What Prometheus expects of every process, under the names that all share, and those of Go's runtime that .NET's has an equal of.
 /// Read when asked for. What cannot be read, since no file can be opened any more for example, is NaN.
 /// </summary>
-internal static class ProcessFigures
+internal static partial class ProcessFigures
 {
     private const string Descriptors = "/proc/self/fd";
     private const string Threads = "/proc/self/task";
@@ -46,8 +47,8 @@ internal static class ProcessFigures
     /// <summary>What stands for the number of goroutines.</summary>
     public static long WorkCount() => ThreadPool.ThreadCount + ThreadPool.PendingWorkItemCount;
 
-    /// <summary>Without the one that counting takes.</summary>
-    public static double OpenDescriptors() => Count(Descriptors) - 1;
+    /// <summary>Linux tells it as the size of their folder since 6.2. Counting costs a call for each, and takes a descriptor.</summary>
+    public static double OpenDescriptors() => SizeOf(Descriptors) is > 0 and var told ? told : Count(Descriptors) - 1;
 
     private static void Gauge(StringBuilder text, string name, string help, double value) => Append(text, name, help, "gauge", value);
 
@@ -66,6 +67,18 @@ internal static class ProcessFigures
     private static double Count(string folder) => Read(() =>
         new FileSystemEnumerable<byte>(folder, static (ref FileSystemEntry _) => 0, new EnumerationOptions { AttributesToSkip = 0 })
             .LongCount());
+
+    /// <summary>0 when the system does not tell.</summary>
+    private static long SizeOf(string folder)
+    {
+        const uint SizeWanted = 0x200;
+        const int SizeField = 5;
+        Span<long> status = stackalloc long[32];
+        return Status(0, folder, 0, SizeWanted, status) == 0 ? status[SizeField] : 0;
+    }
+
+    [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Status(int directory, string path, int flags, uint wanted, Span<long> status);
 
     /// <summary>The soft limit; -1 without one.</summary>
     private static double Limit(string row) => Read(() =>
