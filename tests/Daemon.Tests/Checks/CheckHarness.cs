@@ -13,6 +13,7 @@ internal sealed record CheckResult(string CheckId, string Status, string Output)
 /// <summary>Everything that a check needs to run, with intervals of milliseconds, and the results it has published.</summary>
 internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
 {
+    private volatile IRunningCheck? _once;
     private readonly ConcurrentQueue<CheckResult> _results = new();
     private readonly List<Action> _watchers = [];
     private volatile HealthCheck[] _checks = [];
@@ -42,7 +43,11 @@ internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
 
     public HashSet<string> KnownServices { get; } = [];
 
-    public void UpdateCheck(string checkId, string status, string output) => _results.Enqueue(new CheckResult(checkId, status, output));
+    public void UpdateCheck(string checkId, string status, string output)
+    {
+        _once?.Stop();
+        _results.Enqueue(new CheckResult(checkId, status, output));
+    }
 
     public IReadOnlyList<HealthCheck> Checks() => _checks;
 
@@ -72,9 +77,10 @@ internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
         return Results[index];
     }
 
-    /// <summary>Runs a check until its first result.</summary>
+    /// <summary>Runs a check until its first result; no second run begins.</summary>
     public async Task<CheckResult> RunOnceAsync(IRunningCheck check)
     {
+        _once = check;
         check.Start();
         try
         {
@@ -83,6 +89,7 @@ internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
         finally
         {
             check.Stop();
+            _once = null;
         }
     }
 
