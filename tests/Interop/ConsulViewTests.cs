@@ -31,6 +31,10 @@ public sealed class ConsulViewTests
         Answer cached = (await client.Api.Get("/v1/health/service/web?cached")).Expect(200);
         Assert.Equal(("HIT", "0", "streaming"), (cached.Headers["X-Cache"], cached.Headers["Age"], cached.Headers["X-Consul-Query-Backend"]));
         Assert.Equal((await server.Api.Get("/v1/health/service/web?cached")).Expect(200).Text, cached.Text);
+        // Their servers do not sum services up for the page.
+        Assert.Equal(
+            (await server.Api.Get("/v1/internal/ui/services")).Expect(200).Json.EnumerateArray().Select(static one => one.GetProperty("Name").GetString()),
+            (await client.Api.Get("/v1/internal/ui/services")).Expect(200).Json.EnumerateArray().Select(static one => one.GetProperty("Name").GetString()));
         byte[] snapshot = (await server.Api.Get("/v1/snapshot")).Expect(200).Body;
 
         await RegisterAsync("""{"Node":"n1","Address":"10.0.0.1","Check":{"Name":"alive","Status":"critical"}}""");

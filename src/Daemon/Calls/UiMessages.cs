@@ -100,6 +100,10 @@ public sealed record PageSettings(
     [property: Field("acl")] bool Acl,
     [property: Field("dashboards")] SortedMap<string> Dashboards);
 
+/// <summary>An answer of the HTTP API that a server has written, so that the agent need not get all that it is made of.</summary>
+[ConsulStruct(IsReply = true)]
+public sealed record PackedJson(ReadOnlyMemory<byte> Gzip);
+
 /// <summary>What an agent did in some seconds.</summary>
 [ConsulStruct]
 public sealed record HistorySample

@@ -31,6 +31,15 @@ internal static class GzipBody
         }
     }
 
+    /// <summary>For a client that does not take what is compressed already.</summary>
+    public static ReadOnlyMemory<byte> Unpack(ReadOnlyMemory<byte> gzip)
+    {
+        using var input = new GZipStream(new MemoryStream(gzip.ToArray()), CompressionMode.Decompress);
+        using var body = new MemoryStream();
+        input.CopyTo(body);
+        return body.GetBuffer().AsMemory(0, (int)body.Length);
+    }
+
     /// <summary>For blocking queries: those that one change wakes come in a row with the same body, which is compressed once.</summary>
     public static byte[] Shared(ReadOnlySpan<byte> body)
     {

@@ -2,6 +2,8 @@ using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Server.Summaries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -17,10 +19,19 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
     private readonly ListQuery<DcSpecificRequest, NodeInfo> _nodes = new(
         queries, server.Datacenter, FilterSelectors.NodeInfo, static (state, _, watches) => state.NodeDump(watches));
 
+    private readonly PackedListing<ServiceSummary> _summaries =
+        new(new(ServiceSummaries.Of, static service => service.Name, RecordJson.Write));
+
+    private readonly PackedListing<ServiceBrief> _briefs =
+        new(new(static (instances, _) => ServiceSummaries.InBrief(instances), static service => service.Name, RecordJson.Write));
+
     public void AddTo(MethodTable table) => table
         .Serve(InternalMethods.NodeInfo, NodeInfoAsync)
         .Serve(InternalMethods.NodeDump, _nodes.RunAsync)
         .Serve(InternalMethods.ServiceDump, ServiceDumpAsync)
+        // Out of the table, the dump holds only what the caller may see.
+        .Serve(InternalMethods.ServiceSummaries, (request, _) => _summaries.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
+        .Serve(InternalMethods.ServiceBriefs, (request, _) => _briefs.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
         .Serve(InternalMethods.KeyPage, KeyPageAsync)
         .Serve(InternalMethods.EventFire, events.FireAsync)
         .Serve(InternalMethods.KeyringOperation, keyrings.OperateAsync);

@@ -92,6 +92,8 @@ internal sealed record WireMethod(Func<byte[], byte[]?> Request, Func<byte[], by
         Of(InternalMethods.NodeInfo),
         Of(InternalMethods.NodeDump),
         Of(InternalMethods.ServiceDump),
+        Of(InternalMethods.ServiceSummaries),
+        Of(InternalMethods.ServiceBriefs),
         Of(InternalMethods.KeyPage),
         Of(InternalMethods.EventFire),
         Of(InternalMethods.KeyringOperation),

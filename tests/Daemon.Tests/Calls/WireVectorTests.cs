@@ -48,6 +48,7 @@ public sealed class WireVectorTests
             "Catalog.Deregister", "Catalog.GatewayServices", "FederationState.Apply", "FederationState.Get", "FederationState.List",
             "FederationState.ListMeshGateways", "Health.ServiceChecks", "Intention.Get", "Internal.GatewayIntentions",
             "Internal.GatewayServiceDump", "Internal.IntentionUpstreams", "Internal.KeyPage", "Internal.NodeDump",
+            "Internal.ServiceBriefs", "Internal.ServiceSummaries",
             "Internal.ServiceTopology", "Operator.AutopilotSetConfiguration", "Operator.RaftGoOn", "Operator.RaftRecover",
             "Operator.RaftRemovePeerByAddress", "Operator.RaftRemovePeerByID", "Operator.RaftTransferLeader", "Operator.ServerReport",
             "Operator.Servers", "PreparedQuery.ExecuteRemote",

@@ -294,7 +294,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         var memory = new AnswerMemory();
         new CatalogEndpoint(Services, _cache, memory).Map(routes);
         new HealthEndpoint(Services, _cache, views: null, memory).Map(routes);
-        new InternalUiEndpoint(Services, memory, history: null, new AgentRights(Tokens, "n1")).Map(routes);
+        new InternalUiEndpoint(Services, history: null, new AgentRights(Tokens, "n1")).Map(routes);
         new MeshUiEndpoint(Services, Datacenter, ["consul.", ""]).Map(routes);
         new IntentionEndpoint(Services, _cache).Map(routes);
         new AuthorizeEndpoint(_cache, new AgentRights(Tokens, "n1")).Map(routes);

@@ -29,6 +29,12 @@ internal static class InternalMethods
         Access = new("node:read, service:read") { Filter = IndexedNodesWithGateways.Shown },
     };
 
+    /// <summary>Consul does not have it: the same, summed up service by service.</summary>
+    public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceSummaries = OfDump("Internal.ServiceSummaries");
+
+    /// <summary>Consul does not have it: the same with less of each service.</summary>
+    public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceBriefs = OfDump("Internal.ServiceBriefs");
+
     /// <summary>Consul does not have it: a part of a folder of keys, at the price of that part.</summary>
     public static readonly ServiceMethod<KeyPageRequest, KeyPage> KeyPage = new(
         "Internal.KeyPage", MethodRoute.Read, RpcScheduling.ThreadPool,
@@ -56,5 +62,12 @@ internal static class InternalMethods
         HasEffect = true,
         // Only servers are in all pools.
         ClientError = "keyring operations must run against a server node",
+    };
+
+    private static ServiceMethod<ServiceDumpRequest, PackedJson> OfDump(string name) => new(
+        name, MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceDumpRequestCodec.Write, ServiceDumpRequestCodec.Read, PackedJsonCodec.WriteReply, PackedJsonCodec.ReadReply)
+    {
+        Access = new("node:read, service:read") { IsByService = true },
     };
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
@@ -6,6 +7,7 @@ using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Server.Summaries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Microsoft.AspNetCore.Http;
@@ -14,13 +16,13 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/internal/ui/</c>: what the web interface shows, summed up by the agent.</summary>
 /// <param name="services">Where it is read.</param>
-/// <param name="memory">Bounds the answers that are kept.</param>
 /// <param name="history">Null when no interface is served.</param>
 /// <param name="rights">Whose token may read what this agent has seen.</param>
-internal sealed class InternalUiEndpoint(RpcServices services, AnswerMemory memory, AgentHistory? history, AgentRights rights)
+internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentRights rights)
 {
     private const int DefaultKeys = 1000;
     private const int MostKeys = 10_000;
+    private const long UnsummedMs = 10 * 60 * 1000;
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<NodeInfo>> s_writeNodes =
         ReadAnswers.ListWriter<NodeInfo>(RecordJson.Write);
@@ -31,11 +33,14 @@ internal sealed class InternalUiEndpoint(RpcServices services, AnswerMemory memo
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<HistorySample>> s_writeHistory =
         ReadAnswers.ListWriter<HistorySample>(RecordJson.Write);
 
-    private readonly ServiceAnswers<ServiceSummary> _services = new(
-        memory, ServiceSummaries.Of, static service => service.Name, RecordJson.Write);
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceSummary>> s_writeServices =
+        ReadAnswers.ListWriter<ServiceSummary>(RecordJson.Write);
 
-    private readonly ServiceAnswers<ServiceBrief> _briefs = new(
-        memory, static (instances, _) => ServiceSummaries.InBrief(instances), static service => service.Name, RecordJson.Write);
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceBrief>> s_writeBriefs =
+        ReadAnswers.ListWriter<ServiceBrief>(RecordJson.Write);
+
+    /// <summary>By datacenter: until when its servers are not asked for sums, since each such question is an error in their log.</summary>
+    private readonly ConcurrentDictionary<string, long> _unsummed = new(StringComparer.Ordinal);
 
     public void Map(RouteTable routes)
     {
@@ -50,11 +55,33 @@ internal sealed class InternalUiEndpoint(RpcServices services, AnswerMemory memo
     {
         var request = new ServiceDumpRequest();
         if (!ReadAnswers.TryPrepare(exchange, request)) return;
+        bool inBrief = exchange.Query.Has("summary");
+        if (!exchange.IsPretty && await TrySendServersSumAsync(exchange, request, inBrief)) return;
         RpcResult<IndexedNodesWithGateways> result = await exchange.ReadOrStaleAsync(services, InternalMethods.ServiceDump, request);
         if (!exchange.Succeeds(result)) return;
         IReadOnlyList<CheckServiceNode> instances = result.Value.Nodes ?? [];
-        if (exchange.Query.Has("summary")) await _briefs.SendAsync(exchange, request, instances, links: []);
-        else await _services.SendAsync(exchange, request, instances, result.Value.Gateways ?? []);
+        if (instances.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+        if (inBrief) exchange.Json(ServiceSummaries.InBrief(instances), s_writeBriefs);
+        else exchange.Json(ServiceSummaries.Of(instances, result.Value.Gateways ?? []), s_writeServices);
+    }
+
+    /// <summary>False when the servers do not sum services up.</summary>
+    private async ValueTask<bool> TrySendServersSumAsync(HttpExchange exchange, ServiceDumpRequest request, bool inBrief)
+    {
+        if (Environment.TickCount64 < _unsummed.GetValueOrDefault(request.Datacenter)) return false;
+        RpcResult<PackedJson> result = await exchange.ReadOrStaleAsync(
+            services, inBrief ? InternalMethods.ServiceBriefs : InternalMethods.ServiceSummaries, request);
+        if (IsUnknownCall(result.Error))
+        {
+            _unsummed[request.Datacenter] = Environment.TickCount64 + UnsummedMs;
+            return false;
+        }
+
+        if (!exchange.Succeeds(result)) return true;
+        ReadOnlyMemory<byte> gzip = result.Value.Gzip;
+        if (exchange.Compresses(gzip.Length)) exchange.SharedJson(gzip, isGzip: true);
+        else exchange.SharedJson(await Task.Run(() => GzipBody.Unpack(gzip)), isGzip: false);
+        return true;
     }
 
     private async ValueTask NodesAsync(HttpExchange exchange)
@@ -109,9 +136,8 @@ internal sealed class InternalUiEndpoint(RpcServices services, AnswerMemory memo
         }
 
         RpcResult<KeyPage> result = await exchange.ReadOrStaleAsync(services, InternalMethods.KeyPage, request);
-        // Servers of Consul do not know the call, no more than their agents do.
-        bool isUnknown = result.Error?.Contains("rpc: can't find method", StringComparison.Ordinal) == true;
-        if (isUnknown) exchange.Empty(StatusCodes.Status404NotFound);
+        // Agents of Consul do not know the path either.
+        if (IsUnknownCall(result.Error)) exchange.Empty(StatusCodes.Status404NotFound);
         else if (exchange.Succeeds(result)) exchange.Json(result.Value, WriteKeys);
     }
 
@@ -121,6 +147,9 @@ internal sealed class InternalUiEndpoint(RpcServices services, AnswerMemory memo
         else exchange.Json(history.Samples, s_writeHistory);
         return default;
     }
+
+    /// <summary>So servers of Consul answer the calls that only ours have.</summary>
+    private static bool IsUnknownCall(string? error) => error?.Contains("rpc: can't find method", StringComparison.Ordinal) == true;
 
     private static NodeSummary SumUp(NodeInfo info)
     {

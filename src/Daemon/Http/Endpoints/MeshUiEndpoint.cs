@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Server.Summaries;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;

@@ -3,7 +3,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Http.Ui;
+namespace Consul.Fast.Daemon.Server.Summaries;
 
 /// <summary>
 /// Writes the list of all services, and sums up again only those whose instances are not the same objects as last time: to look into
@@ -17,18 +17,15 @@ internal sealed class ServiceListing<T>(
     Func<T, string> nameOf,
     Action<Utf8JsonWriter, T> write)
 {
-    private static readonly Listing s_none = new([], [], []);
     private static readonly Comparer<Line> s_byName =
         Comparer<Line>.Create(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
 
-    private volatile Listing _last = s_none;
+    private volatile Listing _last = new([], [], []);
 
-    public void Forget() => _last = s_none;
-
-    /// <param name="writer">Without indentation.</param>
+    /// <param name="output">Gets JSON without indentation.</param>
     /// <param name="instances">Ordered by node, then service id.</param>
     /// <param name="links">What gateways lead to.</param>
-    public void Write(Utf8JsonWriter writer, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    public void Write(Stream output, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
         Listing last = _last;
         // Both ends of a link depend on each other.
@@ -36,9 +33,14 @@ internal sealed class ServiceListing<T>(
         Row[] rows = Align(last.Rows, instances, changed);
         Line[] lines = Replace(last.Lines, changed, SumUp(rows, links, changed));
         _last = new Listing(rows, links, lines);
-        writer.WriteStartArray();
-        foreach (Line line in lines) writer.WriteRawValue(line.Json, skipInputValidation: true);
-        writer.WriteEndArray();
+        output.WriteByte((byte)'[');
+        for (int i = 0; i < lines.Length; i++)
+        {
+            if (i > 0) output.WriteByte((byte)',');
+            output.Write(lines[i].Json);
+        }
+
+        output.WriteByte((byte)']');
     }
 
     /// <summary>Walks both lists, and notes the services of what is in one of them only.</summary>

@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Storage.Records;
 
-namespace Consul.Fast.Daemon.Http.Ui;
+namespace Consul.Fast.Daemon.Server.Summaries;
 
 /// <summary>Sums instances up, service by service.</summary>
 internal static class ServiceSummaries

@@ -1,0 +1,46 @@
+using System.IO.Compression;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Server.Summaries;
+
+/// <summary>One form of the list of all services, compressed once for each change, for all tabs at all agents. Thread safe.</summary>
+internal sealed class PackedListing<T>(ServiceListing<T> listing)
+{
+    private const int PieceBytes = 64 * 1024;
+
+    private readonly Lock _gate = new();
+    private Packed? _last;
+
+    /// <param name="dump">Gives the instances that the caller may see.</param>
+    public async ValueTask<RpcResult<PackedJson>> OfAsync(ValueTask<RpcResult<IndexedNodesWithGateways>> dump)
+    {
+        RpcResult<IndexedNodesWithGateways> found = await dump;
+        if (found.Error is { } error) return RpcResult<PackedJson>.Fail(error, found.Meta);
+        return RpcResult<PackedJson>.Ok(await Find(found.Value.Nodes ?? [], found.Value.Gateways ?? []), found.Meta);
+    }
+
+    private Task<PackedJson> Find(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    {
+        lock (_gate)
+        {
+            if (_last is { Json.IsFaulted: false } last && AreSame(last.Instances, instances) && AreSame(last.Links, links))
+                return last.Json;
+            _last = new Packed(instances, links, Task.Run(() => Pack(instances, links)));
+            return _last.Json;
+        }
+    }
+
+    private static bool AreSame(IReadOnlyList<object> left, IReadOnlyList<object> right) =>
+        ReferenceEquals(left, right) || left.SequenceEqual(right, ReferenceEqualityComparer.Instance);
+
+    private PackedJson Pack(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    {
+        using var packed = new MemoryStream();
+        using (var output = new BufferedStream(new GZipStream(packed, CompressionLevel.Fastest, leaveOpen: true), PieceBytes))
+            listing.Write(output, instances, links);
+        return new PackedJson(packed.ToArray());
+    }
+
+    private sealed record Packed(IReadOnlyList<CheckServiceNode> Instances, IReadOnlyList<GatewayService> Links, Task<PackedJson> Json);
+}
