@@ -42,6 +42,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/Direct/AnswerWriter.cs::TrySend", Sockets)] = "the socket does not block",
         [("src/Net/Datagrams/PortableDatagramEndpoint.cs", Sockets)] = "the socket does not block",
         [("src/Net/Transport/ConnectionReader.cs::TryReceiveNow", Sockets)] = "takes only what has arrived",
+        [("src/Net/Transport/PolledSocket.cs::TryReceive", Sockets)] = "takes only what has arrived",
         [("src/Net/Transport/SocketStream.cs::IsReady", Sockets)] = "takes only what has arrived",
 
         [("src/Daemon/Telemetry/Logging/SyslogOutput.cs", Sockets)] = "the thread that writes the log",
@@ -63,6 +64,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/Endpoints/HostInfoJson.cs", Files)] = "files that the kernel makes up",
         [("src/Daemon/Http/Endpoints/HostPlatform.cs", Files)] = "files that the kernel makes up",
         [("src/Daemon/Http/HttpServer.cs::StartAsync", Files)] = "the start",
+        [("src/Daemon/Http/Ui/ProviderFrame.cs", Files)] = "an operator's own scripts, read away from the threads of connections",
         [("src/Daemon/Http/Ui/UiFolder.cs", Files)] = "an operator's own page, read away from the threads of connections",
         [("src/Daemon/Http/UnixSocketFile.cs", Files)] = "the start",
         [("src/Daemon/Server/Acl/BootstrapReset.cs", Files)] = "an operator who has lost all tokens",
@@ -73,6 +75,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Text/GoErrors.cs", Files)] = "the text of a fault of a file",
         [("src/Consensus/Node/PeersRecovery.cs", Files)] = "the start",
         [("src/Gossip/Node/SnapshotFile.cs", Files)] = "a timer writes; the loop only notes",
+        [("src/Net/Buffers/UnusedPages.cs::ReleaseProgram", Files)] = "a file that the kernel makes up",
         [("src/Net/Tls/PemFiles.cs", Files)] = "the start, a reload, and a timer that looks for new certificates",
         [("src/Storage/Log/", Files)] = "the thread of the log writer, and the start",
         [("src/Storage/Snapshots/", Files)] = "the snapshot writer, one at a time",

@@ -104,7 +104,7 @@ public sealed class EditTests(Stage stage)
             string quoted = JsonSerializer.Serialize(name);
             (await stage.Agent.Api.Put("/v1/txn", $$$"""[{"KV":{"Verb":"set","Key":{{{quoted}}},"Value":"{{{key}}}"}}]""")).Expect(200);
             string address = await tab.Ask<string>($$"""
-                import(document.querySelector('link[href$="core/place.js"]').href).then(place => place.keyLink('dc1', {{quoted}}, '/edit'))
+                import(document.scripts[0].src).then(page => page.$use('', 'core/place.js').keyLink('dc1', {{quoted}}, '/edit'))
                 """);
             await tab.GoAsync(stage.Root + address);
             await tab.Until($"document.querySelector('code-text')?.text === {quoted}", name);

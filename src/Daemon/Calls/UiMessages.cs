@@ -98,11 +98,26 @@ public sealed record PageSettings(
     [property: Field("node")] string Node,
     [property: Field("api")] string Api,
     [property: Field("acl")] bool Acl,
-    [property: Field("dashboards")] SortedMap<string> Dashboards);
+    [property: Field("dashboards")] SortedMap<string> Dashboards,
+    [property: Field("metrics")] PageMetrics Metrics);
 
 /// <summary>An answer of the HTTP API that a server has written, so that the agent need not get all that it is made of.</summary>
 [ConsulStruct(IsReply = true)]
 public sealed record PackedJson(ReadOnlyMemory<byte> Gzip);
+
+/// <summary>Where the page gets the figures of a service's traffic.</summary>
+/// <param name="Provider">Empty for nowhere.</param>
+/// <param name="Options">JSON for the provider.</param>
+/// <param name="HasFiles">The provider is in the operator's scripts.</param>
+[ConsulStruct]
+public sealed record PageMetrics(
+    [property: Field("provider")] string Provider,
+    [property: Field("options")] string Options,
+    [property: Field("isProxied")] bool IsProxied,
+    [property: Field("hasFiles")] bool HasFiles)
+{
+    public static readonly PageMetrics None = new("", "", false, false);
+}
 
 /// <summary>What an agent did in some seconds.</summary>
 [ConsulStruct]

@@ -104,11 +104,16 @@ internal sealed partial class HttpExchange
     public string Token()
     {
         if (_query.Count > 0 && _query.Get("token") is { Length: > 0 } parameter) return parameter;
+        return HeaderToken() is { Length: > 0 } header ? header : _options.UserToken();
+    }
+
+    /// <summary>The token in the request's headers; empty for none.</summary>
+    public string HeaderToken()
+    {
         IHeaderDictionary headers = RequestHeaders;
         string? header = headers["X-Consul-Token"];
         if (!string.IsNullOrEmpty(header)) return header;
-        if (headers.Authorization.Count > 0 && BearerToken(headers.Authorization[0]) is { Length: > 0 } bearer) return bearer;
-        return _options.UserToken();
+        return headers.Authorization.Count > 0 ? BearerToken(headers.Authorization[0]) : "";
     }
 
     /// <summary>The asked datacenter, empty for the agent's own.</summary>
@@ -300,7 +305,7 @@ internal sealed partial class HttpExchange
         return colon < 0 ? new(text, "") : new(text[..colon], text[(colon + 1)..]);
     }
 
-    private static string BearerToken(string? authorization)
+    internal static string BearerToken(string? authorization)
     {
         string[] words = (authorization ?? "").Split((char[]?)null, 3, StringSplitOptions.RemoveEmptyEntries);
         return words.Length > 1 && words[0].Equals("Bearer", StringComparison.OrdinalIgnoreCase) ? words[1] : "";

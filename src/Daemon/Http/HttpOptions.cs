@@ -1,4 +1,5 @@
 using System.Net;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http;
@@ -65,6 +66,8 @@ internal sealed record HttpOptions
 
     /// <summary>Pages about something that the web interface links to, by what they are about.</summary>
     public SortedMap<string> UiDashboards { get; init; } = SortedMap<string>.Empty;
+
+    public UiMetricsConfig UiMetrics { get; init; } = UiMetricsConfig.None;
 }
 
 /// <summary>One listening address: an IP end point or the path of a Unix socket.</summary>

@@ -36,6 +36,7 @@ internal static class HttpSettings
         TxnMaxRequestLength = config.Limits.TxnMaxRequestLength,
         UiPath = config.Ui.IsServed ? config.Ui.ContentPath : null,
         UiDashboards = config.Ui.DashboardUrlTemplates,
+        UiMetrics = config.Ui.Metrics,
     };
 
     private static HttpListenAddress Listener(ListenAddress address, UnixSocketConfig sockets) => address.UnixPath is { } path

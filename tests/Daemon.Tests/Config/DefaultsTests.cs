@@ -124,8 +124,8 @@ public sealed class DefaultsTests
     [Fact]
     public void Key_of_a_missing_part_is_reported()
     {
-        LoadedConfig loaded = ConfigSetup.Server("ui_config { enabled = true, metrics_provider = \"prometheus\" }", "datacenter = \"x\"");
-        Assert.Equal(["ui_config.metrics_provider"], loaded.NotYetEffective);
+        LoadedConfig loaded = ConfigSetup.Server("telemetry { circonus_api_app = \"app\" }", "datacenter = \"x\"");
+        Assert.Equal(["telemetry.circonus_api_app"], loaded.NotYetEffective);
     }
 
     private static IEnumerable<string> Pairs(SortedMap<string> map) => map.Select(static pair => $"{pair.Key}={pair.Value}");

@@ -18,7 +18,7 @@ public sealed class MissingPartTests
     public void Nothing_is_missed(string hcl) => Assert.Empty(ConfigSetup.Server(hcl).NotYetEffective);
 
     [Theory]
-    [InlineData("ui_config { enabled = true, metrics_provider = \"prometheus\" }", "ui_config.metrics_provider")]
+    [InlineData("telemetry { circonus_api_app = \"app\" }", "telemetry.circonus_api_app")]
     public void Part_is_named(string hcl, string expected) =>
         Assert.Equal(expected.Split(','), ConfigSetup.Server(hcl).NotYetEffective);
 }

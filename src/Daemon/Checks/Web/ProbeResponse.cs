@@ -27,6 +27,9 @@ internal sealed class ProbeResponse : IDisposable
     /// <summary>How long the answer may be kept, as the server wrote it; empty without.</summary>
     public string CacheControl { get; private set; } = "";
 
+    /// <summary>Empty without.</summary>
+    public string ContentType { get; private set; } = "";
+
     /// <summary>Unpacked when it came packed without being asked for by the operator.</summary>
     public Stream Body { get; private set; } = Stream.Null;
 
@@ -61,7 +64,7 @@ internal sealed class ProbeResponse : IDisposable
     {
         string line = await _input.ReadLineAsync(cancellation).ConfigureAwait(false) ?? throw new IOException("EOF");
         ReadStatus(line);
-        Location = CacheControl = "";
+        Location = CacheControl = ContentType = "";
         long? length = null;
         bool isChunked = false, isPacked = false;
         while (true)
@@ -82,6 +85,7 @@ internal sealed class ProbeResponse : IDisposable
             {
                 case "location": Location = value; break;
                 case "cache-control": CacheControl = value; break;
+                case "content-type": ContentType = value; break;
                 case "content-length": length = ParseLength(value); break;
                 case "transfer-encoding": isChunked = IsChunked(value); break;
                 case "content-encoding": isPacked = value.Equals("gzip", StringComparison.OrdinalIgnoreCase); break;

@@ -61,12 +61,16 @@ internal static class ConfigValidator
         }
     }
 
+    public static bool IsWebAddress(string address) =>
+        Uri.TryCreate(address, UriKind.Absolute, out Uri? uri) && uri.Scheme is "http" or "https";
+
     private static void CheckNames(AgentConfig config, ConfigReader reader)
     {
         if (config.Node.Datacenter.Length == 0) throw new ConfigException("datacenter cannot be empty");
         CheckName("datacenter", config.Node.Datacenter);
         CheckName("acl_datacenter", reader.Text("acl_datacenter").ToLowerInvariant());
-        CheckName("ui_config.metrics_provider", config.Ui.MetricsProvider);
+        CheckName("ui_config.metrics_provider", config.Ui.Metrics.Provider);
+        UiMetricsSection.Check(config.Ui.Metrics);
         if (config.Node.DataDir.Length == 0 && !config.Node.DevMode) throw new ConfigException("data_dir cannot be empty");
         string path = config.Ui.ContentPath;
         if (!path.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '/'))
@@ -92,7 +96,7 @@ internal static class ConfigValidator
     private static void CheckDashboard(string name, string address)
     {
         CheckName("ui_config.dashboard_url_templates key names", name);
-        if (Uri.TryCreate(address, UriKind.Absolute, out Uri? uri) && uri.Scheme is "http" or "https") return;
+        if (IsWebAddress(address)) return;
         throw new ConfigException(
             $"ui_config.dashboard_url_templates values must be a valid http or https URL. received: \"{address}\"");
     }

@@ -119,7 +119,7 @@ internal static class InterfaceSections
             Enabled = reader.Flag("ui_config.enabled", reader.Flag("ui", devMode)),
             Dir = reader.FirstText("", "ui_config.dir", "ui_dir"),
             ContentPath = path.Length == 0 ? "/" : $"/{path}/",
-            MetricsProvider = reader.Text("ui_config.metrics_provider"),
+            Metrics = UiMetricsSection.Read(reader),
             DashboardUrlTemplates = reader.StringMap("ui_config.dashboard_url_templates"),
         };
     }

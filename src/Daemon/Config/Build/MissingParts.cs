@@ -15,8 +15,6 @@ internal static class MissingParts
         (["addresses.grpc", "tls.grpc"], static reader => reader.Int("ports.grpc") > 0 || reader.Int("ports.grpc_tls") > 0),
         (["ports.proxy_", "primary_gateways"], static reader => reader.Flag("connect.enabled")),
         (["limits.request_limits"], static reader => reader.Text("limits.request_limits.mode", "disabled") is not ("" or "disabled")),
-        (["ui"], static reader =>
-            reader.Flag("ui_config.enabled", reader.Flag("ui")) || reader.Has("ui_config.dir") || reader.Has("ui_dir")),
     ];
 
     public static IReadOnlyList<string> Find(ConfigObject merged, ConfigReader reader) =>

@@ -52,7 +52,7 @@ internal sealed record UiConfig
     /// <summary>URL path, with a slash at both ends.</summary>
     public string ContentPath { get; init; } = "/ui/";
 
-    public string MetricsProvider { get; init; } = "";
+    public UiMetricsConfig Metrics { get; init; } = UiMetricsConfig.None;
 
     /// <summary>Addresses of pages about something, by what they are about: <c>service</c>. The page fills in the names.</summary>
     public SortedMap<string> DashboardUrlTemplates { get; init; } = SortedMap<string>.Empty;

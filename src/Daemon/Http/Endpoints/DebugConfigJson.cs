@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Consul.Fast.Daemon.Checks.Web;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Server;
@@ -226,8 +227,12 @@ internal static class DebugConfigJson
         new("UIConfig", static c => Group(
             ("ContentPath", c.Ui.ContentPath), ("DashboardURLTemplates", DebugGroup.Map(c.Ui.DashboardUrlTemplates)),
             ("Dir", c.Ui.Dir), ("Enabled", c.Ui.Enabled),
-            ("MetricsProvider", c.Ui.MetricsProvider), ("MetricsProviderFiles", None), ("MetricsProviderOptionsJSON", ""),
-            ("MetricsProxy", Group(("AddHeaders", None), ("BaseURL", ""), ("PathAllowlist", None))))),
+            ("MetricsProvider", c.Ui.Metrics.Provider), ("MetricsProviderFiles", c.Ui.Metrics.ProviderFiles),
+            ("MetricsProviderOptionsJSON", c.Ui.Metrics.ProviderOptionsJson),
+            ("MetricsProxy", Group(
+                ("AddHeaders", c.Ui.Metrics.AddHeaders.Select(static header => Group(("Name", header.Key), ("Value", Hidden)))),
+                ("BaseURL", ProbeUrl.TryParse(c.Ui.Metrics.BaseUrl, out ProbeUrl url, out _) ? url.ToString() : ""),
+                ("PathAllowlist", c.Ui.Metrics.PathAllowlist))))),
         new("UnixSocketGroup", static c => c.Http.UnixSockets.Group),
         new("UnixSocketMode", static c => c.Http.UnixSockets.Mode is { } mode ? Convert.ToString((int)mode, 8) : ""),
         new("UnixSocketUser", static c => c.Http.UnixSockets.User),

@@ -17,7 +17,6 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
 
     private static readonly KeyValuePair<string, string>[] s_guards =
     [
-        new("Content-Security-Policy", Policy),
         new("X-Content-Type-Options", "nosniff"),
         new("Referrer-Policy", "no-referrer"),
         new("X-Frame-Options", "DENY"),
@@ -39,7 +38,8 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
     {
         string address = exchange.Argument;
         exchange.Headers.Vary = "Accept-Encoding";
-        if (_folder is null && _files.IsValueCreated)
+        bool isFrame = address == ProviderFrame.Address && exchange.Options.UiMetrics.NeedsFiles;
+        if (_folder is null && _files.IsValueCreated && !isFrame)
         {
             AnswerBuiltIn(exchange, address);
             return;
@@ -47,7 +47,8 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
 
         // The disk, or the work of the first request.
         await ConnectionThread.LeaveAsync();
-        if (_folder is null) AnswerBuiltIn(exchange, address);
+        if (isFrame) AnswerProviderFrame(exchange);
+        else if (_folder is null) AnswerBuiltIn(exchange, address);
         else AnswerFromFolder(exchange, _folder, address);
     }
 
@@ -61,6 +62,8 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
     {
         UiFiles files = _files.Value;
         // Whatever an operator configured for all answers wins.
+        if (exchange.Headers.ContentSecurityPolicy.Count == 0)
+            exchange.Headers.ContentSecurityPolicy = exchange.Options.UiMetrics.NeedsFiles ? Policy + "; frame-src 'self'" : Policy;
         foreach ((string name, string value) in s_guards)
         {
             if (exchange.Headers[name].Count == 0) exchange.Headers[name] = value;
@@ -83,6 +86,15 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
         exchange.Headers.CacheControl = "public, max-age=31536000, immutable";
         bool isGzip = exchange.Compresses(file.Text.Length);
         if (!IsKnown(exchange, file.ETag, isGzip)) exchange.Shared(file.ContentType, isGzip ? file.Gzip : file.Text, isGzip);
+    }
+
+    private void AnswerProviderFrame(HttpExchange exchange)
+    {
+        ProviderFrame frame = ProviderFrame.Read(_files.Value.ProviderHost, exchange.Options.UiMetrics.ProviderFiles);
+        exchange.Headers.CacheControl = "no-cache";
+        exchange.Headers.ContentSecurityPolicy = frame.Policy;
+        exchange.Headers.XFrameOptions = "SAMEORIGIN";
+        exchange.Text(StatusCodes.Status200OK, frame.Page, UiFile.TypeOf(UiPage.FileName));
     }
 
     private void AnswerFromFolder(HttpExchange exchange, UiFolder folder, string address)

@@ -11,21 +11,24 @@ namespace Consul.Fast.Daemon.Http.Ui;
 internal sealed class UiFiles
 {
     private const string ResourceFolder = "ui/";
+    private const string Script = "app.js";
 
     private readonly Dictionary<string, UiFile> _files = new(StringComparer.Ordinal);
 
-    private UiFiles(SortedDictionary<string, byte[]> contents)
+    private UiFiles(SortedDictionary<string, string> texts)
     {
-        var all = new StringBuilder();
-        foreach ((string name, byte[] content) in contents)
+        texts.Remove(UiPage.FileName, out string? page);
+        texts.Remove(ProviderFrame.HostScript, out string? host);
+        ProviderHost = host!;
+        var areModules = texts.ToLookup(static file => file.Key.EndsWith(".js", StringComparison.Ordinal));
+        foreach ((string name, string text) in areModules[false].Append(new(Script, ModuleLinker.Link(areModules[true], Script))))
         {
-            string tag = UiFile.TagOf(content);
-            all.Append(name).Append(tag);
-            if (name != UiPage.FileName) _files.Add(name, new UiFile(UiFile.TypeOf(name), content, Compress(content), tag));
+            byte[] content = Encoding.UTF8.GetBytes(text);
+            _files.Add(name, new UiFile(UiFile.TypeOf(name), content, Compress(content), UiFile.TagOf(content)));
         }
 
-        Version = UiFile.TagOf(Encoding.UTF8.GetBytes(all.ToString()));
-        Page = UiPage.Prepare(Encoding.UTF8.GetString(contents[UiPage.FileName]), Version, _files.Keys.Order(StringComparer.Ordinal));
+        Version = UiFile.TagOf(Encoding.UTF8.GetBytes(page + string.Concat(_files.Select(static file => file.Key + file.Value.ETag))));
+        Page = UiPage.Prepare(page!, Version);
     }
 
     public string Version { get; }
@@ -33,23 +36,24 @@ internal sealed class UiFiles
     /// <summary>The page, without what depends on its address.</summary>
     public string Page { get; }
 
+    /// <inheritdoc cref="ProviderFrame.HostScript"/>
+    public string ProviderHost { get; }
+
     public IReadOnlyDictionary<string, UiFile> All => _files;
 
-    /// <summary>Reads and compresses everything, which takes some 40 ms: at the first request, not at the start.</summary>
+    /// <summary>Reads, links and compresses everything: at the first request, not at the start.</summary>
     public static UiFiles Load()
     {
         Assembly program = typeof(UiFiles).Assembly;
-        var contents = new SortedDictionary<string, byte[]>(StringComparer.Ordinal);
+        var texts = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (string resource in program.GetManifestResourceNames())
         {
             if (!resource.StartsWith(ResourceFolder, StringComparison.Ordinal)) continue;
-            using Stream stream = program.GetManifestResourceStream(resource)!;
-            byte[] content = new byte[stream.Length];
-            stream.ReadExactly(content);
-            contents.Add(resource[ResourceFolder.Length..], content);
+            using var reader = new StreamReader(program.GetManifestResourceStream(resource)!);
+            texts.Add(resource[ResourceFolder.Length..], reader.ReadToEnd());
         }
 
-        return new UiFiles(contents);
+        return new UiFiles(texts);
     }
 
     private static byte[] Compress(byte[] content)

@@ -26,13 +26,7 @@ internal sealed class UiFolder(string path)
     public string? ReadPage()
     {
         string file = _root + UiPage.FileName;
-        if (!File.Exists(file)) return null;
-        IEnumerable<string> names = Directory.EnumerateFiles(_root, "*.js", SearchOption.AllDirectories)
-            .Select(script => script[_root.Length..].Replace(Path.DirectorySeparatorChar, '/'));
-        string page = File.ReadAllText(file, Encoding.UTF8);
-        return page.Contains("~version/", StringComparison.Ordinal)
-            ? UiPage.Prepare(page, Version, names.Order(StringComparer.Ordinal))
-            : page;
+        return File.Exists(file) ? UiPage.Prepare(File.ReadAllText(file, Encoding.UTF8), Version) : null;
     }
 
     private static string WithoutVersion(string address) =>

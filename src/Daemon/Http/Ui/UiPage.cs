@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Http.Ui;
@@ -14,29 +15,12 @@ internal static class UiPage
 {
     public const string FileName = "index.html";
 
-    /// <summary>The folder of the modules of which a visit needs one or two.</summary>
-    public const string Screens = "screens/";
-
     private const string Version = "~version";
-    private const string Modules = """<link rel="modulepreload" href="~version/*.js">""";
     private const string Base = """<base href="./">""";
     private const string Settings = """<meta name="settings" content="">""";
 
-    /// <summary>Names the version of the files, and the modules that every screen needs, so that they come at once.</summary>
-    public static string Prepare(string page, string version, IEnumerable<string> names)
-    {
-        var modules = new StringBuilder();
-        foreach (string name in names)
-        {
-            if (!name.EndsWith(".js", StringComparison.Ordinal) || name.StartsWith(Screens, StringComparison.Ordinal)) continue;
-            if (modules.Length > 0) modules.Append('\n');
-            modules.Append(Modules.Replace("*.js", name, StringComparison.Ordinal));
-        }
-
-        return page
-            .Replace(Modules, modules.ToString(), StringComparison.Ordinal)
-            .Replace(Version, "~" + version, StringComparison.Ordinal);
-    }
+    /// <summary>Names the version of the files.</summary>
+    public static string Prepare(string page, string version) => page.Replace(Version, "~" + version, StringComparison.Ordinal);
 
     /// <param name="page">As prepared.</param>
     /// <param name="address">The asked address below the root of the page.</param>
@@ -54,7 +38,10 @@ internal static class UiPage
     {
         // From the root of the page to that of the agent.
         string root = string.Concat(Enumerable.Repeat("../", (options.UiPath ?? "/").AsSpan().Count('/') - 1));
-        var settings = new PageSettings(options.Datacenter, options.NodeName, root + "v1/", hasAccessControl, options.UiDashboards);
+        UiMetricsConfig metrics = options.UiMetrics;
+        var settings = new PageSettings(
+            options.Datacenter, options.NodeName, root + "v1/", hasAccessControl, options.UiDashboards,
+            new PageMetrics(metrics.Provider, metrics.ProviderOptionsJson, metrics.BaseUrl.Length > 0, metrics.NeedsFiles));
         using var output = new MemoryStream();
         using (var writer = new Utf8JsonWriter(output)) RecordJson.Write(writer, settings);
         return Encoding.UTF8.GetString(output.GetBuffer().AsSpan(0, (int)output.Length));

@@ -5,6 +5,7 @@ import { token } from './session.js';
 
 export const settings = JSON.parse(document.querySelector('meta[name=settings]').content);
 const root = new URL(settings.api, document.baseURI);
+export const apiAddress = at => new URL(at, root);
 
 export class Failure extends Error {
   /** @param kind offline, leaderless, denied, missing or refused */
@@ -20,7 +21,7 @@ export const path = (...segments) => segments.map(encodeURIComponent).join('/');
 
 /** @param as the token that asks, when it is not that of the page */
 export async function call(at, { query = {}, method = 'GET', body, signal, as = token() } = {}) {
-  const url = new URL(at, root);
+  const url = apiAddress(at);
   for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, value);
   const headers = as ? { 'X-Consul-Token': as } : {};
   const answered = query.index ? () => {} : standBy();

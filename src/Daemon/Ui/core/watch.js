@@ -13,7 +13,8 @@ export const sleep = (ms, signal) => new Promise(done => {
   signal?.addEventListener('abort', end);
 });
 
-const shown = signal => new Promise(done => {
+/** Resolves when the tab is in sight, or the signal ends the wait. */
+export const shown = signal => new Promise(done => {
   if (!document.hidden || signal.aborted) return done();
   const end = () => { document.removeEventListener('visibilitychange', end); signal.removeEventListener('abort', end); done(); };
   document.addEventListener('visibilitychange', end);

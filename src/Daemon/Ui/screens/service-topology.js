@@ -7,6 +7,7 @@ import { watch } from '../core/watch.js';
 import { count, many } from '../core/words.js';
 import { sign, worst } from '../parts/health.js';
 import { notice } from '../parts/notice.js';
+import { traffic } from './service-traffic.js';
 
 const most = 200;
 const reasons = {
@@ -15,18 +16,20 @@ const reasons = {
 
 export function topology({ dc, name, kind, signal, draw }) {
   let found = null, fault = null;
+  const flow = traffic({ dc, name, signal, draw });
 
   function view() {
     if (!found) return fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}"` }) : notice('loading');
     return h('section', { key: 'topology', class: 'part topology' },
-      side('Called by', found.Downstreams, 'Nobody is known to call it over the mesh.', other => [other, name]),
+      side('Called by', 'Downstreams', 'Nobody is known to call it over the mesh.', other => [other, name]),
       h('div', { class: 'centre' }, h('b', {}, name), h('span', { class: 'soft' }, found.Protocol)),
-      side('Calls', found.Upstreams, 'It is not known to call anybody over the mesh.', other => [name, other]),
-      found.FilteredByACLs && h('p', { class: 'soft' }, 'There are more: your token may not read them.'));
+      side('Calls', 'Upstreams', 'It is not known to call anybody over the mesh.', other => [name, other]),
+      found.FilteredByACLs && h('p', { class: 'soft' }, 'There are more: your token may not read them.'),
+      flow.view());
   }
 
-  const side = (title, all, none, ends) => h('section', {}, h('h2', {}, title), all.length
-    ? h('ul', {}, all.slice(0, most).map(each => h('li', { key: `${each.Datacenter} ${each.Name}` }, one(each, ends(each.Name)))), all.length > most && h('li', { class: 'soft' }, `and ${count(all.length - most)} more`))
+  const side = (title, way, none, ends, all = found[way]) => h('section', {}, h('h2', {}, title), all.length
+    ? h('ul', {}, all.slice(0, most).map(each => h('li', { key: `${each.Datacenter} ${each.Name}` }, one(each, ends(each.Name)), flow.of(way, each))), all.length > most && h('li', { class: 'soft' }, `and ${count(all.length - most)} more`))
     : h('p', { class: 'soft' }, none));
 
   function one(each, [source, destination]) {
@@ -41,7 +44,7 @@ export function topology({ dc, name, kind, signal, draw }) {
 
   watch(`internal/ui/service-topology/${path(name)}`, {
     query: { dc, kind }, signal,
-    onData(data) { found = data; fault = null; draw(); },
+    onData(data) { found = data; fault = null; flow.speaks(data.Protocol); draw(); },
     onFault(now) { if (!found) { fault = now; draw(); } },
   });
   return { view };

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Tests.Http.Ui;
 
 public sealed partial class UiEndpointTests
 {
-    private const int MostCompressedBytes = 60 * 1024;
+    private const int MostCompressedBytes = 60_000;
 
     private static readonly HttpOptions s_options = new() { UiPath = "/ui/", Datacenter = "dc1", NodeName = "n1" };
 
@@ -34,9 +34,9 @@ public sealed partial class UiEndpointTests
         await using HttpTestServer server = await StartAsync();
         string page = (await server.GetRawAsync("/ui/")).Body;
         string[] files = [.. FileReference().Matches(page).Select(static match => match.Groups[1].Value).Distinct()];
-        IReadOnlyDictionary<string, UiFile> all = UiFiles.Load().All;
-        Assert.Equal(all.Keys.Count(static name => !name.StartsWith(UiPage.Screens, StringComparison.Ordinal)), files.Length);
-        foreach (string file in all.Keys.Select(static name => $"~{UiFiles.Load().Version}/{name}").Union(files))
+        UiFiles all = UiFiles.Load();
+        Assert.Equal(all.All.Keys.Select(name => $"~{all.Version}/{name}").Order(), files.Order());
+        foreach (string file in files)
         {
             RawAnswer answer = await server.GetRawAsync("/ui/" + file);
             Assert.Equal((200, "public, max-age=31536000, immutable"), (answer.Status, answer.Header("Cache-Control")));
@@ -132,11 +132,7 @@ public sealed partial class UiEndpointTests
     public void Files_stay_small()
     {
         UiFiles files = UiFiles.Load();
-        // A first visit loads what all screens need, and one of them.
-        ILookup<bool, int> sizes = files.All.ToLookup(
-            static file => file.Key.StartsWith(UiPage.Screens, StringComparison.Ordinal), static file => file.Value.Gzip.Length);
-        Assert.InRange(sizes[false].Sum() + sizes[true].Max(), 1, MostCompressedBytes);
-        Assert.InRange(sizes[true].Sum(), 1, MostCompressedBytes);
+        Assert.InRange(files.All.Values.Sum(static file => file.Gzip.Length) + files.Page.Length, 1, MostCompressedBytes);
         foreach (UiFile file in files.All.Values)
         {
             using var plain = new MemoryStream();

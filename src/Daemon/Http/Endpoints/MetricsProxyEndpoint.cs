@@ -1,0 +1,110 @@
+using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Config.Runtime;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Http.Endpoints;
+
+/// <summary><c>/v1/internal/ui/metrics-proxy/</c>: lets the page read from the operator's metrics server.</summary>
+internal sealed class MetricsProxyEndpoint(AgentRights rights, ILogger logger)
+{
+    /// <summary>Prometheus gives a query two minutes.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(130);
+
+    /// <summary>The caller's token, and what concerns its connection or the encoding of the answer.</summary>
+    private static readonly string[] s_keptBack =
+        ["X-Consul-Token", "Accept-Encoding", "Connection", "Keep-Alive", "Proxy-Authorization", "Range", "TE", "Upgrade"];
+
+    private readonly ProbeClient _web = new(new ProxySettings(Environment.GetEnvironmentVariable));
+
+    public void Map(RouteTable routes) => routes.Add("/v1/internal/ui/metrics-proxy/", "GET", HandleAsync);
+
+    private async ValueTask HandleAsync(HttpExchange exchange)
+    {
+        UiMetricsConfig config = exchange.Options.UiMetrics;
+        if (exchange.Options.UiPath is null || config.BaseUrl.Length == 0)
+        {
+            exchange.NotFound(exchange.Options.UiPath is null ? "UI is not enabled" : "Metrics proxy is not enabled");
+            return;
+        }
+
+        // A parameter named token may be meant for the other server.
+        ResolvedToken caller = await rights.OfAsync(exchange.HeaderToken());
+        if (caller.Error is not null || !caller.Authorizer.ReadsCatalog) exchange.Error(caller.Error ?? AccessErrors.PermissionDenied);
+        else if (TargetOf(exchange, config.BaseUrl) is not { } target) exchange.BadRequest("Invalid path.");
+        else if (IsAllowed(target, config)) await ForwardAsync(exchange, RequestOf(exchange, target, config));
+        else exchange.Empty(StatusCodes.Status403Forbidden);
+    }
+
+    /// <summary>The router has taken the steps of <c>.</c> and <c>..</c>, so the path stays below the base.</summary>
+    private static ProbeUrl? TargetOf(HttpExchange exchange, string baseUrl)
+    {
+        int question = exchange.RawTarget.IndexOf('?', StringComparison.Ordinal);
+        string path = UrlPath.Escape(exchange.ArgumentBytes.Span.TrimEnd((byte)'/'));
+        string text = $"{baseUrl.TrimEnd('/')}/{path}{(question < 0 ? "" : exchange.RawTarget[question..])}";
+        return ProbeUrl.TryParse(text, out ProbeUrl target, out _) ? target : null;
+    }
+
+    private static ProbeRequest RequestOf(HttpExchange exchange, ProbeUrl target, UiMetricsConfig config)
+    {
+        string[] leftOut = [.. s_keptBack, .. config.AddHeaders.Select(static header => header.Key)];
+        var request = new ProbeRequest(HttpMethods.Get, target)
+        {
+            Headers =
+            [
+                .. from header in exchange.RequestHeaders
+                   where ProbeRequest.IsToken(header.Key) && !leftOut.Contains(header.Key, StringComparer.OrdinalIgnoreCase)
+                   from value in header.Value
+                   where !IsBearer(header.Key, value)
+                   select KeyValuePair.Create(header.Key, value),
+                .. config.AddHeaders,
+            ],
+        };
+        return request with { HostHeader = (request with { Headers = config.AddHeaders }).Header("Host") };
+    }
+
+    private static bool IsBearer(string name, string value) =>
+        name.Equals("Authorization", StringComparison.OrdinalIgnoreCase) && HttpExchange.BearerToken(value).Length > 0;
+
+    private bool IsAllowed(ProbeUrl target, UiMetricsConfig config)
+    {
+        string path = Uri.UnescapeDataString(target.Path);
+        if (config.PathAllowlist.Count == 0 || config.PathAllowlist.Contains(path)) return true;
+        HttpLog.MetricsPathRefused(logger, path, config.PathAllowlist);
+        return false;
+    }
+
+    private async ValueTask ForwardAsync(HttpExchange exchange, ProbeRequest request)
+    {
+        using var time = CancellationTokenSource.CreateLinkedTokenSource(exchange.Aborted);
+        time.CancelAfter(Timeout);
+        try
+        {
+            using ProbeExchange other = await _web.SendAsync(
+                request, new ProbeTls("", false), followsRedirects: false, new Deadline(Timeout, time.Token));
+            ProbeResponse answer = other.Response;
+            // It comes from the origin of the page, and is not to run as a part of it.
+            exchange.Headers.ContentSecurityPolicy = "sandbox";
+            exchange.Headers.XContentTypeOptions = "nosniff";
+            if (answer.Location.Length > 0) exchange.SetHeader("Location", answer.Location);
+            if (answer.Body == Stream.Null)
+            {
+                exchange.Empty(answer.Code);
+                return;
+            }
+
+            await using Stream body = await exchange.BeginStreamAsync(
+                answer.Code, answer.ContentType.Length == 0 ? null : HeaderText.Clean(answer.ContentType));
+            await answer.Body.CopyToAsync(body, time.Token);
+        }
+        catch (Exception fault) when (fault is IOException or InvalidDataException or OperationCanceledException)
+        {
+            string reason = (fault as ProbeException)?.InnerException?.Message ?? fault.Message;
+            if (!exchange.Aborted.IsCancellationRequested) HttpLog.MetricsServerFailed(logger, request.Url.Host, reason);
+            if (exchange.HasStarted) exchange.Abort();
+            else exchange.Empty(StatusCodes.Status502BadGateway);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+// Figures of a service's traffic, from the provider that the operator has named: Prometheus, or scripts written for Consul's page.
+import { apiAddress, settings } from './api.js';
+import { prometheus } from './prometheus.js';
+import { token } from './session.js';
+
+const proxy = apiAddress('internal/ui/metrics-proxy/').href, patience = 30_000;
+let starting = null;
+
+export const hasMetrics = !!settings.metrics.provider;
+
+/** Resolves to a function that calls a method of the provider by its name. */
+export const provider = () => starting ??= start().catch(fault => { starting = null; throw fault; });
+
+async function start() {
+  const { provider: name, options, isProxied, hasFiles } = settings.metrics;
+  if (hasFiles) {
+    const frame = await openFrame();
+    await frame.call('init', name, { ...JSON.parse(options || '{}'), metrics_proxy_enabled: isProxied }).catch(fault => { frame.close(); throw fault; });
+    return frame.call;
+  }
+  if (name !== 'prometheus') throw new Error(`The metrics provider "${name}" is not built in, and ui_config.metrics_provider_files names no script.`);
+  if (!isProxied) throw new Error('Prometheus is asked through the agent: set ui_config.metrics_proxy.base_url.');
+  const methods = prometheus(throughProxy);
+  return (method, ...args) => methods[method](...args);
+}
+
+/** Whatever the path is made of, nothing else is asked with the token. */
+async function throughProxy(path, headers = []) {
+  const url = new URL(proxy + path.replace(/^\//, ''));
+  if (!url.href.startsWith(proxy) || /%2f|%5c/i.test(url.pathname)) throw new Error(`${path} is no path of the metrics proxy.`);
+  const answer = await fetch(url, { headers: [...headers, ...token() ? [['X-Consul-Token', token()]] : []], redirect: 'error', cache: 'no-store', signal: AbortSignal.timeout(patience) });
+  return { status: answer.status, text: await answer.text() };
+}
+
+/** The operator's scripts run in a frame that reaches nothing but this page, by messages. */
+async function openFrame() {
+  const frame = Object.assign(document.createElement('iframe'), { hidden: true, sandbox: 'allow-scripts', src: '~provider' });
+  const calls = new Map(), open = new AbortController(), tell = message => frame.contentWindow?.postMessage(message, '*');
+  let made = 0;
+  addEventListener('message', async ({ source, data }) => {
+    if (source !== frame.contentWindow) return;
+    if (data.fetch) tell({ fetch: data.fetch, ...await throughProxy(data.path, data.headers).catch(fault => ({ fault: fault.message })) });
+    else calls.get(data.call)?.(data);
+  }, { signal: open.signal });
+  await new Promise(loaded => { frame.onload = loaded; document.body.append(frame); });
+  const call = (method, ...args) => new Promise((done, fail) => {
+    const id = ++made, timer = setTimeout(() => calls.get(id)({ fault: 'The metrics provider does not answer.' }), patience);
+    calls.set(id, ({ result, fault }) => {
+      calls.delete(id);
+      clearTimeout(timer);
+      if (fault === undefined) done(result && JSON.parse(result));
+      else fail(new Error(fault));
+    });
+    tell({ call: id, method, args });
+  });
+  return { call, close() { open.abort(); frame.remove(); } };
+}

@@ -1,0 +1,76 @@
+// The built-in metrics provider: what Prometheus has collected of the last quarter of an hour, under the names of Envoy's figures.
+import { short } from './words.js';
+
+const seconds = 15 * 60, step = 10;
+const isHttp = protocol => ['http', 'http2', 'grpc'].includes(protocol);
+const faults = { 403: 'They need a token that may read all services and nodes, and paths that the metrics proxy allows.', 502: 'The agent does not reach Prometheus.' };
+const is = (end, service, dc) => `consul_${end}_service=${JSON.stringify(service)},consul_${end}_datacenter=${JSON.stringify(dc)}`;
+const by = end => ['service', 'namespace', 'datacenter'].map(label => `consul_${end}_${label}`);
+
+/** For each side of a service: where its requests and connections are counted, and the labels that name the other end. */
+const sides = {
+  own: (service, dc) => ({ labels: [], requests: ['envoy_http_downstream_rq', `${is('source', service, dc)},envoy_http_conn_manager_prefix="public_listener"`], connections: ['envoy_tcp_downstream_cx', `${is('source', service, dc)},envoy_tcp_prefix="public_listener"`] }),
+  upstream: (service, dc) => ({ labels: by('upstream'), requests: ['envoy_http_downstream_rq', `${is('source', service, dc)},envoy_http_conn_manager_prefix="upstream"`], connections: ['envoy_tcp_downstream_cx', `${is('source', service, dc)},envoy_tcp_prefix=~"upstream.*"`] }),
+  downstream: (service, dc) => ({ labels: by('source'), requests: ['envoy_cluster_upstream_rq', is('destination', service, dc)], connections: ['envoy_cluster_upstream_cx', is('destination', service, dc)] }),
+};
+
+const rate = ([name, selector], suffix, labels, more = '', range = seconds) => `sum by (${labels}) (rate(${name}_${suffix}{${selector}${more}}[${range}s]))`;
+const failed = ',envoy_response_code_class="5"';
+
+/** [label, meaning, query, unit] */
+const ofRequests = ({ requests, labels }) => [
+  ['RPS', 'Requests a second', rate(requests, 'completed', labels), ''],
+  ['ER', 'Answers with a status of 500 or more', `100 * ${rate(requests, 'xx', labels, failed)} / ${rate(requests, 'xx', labels)}`, '%'],
+  ...[50, 99].map(share => [`P${share}`, `${share} % of the requests took less`, `histogram_quantile(${share / 100}, ${rate(requests, 'time_bucket', [...labels, 'le'])})`, 'ms']),
+];
+const ofConnections = ({ connections, labels }) => [
+  ['CR', 'New connections a second', rate(connections, 'total', labels), ''],
+  ['RX', 'Bits received a second', `8 * ${rate(connections, 'rx_bytes_total', labels)}`, 'bit/s'],
+  ['TX', 'Bits sent a second', `8 * ${rate(connections, 'tx_bytes_total', labels)}`, 'bit/s'],
+];
+
+/** @param get resolves to the status and text of a path of Prometheus */
+export function prometheus(get) {
+  async function ask(path, query) {
+    const { status, text } = await get(`/api/v1/${path}?${new URLSearchParams(query)}`);
+    if (status !== 200) throw new Error(faults[status] ?? `Prometheus answers ${status}: ${text.slice(0, 200)}`);
+    return JSON.parse(text).data.result;
+  }
+
+  /** By the other end. One query after the other: the browser has few connections for all tabs. */
+  async function stats(side, figures) {
+    const found = {};
+    for (const [label, desc, query, unit] of figures) {
+      for (const { metric, value } of await ask('query', { query })) {
+        if (Number.isFinite(+value[1])) (found[side.labels.map(name => metric[name] ?? 'default').join('.')] ??= []).push({ label, desc, value: short(+value[1], unit) });
+      }
+    }
+    return found;
+  }
+
+  const ofOthers = side => async (service, dc) => {
+    const where = side(service, dc);
+    return { stats: { ...await stats(where, ofConnections(where)), ...await stats(where, ofRequests(where)) } };
+  };
+
+  return {
+    upstreamRecentSummaryStats: ofOthers(sides.upstream),
+    downstreamRecentSummaryStats: ofOthers(sides.downstream),
+    async serviceRecentSummaryStats(service, dc, _, protocol) {
+      const own = sides.own(service, dc);
+      return { stats: (await stats(own, (isHttp(protocol) ? ofRequests : ofConnections)(own)))[''] ?? [] };
+    },
+    async serviceRecentSummarySeries(service, dc, _, protocol) {
+      const { requests, connections } = sides.own(service, dc), end = Math.floor(Date.now() / 1000 / step) * step, points = new Map();
+      const lately = (figure, suffix, more) => rate(figure, suffix, [], more, 120);
+      const lines = isHttp(protocol)
+        ? { Requests: lately(requests, 'xx'), Errors: lately(requests, 'xx', failed) }
+        : { Inbound: `8 * ${lately(connections, 'rx_bytes_total')}`, Outbound: `8 * ${lately(connections, 'tx_bytes_total')}` };
+      for (const [label, query] of Object.entries(lines)) {
+        const [line] = await ask('query_range', { query, start: end - seconds, end, step });
+        for (const [time, value] of line?.values ?? []) points.set(time, { ...points.get(time), time: time * 1000, [label]: +value });
+      }
+      return { unitSuffix: isHttp(protocol) ? '/s' : 'bit/s', labels: lines, data: [...points.values()] };
+    },
+  };
+}

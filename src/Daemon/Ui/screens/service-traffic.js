@@ -1,0 +1,51 @@
+// What flows through a service and between it and its neighbours, where the operator has named a metrics provider.
+import { h } from '../core/view.js';
+import { hasMetrics, provider } from '../core/metrics.js';
+import { shown, sleep } from '../core/watch.js';
+import { short } from '../core/words.js';
+import '../parts/line-plot.js';
+
+const askEvery = 30_000, space = 'default';
+
+/** Whatever a provider says is text. */
+const figures = stats => Array.isArray(stats) && stats.length > 0 && h('span', { class: 'figures' },
+  stats.map(each => h('span', { title: String(each?.desc ?? '').replace(/<[^>]*>/g, '') }, h('small', {}, String(each?.label)), ' ', String(each?.value))));
+
+function plotOf({ data, labels, unitSuffix }) {
+  const names = Object.keys(labels ?? data[0] ?? {}).filter(name => name !== 'time' && data.some(point => name in point));
+  const points = data.map(point => [+point.time, ...names.map(name => Number.isFinite(point[name]) ? point[name] : null)]).sort(([one], [other]) => one - other);
+  return names.length > 0 && { names, points, write: value => short(value, String(unitSuffix ?? '').trim()) };
+}
+
+/** Asks from the first time that the protocol is told, while the tab is in sight. */
+export function traffic({ dc, name, signal, draw }) {
+  let protocol, found = null, fault = '';
+
+  async function follow() {
+    for (await shown(signal); !signal.aborted; await shown(signal)) {
+      try {
+        const call = await provider(), own = method => call(method, name, dc, space, protocol, {}), others = async method => (await call(method, name, dc, space, {})).stats;
+        found = { plot: plotOf(await own('serviceRecentSummarySeries')), own: (await own('serviceRecentSummaryStats')).stats, Upstreams: await others('upstreamRecentSummaryStats'), Downstreams: await others('downstreamRecentSummaryStats') };
+        fault = '';
+      } catch (failure) {
+        found = null;
+        fault = failure.message;
+      }
+      if (!signal.aborted) draw();
+      await sleep(askEvery, signal);
+    }
+  }
+
+  return {
+    speaks(now) {
+      const isFirst = protocol === undefined;
+      protocol = now;
+      if (isFirst && hasMetrics) follow();
+    },
+    /** @param side Upstreams or Downstreams */
+    of: (side, other) => figures(found?.[side]?.[`${other.Name}.${space}.${other.Datacenter || dc}`]),
+    view: () => (found || fault) && h('section', { class: 'traffic' }, h('h2', {}, 'Traffic'), fault
+      ? h('p', { class: 'soft' }, `No figures. ${fault}`)
+      : [figures(found.own), found.plot ? h('line-plot', { label: `At ${name}`, ...found.plot }) : h('p', { class: 'soft' }, 'Nothing was measured lately.')]),
+  };
+}

@@ -1,0 +1,117 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.Browser.Tests;
+
+/// <summary>Figures of a service's traffic, each time at an agent of its own, from a metrics server that is played.</summary>
+[Collection(StageCollection.Name)]
+public sealed class TrafficTests(Stage stage)
+{
+    private readonly ConcurrentQueue<string> _asked = new();
+
+    [BrowserFact]
+    public async Task Figures_of_Prometheus_stand_at_the_service_and_at_those_it_calls()
+    {
+        using Proxy prometheus = stage.NewProxy();
+        prometheus.Answer = Prometheus;
+        using Agent agent = await StartAsync(prometheus, """ "metrics_provider":"prometheus" """);
+        await using Tab tab = await OpenAsync(agent);
+        await tab.Sees("CR 1.23K");
+        await tab.Until("[...document.querySelectorAll('.topology li')].some(row => /db.*RPS 7/s.test(row.innerText))", "the figures of db");
+        await tab.Until("document.querySelector('.traffic line-plot .line')?.getAttribute('d').includes('L')", "a line");
+        await tab.Sees("Inbound");
+        await LookTests.CheckAsync(tab, "traffic");
+        Assert.All(_asked, static query => Assert.Contains("_service=\"web\"", query, StringComparison.Ordinal));
+
+        prometheus.Answer = static _ => new FakeAnswer(503, "not ready");
+        tab.Expected = "503";
+        await tab.GoAsync(TopologyOf(agent));
+        await tab.Sees("No figures. Prometheus answers 503: not ready");
+        await tab.Sees("db");
+    }
+
+    [BrowserFact]
+    public async Task Operators_script_gets_its_options_and_reaches_the_metrics_proxy_alone()
+    {
+        using Proxy server = stage.NewProxy();
+        server.Answer = request =>
+        {
+            _asked.Enqueue(request.Url!.AbsolutePath);
+            return new FakeAnswer(200, """{"value":"42"}""");
+        };
+        string script = Path.Combine(stage.Agent.Folder, "provider.js");
+        await File.WriteAllTextAsync(script, $$"""
+            // </script> <!-- with line ends of Windows
+            const tried = async attempt => { try { await attempt(); return 'reached'; } catch { return 'refused'; } };
+            window.consul.registerMetricsProvider('own', {
+              init(options) { this.options = options; },
+              serviceRecentSummarySeries: async () => ({ unitSuffix: '', labels: {}, data: [] }),
+              upstreamRecentSummaryStats: async () => ({ stats: { 'db.default.dc1': [{ label: 'MARKUP', value: '{{Stage.Markup}}' }] } }),
+              downstreamRecentSummaryStats: async () => ({ stats: {} }),
+              async serviceRecentSummaryStats(service, dc) {
+                const { fetch: proxied, greeting } = this.options;
+                return { stats: Object.entries({
+                  ASKED: `${greeting} ${service} ${dc} ${(await (await proxied('/v1/figures')).json()).value}`,
+                  API: await tried(() => proxied('/../../../kv/motd')),
+                  ESCAPED: await tried(() => proxied('/..%2F..%2F..%2Fkv/motd')),
+                  SERVER: await tried(() => fetch('{{server.Root}}/v1/direct', { mode: 'no-cors' })),
+                  PAGE: await tried(() => parent.document.title),
+                }).map(([label, value]) => ({ label, value })) };
+              },
+            });
+            """.ReplaceLineEndings("\r\n"));
+        using Agent agent = await StartAsync(
+            server, $$""" "metrics_provider":"own","metrics_provider_files":["{{script}}"],"metrics_provider_options_json":"{\"greeting\":\"hello\"}" """);
+        await using Tab tab = await OpenAsync(agent, expected: "/direct");
+        foreach (string text in (string[])["ASKED hello web dc1 42", "API refused", "ESCAPED refused", "SERVER refused", "PAGE refused", Stage.Markup])
+            await tab.Sees(text);
+        Assert.EndsWith("/figures", Assert.Single(_asked), StringComparison.Ordinal);
+
+        File.Delete(script);
+        await using Tab other = await OpenAsync(agent, expected: "provider.js");
+        await other.Sees("provider.js of ui_config.metrics_provider_files: no such file or directory");
+    }
+
+    private static string TopologyOf(Agent agent) => $"http://{agent.HttpAddress}/ui/dc1/services/web/topology";
+
+    private static async Task<Agent> StartAsync(Proxy server, string provider)
+    {
+        string paths = JsonSerializer.Serialize(
+            ((string[])["/api/v1/query", "/api/v1/query_range", "/v1/figures"]).Select(path => new Uri(server.Root).AbsolutePath + path));
+        Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Config = $$"""
+                {"connect":{"enabled":true},"ui_config":{"enabled":true,{{provider}},"metrics_proxy":{"base_url":"{{server.Root}}","path_allowlist":{{paths}} } } }
+                """,
+        });
+        (await agent.Api.Put("/v1/agent/service/register", """{"Name":"db","Port":1,"Connect":{"SidecarService":{"Checks":[]}}}""")).Expect(200);
+        (await agent.Api.Put("/v1/agent/service/register", """
+            {"Name":"web","Port":2,"Connect":{"SidecarService":{"Proxy":{"Upstreams":[{"DestinationName":"db","LocalBindPort":3}]}}}}
+            """)).Expect(200);
+        return agent;
+    }
+
+    private async Task<Tab> OpenAsync(Agent agent, string? expected = null)
+    {
+        await Until.True(async () => (await agent.Api.Get("/v1/catalog/service/web-sidecar-proxy")).Json.GetArrayLength() == 1, "web in the catalog");
+        Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        tab.Expected = expected;
+        await tab.GoAsync(TopologyOf(agent));
+        return tab;
+    }
+
+    private FakeAnswer Prometheus(HttpListenerRequest request)
+    {
+        string query = request.QueryString["query"]!;
+        _asked.Enqueue(query);
+        long now = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
+        string result = request.QueryString["start"] is not null ? $$"""{"metric":{},"values":[[{{now - 10}},"5"],[{{now}},"9"]]}"""
+            : query.Contains("public_listener", StringComparison.Ordinal) ? $$"""{"metric":{},"value":[{{now}},"1234.5"]}"""
+            : query.Contains("envoy_http_downstream_rq_completed", StringComparison.Ordinal)
+                ? $$"""{"metric":{"consul_upstream_service":"db","consul_upstream_namespace":"default","consul_upstream_datacenter":"dc1"},"value":[{{now}},"7"]}"""
+                : "";
+        return new FakeAnswer(200, $$"""{"status":"success","data":{"result":[{{result}}]} }""");
+    }
+}
