@@ -54,10 +54,14 @@ internal sealed class ServiceViews : IDisposable
     internal TimeSpan Now => Time.GetElapsedTime(_start);
 
     /// <summary>The view that answers a request; a new one when there is none.</summary>
-    public ServiceView Open(ServiceSpecificRequest request)
+    public ServiceView Open(ServiceSpecificRequest request) => Open(request, out _);
+
+    /// <param name="isNew">It was not there before, however quickly it has its first state.</param>
+    public ServiceView Open(ServiceSpecificRequest request, out bool isNew)
     {
         ViewKey key = ViewKey.Of(request, _datacenter);
-        if (_views.TryGetValue(key, out ServiceView? view))
+        isNew = !_views.TryGetValue(key, out ServiceView? view);
+        if (view is not null)
         {
             view.Touch();
             return view;

@@ -24,9 +24,9 @@ internal sealed partial class HealthEndpoint
             return default;
         }
 
-        ServiceView view = views!.Open(request);
+        ServiceView view = views!.Open(request, out bool isNew);
         return view.State is { } state && state.Index > request.MinQueryIndex
-            ? AnswerViewAsync(exchange, request, view, state, keeps, isHit: true)
+            ? AnswerViewAsync(exchange, request, view, state, keeps, isHit: !isNew)
             : WaitForViewAsync(exchange, request, view, keeps);
     }
 

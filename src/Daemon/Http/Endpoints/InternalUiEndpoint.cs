@@ -55,6 +55,8 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
     {
         var request = new ServiceDumpRequest();
         if (!ReadAnswers.TryPrepare(exchange, request)) return;
+        // A server walks its whole catalog on the thread that asks.
+        await ConnectionThread.LeaveAsync();
         bool inBrief = exchange.Query.Has("summary");
         if (!exchange.IsPretty && await TrySendServersSumAsync(exchange, request, inBrief)) return;
         RpcResult<IndexedNodesWithGateways> result = await exchange.ReadOrStaleAsync(services, InternalMethods.ServiceDump, request);
@@ -88,6 +90,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
     {
         var request = new DcSpecificRequest();
         if (!ReadAnswers.TryPrepare(exchange, request)) return;
+        await ConnectionThread.LeaveAsync();
         RpcResult<IReadOnlyList<NodeInfo>> result = await exchange.ReadOrStaleAsync(services, InternalMethods.NodeDump, request);
         if (!exchange.Succeeds(result)) return;
         if (exchange.Query.Has("summary")) await exchange.JsonListAsync<NodeSummary>([.. result.Value.Select(SumUp)], s_writeSummaries);
