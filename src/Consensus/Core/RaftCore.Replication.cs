@@ -137,6 +137,8 @@ internal sealed partial class RaftCore
 
     private void AskForRound(TimeSpan now, Peer peer)
     {
+        // A peer that fails gets the round with its next attempt: one for each read would flood the log.
+        if (peer.HeartbeatFailures > 0 && now < peer.HeartbeatAt) return;
         if (now >= peer.SpareUntil) SendHeartbeat(now, peer);
         else if (peer.SpareUntil < peer.HeartbeatAt) peer.HeartbeatAt = peer.SpareUntil;
     }

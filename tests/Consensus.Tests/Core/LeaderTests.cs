@@ -185,6 +185,22 @@ public class LeaderTests
     }
 
     [Fact]
+    public void Failing_peer_is_not_asked_for_each_read()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Elapse(TimeSpan.Zero);
+        bed.Accept("b");
+        (string, RaftRequest Request) lost = bed.Sent.Single(s => s is ("c", AppendRequest { Heartbeat: true }));
+        bed.Sent.Remove(lost);
+        bed.Step((core, now) => core.OnRequestFailed(now, "c", lost.Request));
+        ulong round = 0;
+        bed.Step((core, now) => round = core.VerifyLeader(now));
+        Assert.Equal("b", Assert.Single(bed.Sent, s => s.Request is AppendRequest { Heartbeat: true }).Peer);
+        bed.Accept("b");
+        Assert.Equal(round, bed.Core.VerifiedRound);
+    }
+
+    [Fact]
     public void A_refused_heartbeat_while_verifying_ends_leadership()
     {
         CoreBed bed = CoreBed.Leader();
