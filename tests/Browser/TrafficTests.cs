@@ -18,10 +18,10 @@ public sealed class TrafficTests(Stage stage)
         prometheus.Answer = Prometheus;
         using Agent agent = await StartAsync(prometheus, """ "metrics_provider":"prometheus" """);
         await using Tab tab = await OpenAsync(agent);
-        await tab.Sees("CR 1.23K");
-        await tab.Until("[...document.querySelectorAll('.topology li')].some(row => /db.*RPS 7/s.test(row.innerText))", "the figures of db");
+        await tab.Sees("Connections 1.23K/s");
+        await tab.Until("[...document.querySelectorAll('.topology li')].some(row => /db.*Requests 7/s.test(row.innerText))", "the figures of db");
         await tab.Until("document.querySelector('.traffic line-plot .line')?.getAttribute('d').includes('L')", "a line");
-        await tab.Sees("Inbound");
+        await tab.Sees("In 1.23 kbit/s");
         await LookTests.CheckAsync(tab, "traffic");
         Assert.All(_asked, static query => Assert.Contains("_service=\"web\"", query, StringComparison.Ordinal));
 
@@ -30,6 +30,9 @@ public sealed class TrafficTests(Stage stage)
         await tab.GoAsync(TopologyOf(agent));
         await tab.Sees("No figures. Prometheus answers 503: not ready");
         await tab.Sees("db");
+        prometheus.Answer = static _ => new FakeAnswer(200, "{}");
+        await tab.GoAsync(TopologyOf(agent));
+        await tab.Sees("is not Prometheus");
     }
 
     [BrowserFact]
@@ -70,8 +73,8 @@ public sealed class TrafficTests(Stage stage)
         Assert.EndsWith("/figures", Assert.Single(_asked), StringComparison.Ordinal);
 
         File.Delete(script);
-        await using Tab other = await OpenAsync(agent, expected: "provider.js");
-        await other.Sees("provider.js of ui_config.metrics_provider_files: no such file or directory");
+        await using Tab other = await OpenAsync(agent, expected: "cannot read");
+        await other.Sees("provider.js: the agent cannot read it: no such file or directory");
     }
 
     private static string TopologyOf(Agent agent) => $"http://{agent.HttpAddress}/ui/dc1/services/web/topology";

@@ -17,7 +17,7 @@
   }
 
   window.consul = { registerMetricsProvider: (name, methods) => providers.set(name, methods) };
-  addEventListener('error', ({ message }) => { broken ||= message; });
+  addEventListener('error', ({ message }) => { broken ||= `${window.consul.file}: ${message.replace(/^Uncaught /, '')}`; });
   addEventListener('message', async ({ source, data }) => {
     if (source !== parent) return;
     if (data.fetch) {

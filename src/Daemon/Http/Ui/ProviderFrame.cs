@@ -22,12 +22,18 @@ internal sealed record ProviderFrame(string Page, string Policy)
     /// <param name="files">Read anew each time, so that they can be worked on.</param>
     public static ProviderFrame Read(string host, IEnumerable<string> files)
     {
-        string[] scripts = [.. files.Select(ScriptOf).Prepend(host).Select(Embeddable)];
+        IEnumerable<string> others = files.SelectMany(static file => new[] { Announcing(file), ScriptOf(file) });
+        string[] scripts = [.. others.Prepend(host).Select(Embeddable)];
         string hashes = string.Join(' ', scripts.Select(HashOf));
         return new ProviderFrame(
             $"<!doctype html><title>Metrics</title>{string.Concat(scripts.Select(static script => $"<script>{script}</script>"))}",
             $"sandbox allow-scripts; default-src 'none'; script-src {hashes}; form-action 'none'; frame-ancestors 'self'");
     }
+
+    /// <summary>So that a fault of the script that follows can be told with its name.</summary>
+    private static string Announcing(string file) => $"consul.file = {Literal(Path.GetFileName(file))};";
+
+    private static string Literal(string text) => $"\"{JavaScriptEncoder.Default.Encode(text)}\"";
 
     /// <summary>For a file that cannot be read, a script that says so to who looks at the page.</summary>
     private static string ScriptOf(string file)
@@ -38,8 +44,7 @@ internal sealed record ProviderFrame(string Page, string Policy)
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or ArgumentException)
         {
-            string text = $"{Path.GetFileName(file)} of ui_config.metrics_provider_files: {FileErrorText.Of(fault)}";
-            return $"throw new Error(\"{JavaScriptEncoder.Default.Encode(text)}\");";
+            return $"throw {Literal($"the agent cannot read it: {FileErrorText.Of(fault)}")};";
         }
     }
 

@@ -1,32 +1,33 @@
 // The built-in metrics provider: what Prometheus has collected of the last quarter of an hour, under the names of Envoy's figures.
 import { short } from './words.js';
 
-const seconds = 15 * 60, step = 10;
+const seconds = 15 * 60, step = 10, smoothing = 120;
 const isHttp = protocol => ['http', 'http2', 'grpc'].includes(protocol);
 const faults = { 403: 'They need a token that may read all services and nodes, and paths that the metrics proxy allows.', 502: 'The agent does not reach Prometheus.' };
 const is = (end, service, dc) => `consul_${end}_service=${JSON.stringify(service)},consul_${end}_datacenter=${JSON.stringify(dc)}`;
 const by = end => ['service', 'namespace', 'datacenter'].map(label => `consul_${end}_${label}`);
 
-/** For each side of a service: where its requests and connections are counted, and the labels that name the other end. */
+/** For each side of a service: where its requests and connections are counted, the labels that name the other end, and Envoy's words for in and out. */
 const sides = {
   own: (service, dc) => ({ labels: [], requests: ['envoy_http_downstream_rq', `${is('source', service, dc)},envoy_http_conn_manager_prefix="public_listener"`], connections: ['envoy_tcp_downstream_cx', `${is('source', service, dc)},envoy_tcp_prefix="public_listener"`] }),
   upstream: (service, dc) => ({ labels: by('upstream'), requests: ['envoy_http_downstream_rq', `${is('source', service, dc)},envoy_http_conn_manager_prefix="upstream"`], connections: ['envoy_tcp_downstream_cx', `${is('source', service, dc)},envoy_tcp_prefix=~"upstream.*"`] }),
-  downstream: (service, dc) => ({ labels: by('source'), requests: ['envoy_cluster_upstream_rq', is('destination', service, dc)], connections: ['envoy_cluster_upstream_cx', is('destination', service, dc)] }),
+  downstream: (service, dc) => ({ labels: by('source'), requests: ['envoy_cluster_upstream_rq', is('destination', service, dc)], connections: ['envoy_cluster_upstream_cx', is('destination', service, dc)], ways: ['tx', 'rx'] }),
 };
 
 const rate = ([name, selector], suffix, labels, more = '', range = seconds) => `sum by (${labels}) (rate(${name}_${suffix}{${selector}${more}}[${range}s]))`;
-const failed = ',envoy_response_code_class="5"';
+/** Envoy has no such figure before the first error. */
+const errors = (requests, labels, range) => `(${rate(requests, 'xx', labels, ',envoy_response_code_class="5"', range)} or 0 * ${rate(requests, 'xx', labels, '', range)})`;
 
 /** [label, meaning, query, unit] */
 const ofRequests = ({ requests, labels }) => [
-  ['RPS', 'Requests a second', rate(requests, 'completed', labels), ''],
-  ['ER', 'Answers with a status of 500 or more', `100 * ${rate(requests, 'xx', labels, failed)} / ${rate(requests, 'xx', labels)}`, '%'],
+  ['Requests', 'Requests a second', rate(requests, 'completed', labels), '/s'],
+  ['Errors', 'Answers with a status of 500 or more', `100 * ${errors(requests, labels)} / ${rate(requests, 'xx', labels)}`, '%'],
   ...[50, 99].map(share => [`P${share}`, `${share} % of the requests took less`, `histogram_quantile(${share / 100}, ${rate(requests, 'time_bucket', [...labels, 'le'])})`, 'ms']),
 ];
-const ofConnections = ({ connections, labels }) => [
-  ['CR', 'New connections a second', rate(connections, 'total', labels), ''],
-  ['RX', 'Bits received a second', `8 * ${rate(connections, 'rx_bytes_total', labels)}`, 'bit/s'],
-  ['TX', 'Bits sent a second', `8 * ${rate(connections, 'tx_bytes_total', labels)}`, 'bit/s'],
+const ofConnections = ({ connections, labels, ways: [inbound, outbound] = ['rx', 'tx'] }) => [
+  ['Connections', 'New connections a second', rate(connections, 'total', labels), '/s'],
+  ['In', 'To the service that is called', `8 * ${rate(connections, `${inbound}_bytes_total`, labels)}`, 'bit/s'],
+  ['Out', 'From the service that is called', `8 * ${rate(connections, `${outbound}_bytes_total`, labels)}`, 'bit/s'],
 ];
 
 /** @param get resolves to the status and text of a path of Prometheus */
@@ -34,7 +35,11 @@ export function prometheus(get) {
   async function ask(path, query) {
     const { status, text } = await get(`/api/v1/${path}?${new URLSearchParams(query)}`);
     if (status !== 200) throw new Error(faults[status] ?? `Prometheus answers ${status}: ${text.slice(0, 200)}`);
-    return JSON.parse(text).data.result;
+    try {
+      return [...JSON.parse(text).data.result];
+    } catch {
+      throw new Error('What answers at ui_config.metrics_proxy.base_url is not Prometheus.');
+    }
   }
 
   /** By the other end. One query after the other: the browser has few connections for all tabs. */
@@ -62,10 +67,10 @@ export function prometheus(get) {
     },
     async serviceRecentSummarySeries(service, dc, _, protocol) {
       const { requests, connections } = sides.own(service, dc), end = Math.floor(Date.now() / 1000 / step) * step, points = new Map();
-      const lately = (figure, suffix, more) => rate(figure, suffix, [], more, 120);
+      const lately = (figure, suffix) => rate(figure, suffix, [], '', smoothing);
       const lines = isHttp(protocol)
-        ? { Requests: lately(requests, 'xx'), Errors: lately(requests, 'xx', failed) }
-        : { Inbound: `8 * ${lately(connections, 'rx_bytes_total')}`, Outbound: `8 * ${lately(connections, 'tx_bytes_total')}` };
+        ? { Requests: lately(requests, 'xx'), Errors: errors(requests, [], smoothing) }
+        : { In: `8 * ${lately(connections, 'rx_bytes_total')}`, Out: `8 * ${lately(connections, 'tx_bytes_total')}` };
       for (const [label, query] of Object.entries(lines)) {
         const [line] = await ask('query_range', { query, start: end - seconds, end, step });
         for (const [time, value] of line?.values ?? []) points.set(time, { ...points.get(time), time: time * 1000, [label]: +value });

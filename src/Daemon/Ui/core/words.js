@@ -3,7 +3,11 @@ const number = new Intl.NumberFormat('en', { useGrouping: true });
 const names = new Intl.ListFormat('en');
 export const count = value => number.format(value).replaceAll(',', '\u2009');
 const brief = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
-export const short = (value, unit) => brief.format(value) + (unit && `\u00a0${unit}`);
+const prefixes = { K: 'k', B: 'G' };
+/** Three digits: "1.23K/s", "45 ms", "8 kbit/s". */
+export const short = (value, unit) => unit.startsWith('bit')
+  ? brief.format(value).replace(/[A-Z]?$/, size => `\u00a0${prefixes[size] ?? size}${unit}`)
+  : brief.format(value) + (/^(\/|$)/.test(unit) ? unit : `\u00a0${unit}`);
 export const many = (value, one, more = one + 's') => `${count(value)}\u00a0${value === 1 ? one : more}`;
 export const bytes = value => value < 1024 ? `${value}\u00a0B` : value < 1048576 ? `${(value / 1024).toFixed(1)}\u00a0KB` : `${(value / 1048576).toFixed(1)}\u00a0MB`;
 

@@ -4,7 +4,7 @@ import { h, render } from '../core/view.js';
 const height = 72;
 
 class LinePlot extends HTMLElement {
-  /** [[time, value or null, perhaps more], …] */ #points = [];
+  /** [[time, value or null, perhaps a second], …] */ #points = [];
   /** To ask for it while drawing would lay out the page once for each plot. */ #width = 0;
   label = '';
   write = String;
@@ -26,7 +26,7 @@ class LinePlot extends HTMLElement {
     const width = this.#width, points = this.#points;
     if (!width || !points.length) return;
     const end = points.at(-1)[0], start = Math.min(points[0][0], end - 60_000);
-    const top = points.reduce((most, point) => Math.max(most, ...point.slice(1)), Number.MIN_VALUE) * 1.1;
+    const top = points.reduce((most, point) => Math.max(most, point[1], point[2] ?? 0), Number.MIN_VALUE) * 1.1;
     const x = time => (time - start) / (end - start) * (width - 6) + 3, y = value => height - 1 - value / top * (height - 4);
     const line = at => points.map((point, place) => point[at] === null ? '' : `${(points[place - 1]?.[at] ?? null) === null ? 'M' : 'L'}${Math.round(x(point[0]) * 4) / 4} ${Math.round(y(point[at]) * 4) / 4}`).join('');
     const near = pointer === undefined ? points.at(-1) : points.reduce((best, point) => Math.abs(x(point[0]) - pointer) < Math.abs(x(best[0]) - pointer) ? point : best);

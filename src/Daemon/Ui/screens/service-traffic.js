@@ -11,10 +11,11 @@ const askEvery = 30_000, space = 'default';
 const figures = stats => Array.isArray(stats) && stats.length > 0 && h('span', { class: 'figures' },
   stats.map(each => h('span', { title: String(each?.desc ?? '').replace(/<[^>]*>/g, '') }, h('small', {}, String(each?.label)), ' ', String(each?.value))));
 
-function plotOf({ data, labels, unitSuffix }) {
-  const names = Object.keys(labels ?? data[0] ?? {}).filter(name => name !== 'time' && data.some(point => name in point));
-  const points = data.map(point => [+point.time, ...names.map(name => Number.isFinite(point[name]) ? point[name] : null)]).sort(([one], [other]) => one - other);
-  return names.length > 0 && { names, points, write: value => short(value, String(unitSuffix ?? '').trim()) };
+/** One for each line, which has its own scale that way. */
+function plotsOf({ data, labels, unitSuffix }) {
+  const inOrder = data.toSorted((one, other) => one.time - other.time), write = value => short(value, String(unitSuffix ?? '').trim());
+  return Object.keys(labels ?? data[0] ?? {}).filter(label => label !== 'time' && data.some(point => label in point))
+    .map(label => ({ label, write, points: inOrder.map(point => [+point.time, Number.isFinite(point[label]) ? point[label] : null]) }));
 }
 
 /** Asks from the first time that the protocol is told, while the tab is in sight. */
@@ -25,7 +26,7 @@ export function traffic({ dc, name, signal, draw }) {
     for (await shown(signal); !signal.aborted; await shown(signal)) {
       try {
         const call = await provider(), own = method => call(method, name, dc, space, protocol, {}), others = async method => (await call(method, name, dc, space, {})).stats;
-        found = { plot: plotOf(await own('serviceRecentSummarySeries')), own: (await own('serviceRecentSummaryStats')).stats, Upstreams: await others('upstreamRecentSummaryStats'), Downstreams: await others('downstreamRecentSummaryStats') };
+        found = { plots: plotsOf(await own('serviceRecentSummarySeries')), own: (await own('serviceRecentSummaryStats')).stats, Upstreams: await others('upstreamRecentSummaryStats'), Downstreams: await others('downstreamRecentSummaryStats') };
         fault = '';
       } catch (failure) {
         found = null;
@@ -46,6 +47,6 @@ export function traffic({ dc, name, signal, draw }) {
     of: (side, other) => figures(found?.[side]?.[`${other.Name}.${space}.${other.Datacenter || dc}`]),
     view: () => (found || fault) && h('section', { class: 'traffic' }, h('h2', {}, 'Traffic'), fault
       ? h('p', { class: 'soft' }, `No figures. ${fault}`)
-      : [figures(found.own), found.plot ? h('line-plot', { label: `At ${name}`, ...found.plot }) : h('p', { class: 'soft' }, 'Nothing was measured lately.')]),
+      : [figures(found.own), found.plots.length ? h('div', { class: 'plots' }, found.plots.map(plot => h('line-plot', plot))) : h('p', { class: 'soft' }, 'Nothing was measured lately.')]),
   };
 }
