@@ -8,7 +8,7 @@ internal static class Repository
     private static readonly string[] s_skipped = [".git", "bin", "obj", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts"];
     private static readonly Lazy<IReadOnlyList<SourceFile>> s_sources = new(() => [.. Files("*.cs").Select(Parse)]);
 
-    public static string Root { get; } = FindRoot();
+    public static string Root { get; } = Checkout.Root();
 
     /// <summary>Every C# file, parsed; paths are relative to the root and use slashes.</summary>
     public static IReadOnlyList<SourceFile> Sources => s_sources.Value;
@@ -35,12 +35,5 @@ internal static class Repository
     {
         string text = Read(path);
         return new SourceFile(path, text, CSharpSyntaxTree.ParseText(text).GetCompilationUnitRoot());
-    }
-
-    private static string FindRoot()
-    {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, "Consul.Fast.sln"))) folder = Path.GetDirectoryName(folder);
-        return folder ?? throw new InvalidOperationException("Consul.Fast.sln was not found above the tests.");
     }
 }

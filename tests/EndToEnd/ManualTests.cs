@@ -88,12 +88,7 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
         return (process.ExitCode, output.Text);
     }
 
-    private static string PathOf(string page)
-    {
-        string? folder = AppContext.BaseDirectory;
-        while (folder is not null && !File.Exists(Path.Combine(folder, "Consul.Fast.sln"))) folder = Path.GetDirectoryName(folder);
-        return Path.Combine(folder!, "docs", page);
-    }
+    private static string PathOf(string page) => Path.Combine(Checkout.Root(), "docs", page);
 
     [GeneratedRegex(@"```sh\n(.*?)```", RegexOptions.Singleline)]
     private static partial Regex ShellBlock();

@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Memory that the data needed once goes back to the system.</summary>
+[StartsFirst]
 public sealed class MemoryTests
 {
     private const int Keys = 400;

@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>A cluster that lost its majority goes on by one command, without a restart.</summary>
+[StartsFirst]
 public sealed class RecoverTests
 {
     [Fact]

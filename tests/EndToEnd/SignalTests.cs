@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>How the agent ends and reloads.</summary>
+[StartsFirst]
 public sealed class SignalTests
 {
     [Theory]

@@ -3,6 +3,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Clusters that meet stay apart, each with its own data, and say who met whom.</summary>
+[StartsFirst]
 public sealed class StrangerTests
 {
     [Fact]

@@ -10,6 +10,7 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>Ten serf agents and five of our nodes in one pool, through what happens to pools.</summary>
+[StartsFirst]
 public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
     private const int Ours = 5;

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Tests.Agent;
 namespace Consul.Fast.Daemon.Tests.Leader;
 
 /// <summary>Clocks are set while a cluster runs: by hand, by a daemon that found its server again, by a host that was moved.</summary>
+[StartsFirst]
 public sealed class SteppedClockTests
 {
     [Theory]

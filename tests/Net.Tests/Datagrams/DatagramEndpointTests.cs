@@ -161,6 +161,7 @@ public sealed class DatagramEndpointTests
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint endpoint = fixture.Bind();
         DatagramBatch input = fixture.Batch(), output = fixture.Batch(capacity: 2);
+        input.NextSlot.Clear();
         Task<int> waiting = DatagramFixture.ReceiveAsync(endpoint, input);
         // The blocks stay while the endpoint has the batch; the fixture checks that they come back.
         input.Dispose();

@@ -3,6 +3,7 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
 /// <summary>The simulator is worth something: it finds each of the defects that are put into the core here.</summary>
+[StartsFirst]
 public class MutationTests(ITestOutputHelper output)
 {
     private const ulong SeedsMax = 3000;
