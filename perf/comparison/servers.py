@@ -29,9 +29,10 @@ class Process(contextlib.AbstractContextManager):
         self._process = subprocess.Popen(words, env=environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.pid = self._process.pid
 
-    def call(self, path, body=None):
+    def call(self, path, body=None, headers=None):
         data = json.dumps(body).encode() if isinstance(body, dict) else body
-        with _web.open(urllib.request.Request(self.url + path, data, method="GET" if data is None else "PUT"), timeout=120) as answer:
+        request = urllib.request.Request(self.url + path, data, headers or {}, method="GET" if data is None else "PUT")
+        with _web.open(request, timeout=120) as answer:
             return answer.read()
 
     def cpu(self):

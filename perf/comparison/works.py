@@ -108,6 +108,8 @@ def side_by_side(measure):
 @side_by_side
 def waiting(options, program):
     with cluster(program, 1) as (server,):
+        # Ours gives memory back a second after its start, which must not count for the queries.
+        time.sleep(2)
         text = project("Load", "-work=watch", f"-address={server.host}:8500", "-connections=5000", "-rounds=10", f"-pid={server.pid}")
         yield "memory for each of 5 000 blocking queries, with its connection", f"{number('# bytes per connection', text) / 1000:.1f} KB"
         yield "CPU to wake and answer each", f"{number('# µs of them', text):.0f} µs"
@@ -133,6 +135,31 @@ def clients(options, programs):
     yield ["a change has reached all, the slowest of five", f"{number('p100#', text) / 1e6:.2f} s"]
     yield ["the leader is killed: all have registered again", f"{number('# s from', text)} s"]
     yield ["sessions or registrations lost", f"{number('# failed', text):.0f}"]
+
+
+@side_by_side
+def page(options, program):
+    def register(numbers, status="passing"):
+        operations = [operation for n in numbers for operation in (
+            {"Service": {"Verb": "set", "Node": f"node-{n % 100}", "Service": {"ID": f"s-{n}", "Service": f"s-{n}", "Tags": ["a", "b"]}}},
+            {"Check": {"Verb": "set", "Check": {"Node": f"node-{n % 100}", "CheckID": f"s-{n}", "ServiceID": f"s-{n}", "Status": status}}})]
+        server.call("/v1/txn", json.dumps(operations).encode())
+
+    def cost(asked, changed):
+        before = server.cpu() + client.cpu()
+        for number in changed:
+            register([number], "critical")
+            asked.call("/v1/internal/ui/services", headers={"Accept-Encoding": "gzip"})
+        return f"{(server.cpu() + client.cpu() - before) * 1000 / len(changed):.0f} ms"
+
+    with cluster(program, 1) as (server,), Agent(program, f"-join={server.host}") as client:
+        server.fill()
+        for first in range(0, 10_000, 25):
+            register(range(first, first + 25))
+        until("the client agent", lambda: client.call("/v1/kv/ready"))
+        yield "the page's list of 10 000 services: CPU for the first", cost(server, [0])
+        yield "after each change", cost(server, range(1, 21))
+        yield "the same at a client agent, with its server", cost(client, range(21, 41))
 
 
 def while_saving(server, pause, *measures):
@@ -174,4 +201,5 @@ def pauses(options, programs):
         yield [work, *[latency(result, share) for share in ("P99", "P99.9", "Max")]]
 
 
-SECTIONS = {"requests": requests, "others": others, "waiting": waiting, "clients": clients, "snapshots": snapshots, "pauses": pauses}
+SECTIONS = {"requests": requests, "others": others, "waiting": waiting, "clients": clients, "page": page,
+            "snapshots": snapshots, "pauses": pauses}
