@@ -298,38 +298,32 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return Failed ? 0 : (int)count;
     }
 
+    /// <summary>With one way out: the compiler passes a span that comes from several through memory, which triples the cost.</summary>
     private ReadOnlySpan<byte> ReadRaw(bool allowBin, out bool isNil)
     {
-        isNil = false;
-        if (!TryTake(1, out ReadOnlySpan<byte> code)) return default;
-        int lengthBytes;
-        switch (code[0])
-        {
-            case MsgPackCode.Nil:
-                isNil = true;
-                return default;
-            case >= MsgPackCode.FixRaw and < MsgPackCode.Nil:
-                return TryTake(code[0] & 0x1f, out ReadOnlySpan<byte> fixRaw) ? fixRaw : default;
-            case >= MsgPackCode.Raw8 and <= MsgPackCode.Raw32:
-                lengthBytes = 1 << (code[0] - MsgPackCode.Raw8);
-                break;
-            case >= MsgPackCode.Bin8 and <= MsgPackCode.Bin32 when allowBin:
-                lengthBytes = 1 << (code[0] - MsgPackCode.Bin8);
-                break;
-            default:
-                Fail();
-                return default;
-        }
-
-        if (!TryTake(lengthBytes, out ReadOnlySpan<byte> lengthRaw)) return default;
-        long length = ReadBigEndian(lengthRaw);
-        if (length > _input.Length - _position)
+        int code = AtEnd ? -1 : _input[_position++];
+        isNil = code == MsgPackCode.Nil;
+        int length = code is >= MsgPackCode.FixRaw and <= MsgPackCode.Nil ? code & 0x1f : ReadRawLength(code, allowBin);
+        if ((uint)length > (uint)(_input.Length - _position))
         {
             Fail();
-            return default;
+            length = 0;
         }
 
-        return TryTake((int)length, out ReadOnlySpan<byte> raw) ? raw : default;
+        _position += length;
+        return _input.Slice(_position - length, length);
+    }
+
+    /// <returns>Negative for what is no text or too long for any.</returns>
+    private int ReadRawLength(int code, bool allowBin)
+    {
+        int lengthBytes = code switch
+        {
+            >= MsgPackCode.Raw8 and <= MsgPackCode.Raw32 => 1 << (code - MsgPackCode.Raw8),
+            >= MsgPackCode.Bin8 and <= MsgPackCode.Bin32 when allowBin => 1 << (code - MsgPackCode.Bin8),
+            _ => 0,
+        };
+        return lengthBytes > 0 && TryTake(lengthBytes, out ReadOnlySpan<byte> length) ? (int)ReadBigEndian(length) : -1;
     }
 
     /// <summary>The two's complement bits of an integer of any width; <paramref name="negative"/> gives the sign.</summary>

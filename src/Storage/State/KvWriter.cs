@@ -62,7 +62,7 @@ internal static class KvWriter
         MoveLock(edit, existing.Key, existing.Session, "");
         edit.Tombstones.Set(existing.Key, index);
         edit.SetIndex(IndexNames.Tombstones, index);
-        edit.SetIndex(IndexNames.Kvs, index);
+        edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, existing.Key);
     }
 
@@ -88,7 +88,7 @@ internal static class KvWriter
             edit.SetIndex(IndexNames.Tombstones, index);
         }
 
-        edit.SetIndex(IndexNames.Kvs, index);
+        edit.KvIndex = index;
         edit.Changes.AddRange(WatchTable.Kv, range);
     }
 
@@ -125,7 +125,7 @@ internal static class KvWriter
         };
         edit.Kv.Set(key, stored);
         MoveLock(edit, key, existing?.Session ?? "", session);
-        edit.SetIndex(IndexNames.Kvs, index);
+        edit.KvIndex = index;
         edit.Changes.Add(WatchTable.Kv, key);
         return stored;
     }

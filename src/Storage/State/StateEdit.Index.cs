@@ -8,6 +8,9 @@ internal sealed partial class StateEdit
 {
     private ulong _batch = 1;
 
+    /// <summary>Of the last change of a key. No command reads its row, so that is written once, when the tables are frozen.</summary>
+    public ulong? KvIndex { private get; set; }
+
     /// <summary>The value of a row, null when it is missing.</summary>
     public ulong? FindIndex(string name)
     {
@@ -68,6 +71,13 @@ internal sealed partial class StateEdit
         if (row is null) return;
         Index.Remove(key.Span);
         Changes.Add(WatchTable.Index, row.TableKey);
+    }
+
+    private ByteMap<IndexRow> FreezeIndex()
+    {
+        if (KvIndex is { } index) SetIndex(IndexNames.Kvs, index);
+        KvIndex = null;
+        return Index.Freeze();
     }
 
     private void RaisePrefixed(string prefix, string name, ulong index)

@@ -73,7 +73,7 @@ internal sealed partial class StateEdit(StateTables tables)
         SessionsByNode.Freeze(),
         SessionsByCheck.Freeze(),
         Coordinates.Freeze(),
-        Index.Freeze(),
+        FreezeIndex(),
         Rare.Freeze(),
         Autopilot);
 
@@ -96,6 +96,7 @@ internal sealed partial class StateEdit(StateTables tables)
         SessionsByCheck.Reset(version.SessionsByCheck);
         Coordinates.Reset(version.Coordinates);
         Index.Reset(version.Index);
+        KvIndex = null;
         Rare.Reset(version.Rare);
         Autopilot = version.Autopilot;
     }

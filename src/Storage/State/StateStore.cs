@@ -18,6 +18,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly ApplyTimings _timings = new(metrics ?? NoMetrics.Instance);
     private readonly ChunkAssembler _chunks = new();
+    private readonly KvLookahead _lookahead = new();
     private readonly LockDelayTable _lockDelays = new(time);
     private readonly StateEdit _edit = new(StateTables.Empty);
     private ClusterState _current = new(StateTables.Empty, version: 1, previous: null);
@@ -41,7 +42,8 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
     {
         try
         {
-            for (int i = 0; i < entries.Length; i++) results[i] = Apply(entries[i]);
+            for (int done = 0; done < entries.Length;)
+                foreach (LogEntry entry in _lookahead.Next(_edit.Kv, entries[done..])) results[done++] = Apply(entry);
         }
         catch (FatalApplyException)
         {

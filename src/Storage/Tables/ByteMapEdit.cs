@@ -16,6 +16,9 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
 
     public int Count => _count;
 
+    /// <summary>Null while the map is empty.</summary>
+    public ByteMapNode? Root => _root;
+
     /// <summary>The present content as an immutable version; the next change starts copying again.</summary>
     public ByteMap<TValue> Freeze()
     {

@@ -20,6 +20,8 @@ internal sealed class NodeKeys(long owner)
     private long _owner = owner;
     private int _shared;
     private Start _start;
+
+    /// <summary>Free places hold the greatest number.</summary>
     private NodePlaces<ulong> _heads;
     private NodePlaces<byte[]> _keys;
 
@@ -59,9 +61,7 @@ internal sealed class NodeKeys(long owner)
     {
         ReadOnlySpan<ulong> heads = _heads[..Count];
         ulong head = HeadOf(key, _shared);
-        int low = 0;
-        // Without branches, so that the processor reads ahead.
-        foreach (ulong each in heads) low += each < head ? 1 : 0;
+        int low = CountBelow(head);
         int high = low;
         while (high < heads.Length && heads[high] == head) high++;
         while (low < high)
@@ -81,6 +81,9 @@ internal sealed class NodeKeys(long owner)
         found = false;
         return low;
     }
+
+    /// <summary>Position of the key that <see cref="Search"/> will most likely look at, found without looking at any.</summary>
+    public int Near(ReadOnlySpan<byte> key) => Math.Min(CountBelow(HeadOf(key, _shared)), Count - 1);
 
     /// <summary>Position behind the keys from <paramref name="position"/> on that start with <paramref name="prefix"/>.</summary>
     public int EndOf(ReadOnlySpan<byte> prefix, int position)
@@ -111,6 +114,7 @@ internal sealed class NodeKeys(long owner)
         _keys.CloseGap(position, length, Count);
         _heads.CloseGap(position, length, Count);
         Count -= length;
+        _heads[Count..].Fill(ulong.MaxValue);
     }
 
     public void Append(ReadOnlySpan<byte[]> keys)
@@ -120,11 +124,22 @@ internal sealed class NodeKeys(long owner)
         ReadHeads();
     }
 
+    /// <summary>Without branches, so that the processor has nothing to guess: first among the quarters, then in one.</summary>
+    private int CountBelow(ulong head)
+    {
+        int start = 4 * (Below(3) + Below(7) + Below(11));
+        return start + Below(start) + Below(start + 1) + Below(start + 2) + Below(start + 3);
+
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        int Below(int position) => _heads[position] < head ? 1 : 0;
+    }
+
     private void ReadHeads()
     {
         _shared = _keys[0].AsSpan().CommonPrefixLength(_keys[Count - 1]);
         _keys[0].AsSpan(0, Math.Min(_shared, StartMax)).CopyTo(_start);
         for (int i = 0; i < Count; i++) _heads[i] = HeadOf(_keys[i], _shared);
+        _heads[Count..].Fill(ulong.MaxValue);
     }
 
     /// <summary>Eight bytes as a number in their order; zeros stand for those behind the end.</summary>

@@ -1,0 +1,36 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Fetches what the next commands of a batch will read of the key-value store. Changes nothing. Used by one loop.</summary>
+internal sealed class KvLookahead
+{
+    /// <summary>A smaller store stays in the processor's cache by itself.</summary>
+    internal const int KeysMin = 20_000;
+
+    private readonly ReadOnlyMemory<byte>[] _keys = new ReadOnlyMemory<byte>[ByteMapPrefetch.Width];
+    private readonly DirEntry[] _near = new DirEntry[ByteMapPrefetch.Width];
+
+    /// <returns>The first of <paramref name="entries"/>: as many as it has looked at.</returns>
+    public ReadOnlySpan<LogEntry> Next(ByteMapEdit<DirEntry> store, ReadOnlySpan<LogEntry> entries)
+    {
+        if (!ProcessorCache.CanPrefetch || entries.Length < 2 || store is not { Count: >= KeysMin, Root: { } root }) return entries;
+        entries = entries[..Math.Min(entries.Length, ByteMapPrefetch.Width)];
+        int count = 0;
+        foreach (LogEntry entry in entries)
+            if (KeyOf(entry.Data) is { IsEmpty: false } key) _keys[count++] = key;
+        ByteMapPrefetch.Ways(root, _keys.AsSpan(0, count), _near.AsSpan());
+        foreach (DirEntry entry in _near.AsSpan(0, count)) ProcessorCache.Prefetch(entry.Value, lines: 1);
+        Array.Clear(_keys);
+        Array.Clear(_near);
+        return entries;
+    }
+
+    /// <summary>Empty for other commands.</summary>
+    private static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> command) =>
+        command.Span is [(byte)CommandType.Kvs, .. var body] && KvsCommand.TryDecode(body, out KvsCommand kvs)
+        && command.Span.Overlaps(kvs.DirEnt.Key, out int start) ? command.Slice(start, kvs.DirEnt.Key.Length) : default;
+}
