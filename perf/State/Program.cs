@@ -4,9 +4,9 @@ using Consul.Fast.Perf.State;
 const string Usage = """
     Measures the replicated state alone: memory, commands, reads, saving and restoring. Times are CPU time, the best of all rounds.
 
-    usage: state [-keys=1000000] [-value=100] [-rounds=5] [-archive=FILE]
-      -value     bytes of each value; they do not compress
-      -archive   also writes the state as an archive, to restore it into a server
+    usage: state [-keys=1000000] [-value=100] [-rounds=3] [-archive=FILE]
+      -value     bytes of each value; they do not compress, and are at least 16
+      -archive   only writes the state as an archive, to restore it into a server
     """;
 
 var settings = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -22,12 +22,17 @@ foreach (string argument in args)
     settings[parts[0]] = parts[1];
 }
 
-var run = new StateRun(Number("-keys", 1_000_000), Number("-value", 100), Number("-rounds", 5));
+var run = new StateRun(Number("-keys", 1_000_000), Math.Max(16, Number("-value", 100)), Number("-rounds", 3));
 run.Fill();
-run.Apply();
+if (settings.TryGetValue("-archive", out string? file))
+{
+    await run.WriteArchiveAsync(file);
+    return 0;
+}
+
 run.Read();
 run.SaveAndRestore();
-if (settings.TryGetValue("-archive", out string? file)) await run.WriteArchiveAsync(file);
+run.Apply();
 return 0;
 
 int Number(string setting, int otherwise) =>

@@ -1,6 +1,8 @@
 using System.Buffers;
+using System.Buffers.Binary;
+using System.Diagnostics;
 using System.Globalization;
-using System.Text;
+using System.Runtime.InteropServices;
 using Consul.Fast.Consensus;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
@@ -20,7 +22,8 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     /// <summary>As many as the server applies together under load.</summary>
     private const int Batch = 512;
 
-    private const int Commands = 400 * Batch;
+    private const int Commands = 4000 * Batch;
+    private const int LongestValueHeader = 5;
     private const int KeysPerPrefix = 1000;
 
     /// <summary>Few enough for the time slice of a busy machine: the best round is then one that nobody interrupted.</summary>
@@ -39,25 +42,41 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         long before = Settled();
         int[] order = [.. Enumerable.Range(0, keys)];
         _random.Shuffle(order);
-        foreach (int[] batch in order.Chunk(Batch)) ApplyAll(Array.ConvertAll(batch, Entry));
+        foreach (int[] batch in order.Chunk(Batch)) _store.Apply(Array.ConvertAll(batch, Entry), _results.AsSpan(0, batch.Length));
         order = [];
         long bytes = Settled() - before;
         Report("memory of the keys", $"{bytes / 1e6:F0} MB", $"{bytes / keys} bytes a key, {Environment.WorkingSet / 1e6:F0} MB resident");
     }
 
-    /// <summary>Changes keys that are there. The commands are made before, so that all collections fall into the measured time.</summary>
+    /// <summary>
+    /// Changes keys that are there, for so long that full collections fall into each round. One batch of commands is rewritten again and
+    /// again, so that the garbage is the state's own.
+    /// </summary>
     public void Apply()
     {
-        TimeSpan best = TimeSpan.MaxValue;
-        for (int round = 0; round < rounds; round++)
+        LogEntry[] batch = [.. Enumerable.Range(0, Batch).Select(_ => Entry(0))];
+        int key = batch[0].Data.Span.IndexOf(KeyOf(0));
+        int value = batch[0].Data.Span.IndexOf("Value"u8) + "Value"u8.Length + LongestValueHeader;
+        TimeSpan longest = TimeSpan.Zero;
+        TimeSpan best = Best(() =>
         {
-            LogEntry[] entries = [.. Enumerable.Range(0, Commands).Select(_ => Entry(_random.Next(keys)))];
-            GC.Collect();
-            TimeSpan taken = Best(1, () => ApplyAll(entries));
-            if (taken < best) best = taken;
-        }
+            for (int done = 0; done < Commands; done += Batch)
+            {
+                foreach (ref LogEntry entry in batch.AsSpan())
+                {
+                    Span<byte> command = MemoryMarshal.AsMemory(entry.Data).Span;
+                    WriteKey(_random.Next(keys), command[key..]);
+                    BinaryPrimitives.WriteUInt64LittleEndian(command[value..], ++_index);
+                    entry = entry with { Index = _index };
+                }
 
+                long start = Stopwatch.GetTimestamp();
+                _store.Apply(batch, _results);
+                if (Stopwatch.GetElapsedTime(start) is var taken && taken > longest) longest = taken;
+            }
+        });
         Report("commands applied", $"{Commands / best.TotalSeconds:N0} /s", $"{best.TotalMicroseconds / Commands:F2} us each");
+        Report("the longest batch of them", $"{longest.TotalMilliseconds:F0} ms", $"{Environment.WorkingSet / 1e6:F0} MB resident");
     }
 
     public void Read()
@@ -134,7 +153,23 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     }
 
     /// <summary><c>app/42/…</c>, a thousand under each number.</summary>
-    private static byte[] KeyOf(int number) => Encoding.ASCII.GetBytes($"app/{number / KeysPerPrefix:D6}/{number % KeysPerPrefix:D4}");
+    private static byte[] KeyOf(int number)
+    {
+        byte[] key = [.. "app/000000/0000"u8];
+        WriteKey(number, key);
+        return key;
+    }
+
+    private static void WriteKey(int number, Span<byte> key)
+    {
+        WriteDigits(number / KeysPerPrefix, key["app/".Length..(PrefixLength - 1)]);
+        WriteDigits(number % KeysPerPrefix, key.Slice(PrefixLength, "0000".Length));
+    }
+
+    private static void WriteDigits(int number, Span<byte> digits)
+    {
+        for (int i = digits.Length - 1; i >= 0; i--, number /= 10) digits[i] = (byte)('0' + (number % 10));
+    }
 
     private static int PrefixLength => "app/000000/".Length;
 
@@ -161,15 +196,6 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         }
 
         return best;
-    }
-
-    private void ApplyAll(ReadOnlySpan<LogEntry> entries)
-    {
-        for (int start = 0; start < entries.Length; start += Batch)
-        {
-            int count = Math.Min(Batch, entries.Length - start);
-            _store.Apply(entries.Slice(start, count), _results.AsSpan(0, count));
-        }
     }
 
     private LogEntry Entry(int number)

@@ -173,7 +173,7 @@ def while_saving(server, pause, *measures):
 
 def archive(keys):
     with tempfile.NamedTemporaryFile() as file:
-        project("State", f"-keys={keys}", "-value=512", "-rounds=1", f"-archive={file.name}")
+        project("State", f"-keys={keys}", "-value=512", f"-archive={file.name}")
         return pathlib.Path(file.name).read_bytes()
 
 
