@@ -114,12 +114,11 @@ public sealed partial class ClusterState
 
     /// <summary>The node named in the key of a row of a table of services.</summary>
     /// <param name="scopeLength">Bytes of the key before the name.</param>
-    private Node NodeOf(byte[] key, int scopeLength)
-    {
-        ReadOnlySpan<byte> rest = key.AsSpan(scopeLength);
-        return Tables.Nodes.Get(rest[..rest.IndexOf((byte)0)])
-            ?? throw new InvalidOperationException("a service is registered on a node that does not exist");
-    }
+    private Node NodeOf(byte[] key, int scopeLength) => NodeOf(Tables.Nodes, key.AsSpan(scopeLength));
+
+    /// <param name="key">Begins with the name.</param>
+    internal static Node NodeOf(ByteMap<Node> nodes, ReadOnlySpan<byte> key) => nodes.Get(key[..key.IndexOf((byte)0)])
+        ?? throw new InvalidOperationException("a service is registered on a node that does not exist");
 
     /// <summary>
     /// The index of everything asked by service name. A service without instances shares the row of the last extinction, so

@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Tables;
 using Consul.Fast.Storage.Watches;
@@ -40,7 +39,7 @@ public sealed partial class ClusterState
         if (kind is null)
         {
             WatchCatalog(watches);
-            return new QueryResult<IReadOnlyList<CheckServiceNode>>(DumpIndex, _dump.Instances ??= MergeHealth());
+            return new QueryResult<IReadOnlyList<CheckServiceNode>>(DumpIndex, _dump.Instances(Tables));
         }
 
         ulong index = KindIndex(kind.Length == 0 ? IndexNames.TypicalKind : kind, watches);
@@ -69,35 +68,6 @@ public sealed partial class ClusterState
         }
 
         return new QueryResult<IReadOnlyList<ServiceInstance>>(0, instances);
-    }
-
-    /// <summary>
-    /// Puts the kept answers to the health queries of all services into one list. Each has its instances in the order of the whole,
-    /// so that the next one is always at hand.
-    /// </summary>
-    private List<CheckServiceNode> MergeHealth()
-    {
-        var services = new Dictionary<string, (IReadOnlyList<CheckServiceNode> Instances, int Next)>(
-            Tables.Index.Count, StringComparer.Ordinal);
-        var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
-        scope.AddLower(IndexNames.ServicePrefix);
-        // What is kept already: to pass all rows once costs less than to search for each.
-        foreach (ByteMapEntry<IndexRow> row in Tables.Index.WithPrefix(scope.Span))
-            if (row.Value.Health is { Count: > 0 } kept) services[kept[0].Service.Service] = (kept, 0);
-        var all = new List<CheckServiceNode>(Tables.Services.Count);
-        foreach (ByteMapEntry<NodeService> entry in Tables.Services.All())
-        {
-            string name = entry.Value.Service;
-            ref (IReadOnlyList<CheckServiceNode> Instances, int Next) service =
-                ref CollectionsMarshal.GetValueRefOrAddDefault(services, name, out bool isKnown);
-            if (!isKnown) service = (Row(IndexNames.ServicePrefix, name) is { } row ? row.Health ?? BuildHealth(name, row) : [], 0);
-            // Names that differ in case alone share a list, and are not next in it.
-            all.Add(service.Next < service.Instances.Count && ReferenceEquals(service.Instances[service.Next].Service, entry.Value)
-                ? service.Instances[service.Next++]
-                : HealthOf(NodeOf(entry.Key, scopeLength: 0), entry.Value, ref scope));
-        }
-
-        return all;
     }
 
     private NodeInfo InfoOf(Node node) => new(node, ServicesOn(node.Name), ChecksOn(node.Name));

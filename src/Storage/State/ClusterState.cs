@@ -27,7 +27,7 @@ public sealed partial class ClusterState
             ? previous._lists
             : new CatalogLists(tables.ServicesByName);
         _chains = previous is not null && HasEntriesOf(previous.Tables, tables) ? previous._chains : new ChainMemory();
-        _dump = previous is not null && HasCatalogOf(previous.Tables, tables) ? previous._dump : new CatalogDump();
+        _dump = previous?._dump ?? new CatalogDump();
     }
 
     /// <summary>Grows with each published state; not a Raft index.</summary>
@@ -61,9 +61,6 @@ public sealed partial class ClusterState
         return rows;
     }
 
-    private static bool HasCatalogOf(StateTables left, StateTables right) => ReferenceEquals(left.Nodes, right.Nodes)
-        && ReferenceEquals(left.Services, right.Services) && ReferenceEquals(left.Checks, right.Checks);
-
     private static bool HasEntriesOf(StateTables left, StateTables right) =>
         ReferenceEquals(left.Rare.Of(ConfigEntryWriter.Table), right.Rare.Of(ConfigEntryWriter.Table));
 
@@ -87,16 +84,4 @@ public sealed partial class ClusterState
     }
 
     private ulong MaxIndex(string first, string second) => Math.Max(IndexOf(first), IndexOf(second));
-}
-
-/// <summary>The whole catalog in one list, built at first use and shared by states with the same catalog.</summary>
-internal sealed class CatalogDump
-{
-    private IReadOnlyList<CheckServiceNode>? _instances;
-
-    public IReadOnlyList<CheckServiceNode>? Instances
-    {
-        get => Volatile.Read(ref _instances);
-        set => Volatile.Write(ref _instances, value);
-    }
 }

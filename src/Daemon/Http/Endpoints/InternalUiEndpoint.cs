@@ -63,8 +63,8 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
         if (!exchange.Succeeds(result)) return;
         IReadOnlyList<CheckServiceNode> instances = result.Value.Nodes ?? [];
         if (instances.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        if (inBrief) exchange.Json(ServiceSummaries.InBrief(instances), s_writeBriefs);
-        else exchange.Json(ServiceSummaries.Of(instances, result.Value.Gateways ?? []), s_writeServices);
+        if (inBrief) exchange.Json([.. ServiceSummaries.InBrief(instances)], s_writeBriefs);
+        else exchange.Json([.. ServiceSummaries.Of(instances, result.Value.Gateways ?? [])], s_writeServices);
     }
 
     /// <summary>False when the servers do not sum services up.</summary>

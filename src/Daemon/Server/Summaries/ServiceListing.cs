@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
@@ -13,34 +14,43 @@ namespace Consul.Fast.Daemon.Server.Summaries;
 /// <param name="nameOf">The service of an item.</param>
 /// <param name="write">Writes an item.</param>
 internal sealed class ServiceListing<T>(
-    Func<IReadOnlyList<CheckServiceNode>, IReadOnlyList<GatewayService>, IReadOnlyList<T>> sum,
+    Func<IReadOnlyList<CheckServiceNode>, IReadOnlyList<GatewayService>, IEnumerable<T>> sum,
     Func<T, string> nameOf,
     Action<Utf8JsonWriter, T> write)
 {
-    private static readonly Comparer<Line> s_byName =
-        Comparer<Line>.Create(static (left, right) => string.CompareOrdinal(left.Name, right.Name));
-
-    private volatile Listing _last = new([], [], []);
+    private volatile Listing? _last;
 
     /// <param name="output">Gets JSON without indentation.</param>
     /// <param name="instances">Ordered by node, then service id.</param>
     /// <param name="links">What gateways lead to.</param>
     public void Write(Stream output, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
-        Listing last = _last;
-        // Both ends of a link depend on each other.
-        HashSet<string> changed = [.. last.Links.Concat(links).SelectMany(static link => new[] { link.Gateway, link.Service })];
-        Row[] rows = Align(last.Rows, instances, changed);
-        Line[] lines = Replace(last.Lines, changed, SumUp(rows, links, changed));
-        _last = new Listing(rows, links, lines);
+        Listing listing = _last = _last is { } last
+            ? Update(last, instances, links)
+            : new Listing([.. instances.Select(RowOf)], links, LinesOf(sum(instances, links)));
         output.WriteByte((byte)'[');
-        for (int i = 0; i < lines.Length; i++)
+        for (int i = 0; i < listing.Lines.Count; i++)
         {
             if (i > 0) output.WriteByte((byte)',');
-            output.Write(lines[i].Json);
+            output.Write(listing.Lines[i].Json);
         }
 
         output.WriteByte((byte)']');
+    }
+
+    private Listing Update(Listing last, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    {
+        // Both ends of a link depend on each other.
+        HashSet<string> changed = [.. last.Links.Concat(links).SelectMany(static link => new[] { link.Gateway, link.Service })];
+        Row[] rows = Align(last.Rows, instances, changed);
+        HashSet<int> hashes = [.. changed.Select(HashOf)];
+        var concerned = new List<CheckServiceNode>();
+        foreach (Row row in rows)
+            if (hashes.Contains(row.Service) || hashes.Contains(row.Destination)) concerned.Add(row.Instance);
+        // Of other services that these instances count for, only a part is here.
+        List<Line> fresh = LinesOf(sum(concerned, links).Where(item => changed.Contains(nameOf(item))));
+        List<Line> kept = last.Lines.FindAll(line => !hashes.Contains(line.Hash) || !changed.Contains(line.Name));
+        return new Listing(rows, links, Merge(kept, fresh));
     }
 
     /// <summary>Walks both lists, and notes the services of what is in one of them only.</summary>
@@ -52,7 +62,9 @@ internal sealed class ServiceListing<T>(
         {
             CheckServiceNode instance = instances[i];
             while (old < before.Length && Precedes(before[old].Instance, instance)) Note(before[old++].Instance, changed);
-            rows[i] = old < before.Length && ReferenceEquals(before[old].Instance, instance) ? before[old++] : Note(instance, changed);
+            bool isKept = old < before.Length && ReferenceEquals(before[old].Instance, instance);
+            rows[i] = isKept ? before[old++] : RowOf(instance);
+            if (!isKept) Note(instance, changed);
         }
 
         while (old < before.Length) Note(before[old++].Instance, changed);
@@ -67,32 +79,30 @@ internal sealed class ServiceListing<T>(
         return (order != 0 ? order : string.CompareOrdinal(left.Service.Id.ToLowerInvariant(), right.Service.Id.ToLowerInvariant())) < 0;
     }
 
-    private static Row Note(CheckServiceNode instance, HashSet<string> changed)
+    private static void Note(CheckServiceNode instance, HashSet<string> changed)
     {
-        NodeService service = instance.Service;
-        string destination = service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : service.Service;
-        changed.Add(service.Service);
-        changed.Add(destination);
-        return new Row(instance, HashOf(service.Service), HashOf(destination));
+        changed.Add(instance.Service.Service);
+        changed.Add(DestinationOf(instance.Service));
     }
+
+    private static Row RowOf(CheckServiceNode instance) =>
+        new(instance, HashOf(instance.Service.Service), HashOf(DestinationOf(instance.Service)));
+
+    private static string DestinationOf(NodeService service) =>
+        service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : service.Service;
 
     private static int HashOf(string name) => name.GetHashCode(StringComparison.Ordinal);
 
-    private Queue<Line> SumUp(Row[] rows, IReadOnlyList<GatewayService> links, HashSet<string> changed)
+    private List<Line> LinesOf(IEnumerable<T> items)
     {
-        HashSet<int> hashes = [.. changed.Select(HashOf)];
-        var concerned = new List<CheckServiceNode>();
-        foreach (Row row in rows)
-            if (hashes.Contains(row.Service) || hashes.Contains(row.Destination)) concerned.Add(row.Instance);
-        var lines = new Queue<Line>();
+        var lines = new List<Line>();
         var buffer = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(buffer, JsonLayout.Compact);
-        // Of other services that these instances count for, only a part is here.
-        foreach (T item in sum(concerned, links).Where(item => changed.Contains(nameOf(item))))
+        foreach (T item in items)
         {
             write(writer, item);
             writer.Flush();
-            lines.Enqueue(new Line(nameOf(item), buffer.WrittenSpan.ToArray()));
+            lines.Add(new Line(nameOf(item), HashOf(nameOf(item)), buffer.WrittenSpan.ToArray()));
             buffer.ResetWrittenCount();
             writer.Reset();
         }
@@ -100,26 +110,29 @@ internal sealed class ServiceListing<T>(
         return lines;
     }
 
-    private static Line[] Replace(Line[] before, HashSet<string> changed, Queue<Line> fresh)
+    private static List<Line> Merge(List<Line> kept, List<Line> fresh)
     {
-        var lines = new List<Line>(before.Length + fresh.Count);
-        int old = 0;
-        foreach (string name in changed.Order(StringComparer.Ordinal))
+        var lines = new List<Line>(kept.Count + fresh.Count);
+        ReadOnlySpan<Line> rest = CollectionsMarshal.AsSpan(kept);
+        foreach (Line line in fresh)
         {
-            int found = Array.BinarySearch(before, old, before.Length - old, new Line(name, []), s_byName);
-            lines.AddRange(before.AsSpan(old..(found < 0 ? ~found : found)));
-            old = found < 0 ? ~found : found + 1;
-            if (fresh.TryPeek(out Line? line) && line.Name == name) lines.Add(fresh.Dequeue());
+            int position = ~rest.BinarySearch(line);
+            lines.AddRange(rest[..position]);
+            lines.Add(line);
+            rest = rest[position..];
         }
 
-        lines.AddRange(before.AsSpan(old));
-        return [.. lines];
+        lines.AddRange(rest);
+        return lines;
     }
 
     /// <summary>An instance with the hashes of the names that it counts for, by which it is found without looking into it.</summary>
     private readonly record struct Row(CheckServiceNode Instance, int Service, int Destination);
 
-    private sealed record Line(string Name, byte[] Json);
+    private sealed record Line(string Name, int Hash, byte[] Json) : IComparable<Line>
+    {
+        public int CompareTo(Line? other) => string.CompareOrdinal(Name, other?.Name);
+    }
 
-    private sealed record Listing(Row[] Rows, IReadOnlyList<GatewayService> Links, Line[] Lines);
+    private sealed record Listing(Row[] Rows, IReadOnlyList<GatewayService> Links, List<Line> Lines);
 }

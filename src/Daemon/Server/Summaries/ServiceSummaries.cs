@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Storage.Records;
 
@@ -14,25 +15,19 @@ internal static class ServiceSummaries
 
     /// <param name="instances">Ordered by node.</param>
     /// <param name="links">What gateways lead to.</param>
-    /// <returns>Ordered by name.</returns>
-    public static IReadOnlyList<ServiceSummary> Of(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
+    /// <returns>Ordered by name; each is made when it is asked for.</returns>
+    public static IEnumerable<ServiceSummary> Of(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
-        ServiceSummary[] services = Array.ConvertAll(Sort(Group(instances, namesNodes: true)), static service => service.Sum() with
-        {
-            ConnectedWithProxy = service.HasProxy,
-            ConnectedWithGateway = false,
-        });
-        if (links.Count == 0) return services;
-        // A gateway without instances leads nowhere.
-        HashSet<string> known = [.. services.Select(static service => service.Name)];
-        ILookup<string, string> gateways = links.ToLookup(static link => link.Service, static link => link.Gateway);
+        Dictionary<string, Service> services = Group(instances, namesNodes: true);
         ILookup<string, string> linked = links.ToLookup(static link => link.Gateway, static link => link.Service);
-        return Array.ConvertAll(services, service => service with
+        // A gateway without instances leads nowhere.
+        HashSet<string> reached = [.. links.Where(link => services.ContainsKey(link.Gateway)).Select(static link => link.Service)];
+        foreach (Service service in Sort(services))
         {
-            ConnectedWithGateway = service.InstanceCount > 0 && gateways[service.Name].Any(known.Contains),
-            GatewayConfig = linked.Contains(service.Name)
-                ? new GatewaySummary(linked[service.Name].Count(), Addresses: null) : service.GatewayConfig,
-        });
+            ServiceSummary sum = service.Sum(service.HasProxy, withGateway: service.HasInstances && reached.Contains(service.Name));
+            yield return linked.Count > 0 && linked.Contains(service.Name)
+                ? sum with { GatewayConfig = new GatewaySummary(linked[service.Name].Count(), Addresses: null) } : sum;
+        }
     }
 
     /// <summary>Without those that only stand for others.</summary>
@@ -46,8 +41,8 @@ internal static class ServiceSummaries
     ];
 
     /// <summary>The same with less of each.</summary>
-    public static IReadOnlyList<ServiceBrief> InBrief(IReadOnlyList<CheckServiceNode> instances) =>
-        Array.ConvertAll(Sort(Group(instances, namesNodes: false)), static service => service.SumInBrief());
+    public static IEnumerable<ServiceBrief> InBrief(IReadOnlyList<CheckServiceNode> instances) =>
+        Sort(Group(instances, namesNodes: false)).Select(static service => service.SumInBrief());
 
     private static Dictionary<string, Service> Group(IReadOnlyList<CheckServiceNode> instances, bool namesNodes)
     {
@@ -72,21 +67,21 @@ internal static class ServiceSummaries
             while (found < names.Length && services.TryGetValue(names[found], out Service? service)) sorted[found++] = service;
         if (found == sorted.Length) return sorted;
         services.Values.CopyTo(sorted, 0);
-        Array.Sort(sorted, static (left, right) => string.CompareOrdinal(left.Name, right.Name));
-        s_names = Array.ConvertAll(sorted, static service => service.Name);
+        names = [.. services.Keys];
+        Array.Sort(names, sorted, StringComparer.Ordinal);
+        s_names = names;
         return sorted;
     }
 
     private static Service Find(Dictionary<string, Service> services, string name)
     {
-        if (services.TryGetValue(name, out Service? service)) return service;
-        service = new Service(name);
-        services.Add(name, service);
-        return service;
+        ref Service? service = ref CollectionsMarshal.GetValueRefOrAddDefault(services, name, out _);
+        return service ??= new Service(name);
     }
 
     private sealed class Service(string name)
     {
+        private string? _firstNode;
         private List<string>? _nodes;
         private IReadOnlyList<string>? _tags;
         private int _instances;
@@ -102,13 +97,16 @@ internal static class ServiceSummaries
 
         public string Name => name;
 
+        public bool HasInstances => _instances > 0;
+
         public bool HasProxy => _hasProxy;
 
         public void Add(CheckServiceNode instance, bool namesNode)
         {
             NodeService service = instance.Service;
             _instances++;
-            if (namesNode) (_nodes ??= []).Add(instance.Node.Name);
+            if (_firstNode is null) _firstNode = instance.Node.Name;
+            else if (namesNode) (_nodes ??= [_firstNode]).Add(instance.Node.Name);
             _kind = service.Kind;
             _datacenter = instance.Node.Datacenter;
             if (service.Tags is { Count: > 0 } tags) AddTags(tags);
@@ -123,7 +121,7 @@ internal static class ServiceSummaries
             Count(proxy);
         }
 
-        public ServiceSummary Sum()
+        public ServiceSummary Sum(bool? withProxy = null, bool? withGateway = null)
         {
             _nodes?.Sort(StringComparer.Ordinal);
             return new ServiceSummary
@@ -132,13 +130,15 @@ internal static class ServiceSummaries
                 Name = name,
                 Datacenter = _datacenter,
                 Tags = SortedTags(),
-                Nodes = _nodes,
+                Nodes = (IReadOnlyList<string>?)_nodes ?? (_firstNode is null ? null : (string[])[_firstNode]),
                 ExternalSources = _sources,
                 InstanceCount = _instances,
                 ChecksPassing = _passing,
                 ChecksWarning = _warning,
                 ChecksCritical = _critical,
                 TransparentProxy = _hasProxy && _isTransparent,
+                ConnectedWithProxy = withProxy,
+                ConnectedWithGateway = withGateway,
             };
         }
 

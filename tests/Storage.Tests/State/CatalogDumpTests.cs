@@ -1,0 +1,65 @@
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using CsCheck;
+
+namespace Consul.Fast.Storage.Tests.State;
+
+/// <summary>The list of all instances against the answers for each service.</summary>
+public sealed class CatalogDumpTests
+{
+    private static readonly string[] Nodes = ["a", "A-1", "b"];
+    private static readonly string[] Ids = ["w", "W-1", "w1", "x"];
+    private static readonly string[] Services = ["web", "db"];
+
+    private static readonly Gen<(int Op, int Node, int Id, int Choice)> Step =
+        Gen.Select(Gen.Int[0, 8], Gen.Int[0, Nodes.Length - 1], Gen.Int[0, Ids.Length - 1], Gen.Int[0, 1]);
+
+    [Fact]
+    public void It_has_what_the_services_have_and_keeps_what_has_not_changed() => Step.Array[0, 60].Holds(static steps =>
+    {
+        using var bed = new StateTestBed();
+        IReadOnlyList<CheckServiceNode> before = [];
+        foreach ((int op, int node, int id, int choice) in steps)
+        {
+            Apply(bed, op, Nodes[node], Ids[id], choice);
+            IReadOnlyList<CheckServiceNode> all = Dump(bed.State);
+            IEnumerable<CheckServiceNode> expected = Services.SelectMany(name => bed.State.CheckServiceNodes(name, null, null).Value)
+                .OrderBy(static one => $"{one.Node.Name}\0{one.Service.Id}".ToLowerInvariant(), StringComparer.Ordinal);
+            Assert.Equal(expected, all, HaveSameParts);
+            Assert.All(all, one => Assert.Same(before.FirstOrDefault(old => HaveSameParts(old, one)) ?? one, one));
+            bed.Kv(KvsOp.Set, "key", $"{bed.Index}");
+            Assert.Same(all, Dump(bed.State));
+            before = all;
+        }
+    }, rounds: 200);
+
+    [Fact]
+    public void An_older_state_still_gives_its_own()
+    {
+        using var bed = new StateTestBed();
+        bed.Register("a", service: StateTestBed.Service("web"));
+        ClusterState older = bed.State;
+        bed.Register("a", service: StateTestBed.Service("db"));
+        Assert.Equal([2, 1, 2], [Dump(bed.State).Count, Dump(older).Count, Dump(bed.State).Count]);
+    }
+
+    private static IReadOnlyList<CheckServiceNode> Dump(ClusterState state) => state.ServiceDump(kind: null, null).Value;
+
+    private static bool HaveSameParts(CheckServiceNode left, CheckServiceNode right) => ReferenceEquals(left.Node, right.Node)
+        && ReferenceEquals(left.Service, right.Service) && left.Checks.SequenceEqual(right.Checks, ReferenceEqualityComparer.Instance);
+
+    private static void Apply(StateTestBed bed, int op, string node, string id, int choice)
+    {
+        string status = choice == 0 ? CheckStatus.Passing : CheckStatus.Critical;
+        _ = op switch
+        {
+            < 3 => bed.Register(node, service: StateTestBed.Service(id, Services[choice])),
+            3 => bed.Register(node, checks: StateTestBed.Check(node, id, status)),
+            4 or 5 => bed.Register(node, checks: StateTestBed.Check(node, $"{id}:{op}", status, serviceId: id)),
+            6 => bed.Apply(new DeregisterRequest { Node = node, ServiceId = id }),
+            7 => bed.Apply(new DeregisterRequest { Node = node, CheckId = choice == 0 ? id : $"{id}:4" }),
+            _ => bed.Apply(new DeregisterRequest { Node = node }),
+        };
+    }
+}
