@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Node;
@@ -61,18 +62,23 @@ internal sealed partial class RaftLoop
         }
     }
 
-    private void Verify(VerifyItem item)
+    /// <summary>One question for all that came together: a heartbeat for the first alone would not count for the others.</summary>
+    private void VerifyArrived(TimeSpan now)
     {
-        item.Round = _core.VerifyLeader(_clock());
-        if (item.Round == 0) item.Complete(RaftErrors.NotLeader);
-        else _verifying.Add(item);
+        if (_unverified.Count == 0) return;
+        ulong round = _core.VerifyLeader(now);
+        foreach (VerifyItem item in _unverified) item.Round = round;
+        if (round == 0) VerifyItem.Complete(RaftErrors.NotLeader, CollectionsMarshal.AsSpan(_unverified));
+        else _verifying.AddRange(_unverified);
+        _unverified.Clear();
     }
 
     private void CompleteVerified()
     {
         int done = 0;
-        while (done < _verifying.Count && _verifying[done].Round <= _core.VerifiedRound) _verifying[done++].Complete(null);
-        if (done > 0) _verifying.RemoveRange(0, done);
+        while (done < _verifying.Count && _verifying[done].Round <= _core.VerifiedRound) done++;
+        VerifyItem.Complete(error: null, CollectionsMarshal.AsSpan(_verifying)[..done]);
+        _verifying.RemoveRange(0, done);
     }
 
     private void Transfer(TransferItem item)
@@ -115,8 +121,9 @@ internal sealed partial class RaftLoop
         _pending.FailAbove(0, error);
         while (_parked.TryDequeue(out Proposal? parked)) Finish(parked, error);
         string verifyError = error == RaftErrors.Shutdown ? error : RaftErrors.NotLeader;
-        foreach (VerifyItem verify in _verifying) verify.Complete(verifyError);
+        VerifyItem.Complete(verifyError, [.. _verifying, .. _unverified]);
         _verifying.Clear();
+        _unverified.Clear();
         AbandonRestore(error);
     }
 
@@ -127,6 +134,9 @@ internal sealed partial class RaftLoop
         {
             case Proposal proposal:
                 Finish(proposal, RaftErrors.Shutdown);
+                break;
+            case VerifyItem verify:
+                VerifyItem.Complete(RaftErrors.Shutdown, verify);
                 break;
             case CallItem<string?> call:
                 call.Complete(RaftErrors.Shutdown);

@@ -27,6 +27,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     private readonly FinishedProposals _finished = new();
     private readonly PendingProposals _pending;
     private readonly Queue<Proposal> _parked = new();
+    private readonly List<VerifyItem> _unverified = [];
     private readonly List<VerifyItem> _verifying = [];
     private readonly List<CommittedEntry> _committed = [];
     private readonly DeadlineTimer _timer;
@@ -82,7 +83,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
                 _parts.Metrics.SampleContacts(_core, _clock());
                 break;
             case VerifyItem verify:
-                Verify(verify);
+                _unverified.Add(verify);
                 break;
             case RequestItem request:
                 OnRequest(request);
@@ -129,6 +130,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     protected override void EndRound()
     {
         TimeSpan now = _clock();
+        VerifyArrived(now);
         // What one flush releases can make room for more: a committed configuration lets the next change begin.
         do
         {

@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus.Core;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Node;
 
@@ -22,9 +23,33 @@ internal sealed class BootstrapItem(ClusterConfiguration configuration) : CallIt
 }
 
 /// <summary>Confirms leadership; null when confirmed, otherwise the error text.</summary>
-internal sealed class VerifyItem : CallItem<string?>
+internal sealed class VerifyItem : LoopItem, IThreadPoolWorkItem
 {
+    private readonly TaskCompletionSource<string?> _done = new();
+    private readonly SocketPoller? _poller = SocketPoller.Current;
+    private string? _error;
+
     public ulong Round { get; set; }
+
+    public Task<string?> Task => _done.Task;
+
+    /// <summary>
+    /// The callers go on one after the other, where the first of them came from: to wake a thread costs more than a read does.
+    /// </summary>
+    public static void Complete(string? error, params ReadOnlySpan<VerifyItem> items)
+    {
+        if (items.IsEmpty) return;
+        for (int i = 1; i < items.Length; i++) items[i - 1].Next = items[i];
+        items[0]._error = error;
+        if (items[0]._poller is { } poller) poller.Post(items[0]);
+        else ThreadPool.UnsafeQueueUserWorkItem(items[0], preferLocal: false);
+    }
+
+    void IThreadPoolWorkItem.Execute()
+    {
+        using WorkBatch batch = WorkBatch.Begin();
+        for (VerifyItem? item = this; item is not null; item = (VerifyItem?)item.Next) item._done.SetResult(_error);
+    }
 }
 
 /// <summary>Hands leadership over; null when it is gone, otherwise the error text.</summary>

@@ -26,7 +26,7 @@ internal sealed partial class DescriptorTable : IDescriptorTable
     {
         if (!OperatingSystem.IsLinux()) return 0;
         // The cheapest thing that has a descriptor.
-        int number = NewEvent(0, CloseOnExec);
+        int number = Epoll.CreateEvent(0, CloseOnExec);
         if (number >= 0) _ = CloseDescriptor(number);
         return number;
     }
@@ -44,9 +44,6 @@ internal sealed partial class DescriptorTable : IDescriptorTable
 
     [LibraryImport("libc", EntryPoint = "setrlimit")]
     private static partial int SetLimit(int resource, in ResourceLimit limit);
-
-    [LibraryImport("libc", EntryPoint = "eventfd")]
-    private static partial int NewEvent(uint value, int flags);
 
     [LibraryImport("libc", EntryPoint = "close")]
     private static partial int CloseDescriptor(int number);

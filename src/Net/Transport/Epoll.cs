@@ -93,7 +93,7 @@ internal sealed partial class Epoll : IDisposable
     private static partial int WaitForEvents(SafeHandle epoll, Span<byte> events, int eventsMax, int timeoutMs);
 
     [LibraryImport("libc", EntryPoint = "eventfd", SetLastError = true)]
-    private static partial int CreateEvent(uint count, int flags);
+    internal static partial int CreateEvent(uint count, int flags);
 
     [LibraryImport("libc", EntryPoint = "eventfd_write", SetLastError = true)]
     private static partial int WriteEvent(SafeHandle alarm, ulong count);

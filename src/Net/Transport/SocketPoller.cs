@@ -11,17 +11,25 @@ public sealed class SocketPoller : IDisposable
     /// <summary>Sockets of one batch: the first of them waits for the work of the last.</summary>
     private const int BatchMax = 128;
 
+    [ThreadStatic]
+    private static SocketPoller? _ofThread;
+
     private readonly Lock _gate = new();
     private readonly Epoll _epoll = new(BatchMax);
 
     /// <summary>By descriptor.</summary>
     private volatile PolledSocket?[] _sockets = new PolledSocket?[64];
+    private List<IThreadPoolWorkItem> _posted = [];
+    private List<IThreadPoolWorkItem> _running = [];
     private uint _added;
     private bool _isDisposed;
 
     /// <param name="name">Of the thread.</param>
     /// <exception cref="IOException">The process has no descriptors left.</exception>
     public SocketPoller(string name) => new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
+
+    /// <summary>The one whose thread this is, or null.</summary>
+    public static SocketPoller? Current => _ofThread;
 
     /// <summary>Waits for a socket until the result is disposed. The socket stays its owner's, and is non-blocking from here on.</summary>
     /// <exception cref="IOException">The system watches no more sockets.</exception>
@@ -39,6 +47,23 @@ public sealed class SocketPoller : IDisposable
             _sockets[descriptor] = polled;
             _epoll.Add(socket.SafeHandle, polled.Tag);
             return polled;
+        }
+    }
+
+    /// <summary>Runs work in the next batch; on the thread pool once this is disposed.</summary>
+    /// <param name="work">Must neither block nor throw.</param>
+    public void Post(IThreadPoolWorkItem work)
+    {
+        lock (_gate)
+        {
+            if (_isDisposed)
+            {
+                ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
+                return;
+            }
+
+            _posted.Add(work);
+            if (_posted.Count == 1) _epoll.Interrupt();
         }
     }
 
@@ -66,6 +91,7 @@ public sealed class SocketPoller : IDisposable
 
     private void Run()
     {
+        _ofThread = this;
         for (bool goesOn = true; goesOn;)
         {
             int count = _epoll.Wait();
@@ -73,11 +99,21 @@ public sealed class SocketPoller : IDisposable
             for (int i = 0; i < count; i++)
             {
                 (ulong tag, bool hasEnded) = _epoll.EventAt(i);
-                if (tag == 0) goesOn = false;
+                if (tag == 0) goesOn = RunPosted();
                 else Find(tag)?.OnArrival(hasEnded);
             }
         }
 
         _epoll.Dispose();
+    }
+
+    /// <returns>False when no more can come.</returns>
+    private bool RunPosted()
+    {
+        bool goesOn;
+        lock (_gate) (_running, _posted, goesOn) = (_posted, _running, !_isDisposed);
+        foreach (IThreadPoolWorkItem work in _running) work.Execute();
+        _running.Clear();
+        return goesOn;
     }
 }

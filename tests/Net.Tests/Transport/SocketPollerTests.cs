@@ -43,6 +43,24 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    public async Task Posted_work_runs_on_its_thread_and_none_is_lost_at_its_end()
+    {
+        Assert.Null(SocketPoller.Current);
+        for (int i = 0; i < 100; i++) Assert.Same(_poller, await Post().WaitAsync(Eventually.Limit));
+        Task<SocketPoller?>[] last = [.. Enumerable.Range(0, 100).Select(_ => Post())];
+        _poller.Dispose();
+        Assert.Null(await Post().WaitAsync(Eventually.Limit));
+        Assert.All(await Task.WhenAll(last).WaitAsync(Eventually.Limit), poller => Assert.Same(_poller, poller));
+
+        Task<SocketPoller?> Post()
+        {
+            var ran = new TaskCompletionSource<SocketPoller?>(TaskCreationOptions.RunContinuationsAsynchronously);
+            _poller.Post(new WorkItem(() => ran.SetResult(SocketPoller.Current)));
+            return ran.Task;
+        }
+    }
+
+    [Fact]
     public async Task Peer_is_gone_only_when_what_it_sent_is_received()
     {
         await _far.WriteAsync("last"u8.ToArray());
