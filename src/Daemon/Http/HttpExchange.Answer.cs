@@ -4,6 +4,7 @@ using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -251,8 +252,10 @@ internal sealed partial class HttpExchange
         if (HttpMethods.IsHead(Method)) return new ValueTask(started);
         PipeWriter writer = _responseBody.Writer;
         if (!started.IsCompletedSuccessfully || _shared.Length > SharedAtOnceBytes) return CompletePiecesAsync(started, writer, _shared);
-        _shared.Span.CopyTo(writer.GetSpan(_shared.Length));
-        writer.Advance(_shared.Length);
+        ReadOnlyMemory<byte> rest = writer is AnswerWriter direct ? direct.SendAtOnce(_shared) : _shared;
+        if (rest.IsEmpty) return default;
+        rest.Span.CopyTo(writer.GetSpan(rest.Length));
+        writer.Advance(rest.Length);
         return default;
     }
 

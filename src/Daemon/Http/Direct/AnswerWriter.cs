@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -18,6 +19,12 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
 
     /// <summary>What stands behind a piece.</summary>
     private const int PieceTail = 2;
+
+    /// <summary>From this size on a copy costs more than to send two parts.</summary>
+    private const int UncopiedMin = 16 * 1024;
+
+    [ThreadStatic]
+    private static ArraySegment<byte>[]? _parts;
 
     private byte[] _array = [];
     private int _length;
@@ -51,6 +58,20 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
         Advance(5);
     }
 
+    /// <summary>Sends what has been gathered and a large body behind it, as far as the socket takes them now, without a copy.</summary>
+    /// <returns>What is left of the body, to be written as usual.</returns>
+    public ReadOnlyMemory<byte> SendAtOnce(ReadOnlyMemory<byte> body)
+    {
+        if (IsGone || _isInPieces || body.Length < UncopiedMin || !MemoryMarshal.TryGetArray(body, out ArraySegment<byte> bytes))
+            return body;
+        IsGone = !TrySend(bytes, out int sent);
+        int gathered = Math.Min(sent, _length);
+        _array.AsSpan(gathered.._length).CopyTo(_array);
+        _length -= gathered;
+        if (_length == 0) Release();
+        return body[(sent - gathered)..];
+    }
+
     public override void Advance(int bytes)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)bytes, (uint)(_array.Length - _length), nameof(bytes));
@@ -75,7 +96,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
         if (_length == 0) return new ValueTask<FlushResult>(new FlushResult(isCanceled: false, IsGone));
         if (!IsGone)
         {
-            IsGone = !TrySend(out int sent);
+            IsGone = !TrySend(default, out int sent);
             if (!IsGone && sent < _length) return SendRestAsync(sent, cancellationToken);
         }
 
@@ -91,18 +112,29 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     public override void Complete(Exception? exception = null) => Release();
 
     /// <summary>False when the client cannot be reached.</summary>
-    private bool TrySend(out int sent)
+    /// <param name="more">Follows what has been gathered.</param>
+    private bool TrySend(ArraySegment<byte> more, out int sent)
     {
         sent = 0;
         try
         {
-            sent = socket.Send(_array.AsSpan(0, _length), SocketFlags.None, out SocketError error);
+            SocketError error;
+            sent = more.Count == 0 ? socket.Send(_array.AsSpan(0, _length), SocketFlags.None, out error) : SendBoth(more, out error);
             return error is SocketError.Success or SocketError.WouldBlock;
         }
         catch (ObjectDisposedException)
         {
             return false;
         }
+    }
+
+    private int SendBoth(ArraySegment<byte> more, out SocketError error)
+    {
+        ArraySegment<byte>[] parts = _parts ??= new ArraySegment<byte>[2];
+        (parts[0], parts[1]) = (new ArraySegment<byte>(_array, 0, _length), more);
+        int sent = socket.Send(parts, SocketFlags.None, out error);
+        Array.Clear(parts);
+        return sent;
     }
 
     private async ValueTask<FlushResult> SendRestAsync(int sent, CancellationToken cancellation)
