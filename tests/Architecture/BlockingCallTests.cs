@@ -40,6 +40,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/Direct/DirectSession.cs::FlushAsync", Waits)] = "complete, as was asked before",
 
         [("src/Daemon/Http/Direct/AnswerWriter.cs::TrySend", Sockets)] = "the socket does not block",
+        [("src/Daemon/Http/Direct/AnswerWriter.cs::SendBoth", Sockets)] = "the socket does not block",
         [("src/Net/Datagrams/PortableDatagramEndpoint.cs", Sockets)] = "the socket does not block",
         [("src/Net/Transport/ConnectionReader.cs::TryReceiveNow", Sockets)] = "takes only what has arrived",
         [("src/Net/Transport/PolledSocket.cs::TryReceive", Sockets)] = "takes only what has arrived",
@@ -75,7 +76,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Text/GoErrors.cs", Files)] = "the text of a fault of a file",
         [("src/Consensus/Node/PeersRecovery.cs", Files)] = "the start",
         [("src/Gossip/Node/SnapshotFile.cs", Files)] = "a timer writes; the loop only notes",
-        [("src/Net/Buffers/UnusedPages.cs::ReleaseProgram", Files)] = "a file that the kernel makes up",
+        [("src/Net/Buffers/ProgramPages.cs::Find", Files)] = "a file that the kernel makes up",
         [("src/Net/Tls/PemFiles.cs", Files)] = "the start, a reload, and a timer that looks for new certificates",
         [("src/Storage/Log/", Files)] = "the thread of the log writer, and the start",
         [("src/Storage/Snapshots/", Files)] = "the snapshot writer, one at a time",

@@ -11,31 +11,14 @@ internal sealed class HeapKeeper : IDisposable
     private readonly Lock _gate = new();
     private readonly HeapRules _rules = new();
     private readonly ITimer _timer;
-    private readonly ITimer _afterStart;
+    private ProgramPages? _program;
 
-    public HeapKeeper(TimeProvider time)
-    {
-        _timer = time.CreateTimer(static state => ((HeapKeeper)state!).Look(), this, Interval, Interval);
-        _afterStart = time.CreateTimer(static _ => ReleaseProgram(), null, StartTime, Timeout.InfiniteTimeSpan);
-    }
+    public HeapKeeper(TimeProvider time) =>
+        _timer = time.CreateTimer(static state => ((HeapKeeper)state!).Look(), this, StartTime, Interval);
 
-    public void Dispose()
-    {
-        _timer.Dispose();
-        _afterStart.Dispose();
-    }
+    public void Dispose() => _timer.Dispose();
 
-    private static void ReleaseProgram()
-    {
-        try
-        {
-            UnusedPages.ReleaseProgram();
-        }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
-        {
-            // They stay until the system wants them.
-        }
-    }
+    private static void Trim() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 
     private void Look()
     {
@@ -49,7 +32,12 @@ internal sealed class HeapKeeper : IDisposable
                     GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
                     break;
                 case HeapAction.Trim:
-                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+                    Trim();
+                    break;
+                case HeapAction.Rest:
+                    _program ??= ProgramPages.Find();
+                    Trim();
+                    _program.Release();
                     break;
             }
         }

@@ -10,6 +10,9 @@ internal enum HeapAction
 
     /// <summary>Compact the heap and give the free memory back to the system. All threads are paused meanwhile.</summary>
     Trim,
+
+    /// <summary>The same for a small heap, and unmap the pages of the program: most were needed once.</summary>
+    Rest,
 }
 
 /// <summary>
@@ -27,7 +30,17 @@ internal sealed class HeapRules
     /// <summary>For each such part in use another minute passes between collections: they cost below a hundredth of a core.</summary>
     internal const long BytesPerMinute = 512L << 20;
 
+    /// <summary>Up to this much in use, a trim takes a few milliseconds.</summary>
+    internal const long RestLiveMax = 8L << 20;
+
+    /// <summary>An agent that allocates less between two looks is at rest; it is worth a pause when so much has gathered.</summary>
+    internal const long RestBytes = 512L << 10;
+
+    /// <summary>A start allocates less unless it reads a large state.</summary>
+    internal const long StartBytes = 16L << 20;
+
     private long _allocated;
+    private long _allocatedAtRest;
     private int _fullCollections;
     private TimeSpan _sinceFull;
 
@@ -35,9 +48,16 @@ internal sealed class HeapRules
     public HeapAction Look(HeapState heap, TimeSpan elapsed)
     {
         long allocated = heap.Allocated - _allocated;
+        bool isQuiet = allocated < (_allocated == 0 ? StartBytes : RestBytes);
         _allocated = heap.Allocated;
         _sinceFull = heap.FullCollections == _fullCollections ? _sinceFull + elapsed : TimeSpan.Zero;
         _fullCollections = heap.FullCollections;
+        if (isQuiet && heap.Live <= RestLiveMax && heap.Allocated - _allocatedAtRest >= RestBytes)
+        {
+            _allocatedAtRest = heap.Allocated;
+            return HeapAction.Rest;
+        }
+
         long waste = heap.Committed - heap.Live;
         // Under load the free memory is needed soon.
         if (waste > Math.Max(WasteMin, heap.Live) && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;

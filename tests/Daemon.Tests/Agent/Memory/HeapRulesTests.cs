@@ -25,6 +25,25 @@ public sealed class HeapRulesTests
     public void Small_heap_is_left_alone() => Assert.All(Looks(200, committed: 60, live: 5), Expect(HeapAction.Nothing));
 
     [Fact]
+    public void Small_agent_rests_after_its_start_after_work_and_when_garbage_has_gathered()
+    {
+        Assert.Equal(HeapAction.Rest, Look(committed: 5, live: 2, allocated: 4));
+        Assert.Equal(HeapAction.Nothing, Look(committed: 5, live: 2));
+        Assert.Equal(HeapAction.Nothing, Look(committed: 9, live: 2, allocated: 1));
+        Assert.Equal(HeapAction.Rest, Look(committed: 9, live: 2));
+        Assert.Equal(
+            [HeapAction.Nothing, HeapAction.Nothing, HeapAction.Rest, HeapAction.Nothing],
+            Enumerable.Range(0, 4).Select(_ => Look(committed: 3, live: 2, allocated: 0.2)));
+    }
+
+    [Fact]
+    public void Agent_with_a_state_is_not_paused_to_rest()
+    {
+        Assert.Equal(HeapAction.Nothing, Look(committed: 40, live: 0, allocated: 30));
+        Assert.All(Looks(20, committed: 40, live: 30), Expect(HeapAction.Nothing));
+    }
+
+    [Fact]
     public void Heap_under_load_keeps_its_room()
     {
         _fullCollections++;
@@ -63,9 +82,9 @@ public sealed class HeapRulesTests
 
     private HeapAction[] Looks(int count, long committed, long live) => [.. Enumerable.Range(0, count).Select(_ => Look(committed, live))];
 
-    private HeapAction Look(long committed, long live, long allocated = 0)
+    private HeapAction Look(long committed, long live, double allocated = 0)
     {
-        _allocated += allocated * MiB;
+        _allocated += (long)(allocated * MiB);
         return _rules.Look(new HeapState(committed * MiB, live * MiB, _allocated, _fullCollections), s_look);
     }
 }
