@@ -8,7 +8,7 @@ public sealed class LookTests(Stage stage)
 {
     private static readonly string[] s_screens =
         ["", "dc1/services", "dc1/services/web", "dc1/services/web/instances/node-1/web-1", "dc1/nodes", "dc1/nodes/node-1", "dc1/kv/config/db/edit", "dc1/kv/create", "setting",
-         "dc1/services/web/topology", "dc1/services/web/intentions", "dc1/services/web/routing", "dc1/intentions/default:web:default:db", "dc1/intentions/create"];
+         "dc1/services/web/topology", "dc1/services/web/intentions", "dc1/services/web/routing", "dc1/intentions/default:web:default:db", "dc1/intentions/create", "dc1/nothing"];
 
     private const string IsDrawn = "document.querySelector('main h1') && !document.querySelector('.loading')";
 

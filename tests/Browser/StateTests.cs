@@ -182,8 +182,10 @@ public sealed class StateTests(Stage stage)
         await tab.Sees("1234");
         await stage.Keys(("large/deeper/needle", "x"));
         await tab.Type("Find keys", "needle");
-        await tab.Choose("Where to look", "below");
+        await tab.Click("Search everything below");
         await tab.Sees("deeper/needle");
+        await tab.Choose("Where to look", "");
+        await tab.Sees("No name matches");
     }
 
     [BrowserFact]

@@ -75,7 +75,7 @@ async function show() {
   main.replaceWith(main = main.cloneNode());
   main.className = screen;
   frame();
-  if (!screen) return render(main, notice('missing', here().names.join('/'), { title: 'There is no such page', help: 'This version does not have it.', action: h('a', { href: link(dc, 'overview') }, 'Overview') }));
+  if (!screen) return render(main, h('header', { class: 'head' }, h('h1', {}, 'Not found')), notice('missing', here().names.join('/'), { title: 'There is no such page', help: 'This version does not have it.', action: h('a', { href: link(dc, 'overview') }, 'Overview') }));
   try {
     const module = await screens[screen]();
     if (!signal.aborted) await module.show(main, { dc, signal, names, before });

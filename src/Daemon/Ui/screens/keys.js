@@ -65,6 +65,14 @@ export function show(host, { dc, signal }) {
     }
   }
 
+  function noMatch() {
+    if (scope) return empty(scope === 'values' ? 'No name or value matches' : 'No name matches', null);
+    return notice('missing', '', {
+      title: list.whole ? 'No name matches' : 'No name matches among those loaded', help: '',
+      action: h('p', {}, h('button', { onclick: () => set('in', 'below') }, 'Search everything below')),
+    });
+  }
+
   function set(name, now) {
     note(name, now);
     text = here().query.get('filter') ?? '';
@@ -119,7 +127,7 @@ export function show(host, { dc, signal }) {
     if (fault) return notice(fault.kind, fault.message, { needs: `key:list on "${folder}"` });
     if (!list.items) return notice('loading');
     const shown = select();
-    if (!shown.length && text) return scope && !found?.done ? notice('loading') : empty(list.whole || scope ? 'No name matches' : 'No name matches among those loaded', null);
+    if (!shown.length && text) return scope && !found?.done ? notice('loading') : noMatch();
     if (!shown.length) return none(dc, 'key', 'No keys here', `consul-fast kv put ${folder}name value`, folder);
     return h('row-list', {
       class: marking ? 'keys marking' : 'keys', 'aria-label': 'Keys', 'aria-multiselectable': marking ? 'true' : null, items: shown, keyOf: item => item.key, row, chosen: value.key, stamp: [draftCount(), marked.size],
