@@ -29,6 +29,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
 
     private readonly ListAnswerCache<CheckServiceNode> _all = new(memory, s_writeInstances, ReadAnswers.SameRows);
     private readonly ListAnswerCache<CheckServiceNode> _passing = new(memory, s_writeInstances, ReadAnswers.SameRows);
+    private volatile Sifted? _lastSifted;
     private readonly ListAnswerCache<HealthCheck> _inState = new(memory, s_writeChecks, ReferenceEquals);
 
     public void Map(RouteTable routes)
@@ -117,8 +118,12 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         return string.IsNullOrEmpty(text) || Coercions.TryFlag(text, out passing, out _);
     }
 
-    private static IReadOnlyList<CheckServiceNode> OnlyPassing(IReadOnlyList<CheckServiceNode> instances) =>
-        instances.All(IsPassing) ? instances : [.. instances.Where(IsPassing)];
+    /// <summary>Remembers the last: all who wait for a service come with the same list.</summary>
+    private IReadOnlyList<CheckServiceNode> OnlyPassing(IReadOnlyList<CheckServiceNode> instances)
+    {
+        if (_lastSifted is { } last && ReferenceEquals(last.All, instances)) return last.Passing;
+        return (_lastSifted = new Sifted(instances, instances.All(IsPassing) ? instances : [.. instances.Where(IsPassing)])).Passing;
+    }
 
     private static bool IsPassing(CheckServiceNode instance)
     {
@@ -129,4 +134,6 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
 
         return true;
     }
+
+    private sealed record Sifted(IReadOnlyList<CheckServiceNode> All, IReadOnlyList<CheckServiceNode> Passing);
 }
