@@ -29,7 +29,8 @@ internal sealed partial class Epoll : IDisposable
     /// <exception cref="IOException">The process has no descriptors left.</exception>
     public Epoll(int eventsMax)
     {
-        _events = new byte[eventsMax * EventSize];
+        // It is held still during each wait: among ordinary objects it would keep the memory around it from being given back.
+        _events = GC.AllocateArray<byte>(eventsMax * EventSize, pinned: true);
         _epoll = new SafeFileHandle(Checked(Create(CloseOnExec), "epoll_create1"), ownsHandle: true);
         _alarm = new SafeFileHandle(Checked(CreateEvent(0, CloseOnExec), "eventfd"), ownsHandle: true);
         Add(_alarm, 0);

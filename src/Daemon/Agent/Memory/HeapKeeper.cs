@@ -10,8 +10,8 @@ internal sealed class HeapKeeper : IDisposable
 
     private readonly Lock _gate = new();
     private readonly HeapRules _rules = new();
+    private readonly Lazy<ProgramPages> _program = new(ProgramPages.Find);
     private readonly ITimer _timer;
-    private ProgramPages? _program;
 
     public HeapKeeper(TimeProvider time) =>
         _timer = time.CreateTimer(static state => ((HeapKeeper)state!).Look(), this, StartTime, Interval);
@@ -35,9 +35,13 @@ internal sealed class HeapKeeper : IDisposable
                     Trim();
                     break;
                 case HeapAction.Rest:
-                    _program ??= ProgramPages.Find();
+                    _program.Value.Release();
+                    break;
+                case HeapAction.TrimAndRest:
+                    // Looking for them makes garbage, and collecting uses pages.
+                    ProgramPages pages = _program.Value;
                     Trim();
-                    _program.Release();
+                    pages.Release();
                     break;
             }
         }

@@ -11,8 +11,11 @@ internal enum HeapAction
     /// <summary>Compact the heap and give the free memory back to the system. All threads are paused meanwhile.</summary>
     Trim,
 
-    /// <summary>The same for a small heap, and unmap the pages of the program: most were needed once.</summary>
+    /// <summary>Unmap the pages of the program: most were needed once.</summary>
     Rest,
+
+    /// <summary>Both, for a heap so small that nobody notices the pause.</summary>
+    TrimAndRest,
 }
 
 /// <summary>
@@ -40,7 +43,7 @@ internal sealed class HeapRules
     internal const long StartBytes = 16L << 20;
 
     private long _allocated;
-    private long _allocatedAtRest;
+    private long _allocatedAtTrim;
     private int _fullCollections;
     private TimeSpan _sinceFull;
 
@@ -52,17 +55,19 @@ internal sealed class HeapRules
         _allocated = heap.Allocated;
         _sinceFull = heap.FullCollections == _fullCollections ? _sinceFull + elapsed : TimeSpan.Zero;
         _fullCollections = heap.FullCollections;
-        if (isQuiet && heap.Live <= RestLiveMax && heap.Allocated - _allocatedAtRest >= RestBytes)
-        {
-            _allocatedAtRest = heap.Allocated;
-            return HeapAction.Rest;
-        }
-
+        if (isQuiet && heap.Live <= RestLiveMax && heap.Committed <= WasteMin) return Rest(heap.Allocated);
         long waste = heap.Committed - heap.Live;
         // Under load the free memory is needed soon.
         if (waste > Math.Max(WasteMin, heap.Live) && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
         // What was deleted shows only after a collection.
         bool isDue = _sinceFull >= TimeSpan.FromMinutes(1 + (heap.Live / BytesPerMinute));
         return isDue && heap.Committed > WasteMin ? HeapAction.Collect : HeapAction.Nothing;
+    }
+
+    private HeapAction Rest(long allocated)
+    {
+        if (allocated - _allocatedAtTrim < RestBytes) return HeapAction.Rest;
+        _allocatedAtTrim = allocated;
+        return HeapAction.TrimAndRest;
     }
 }
