@@ -68,6 +68,13 @@ internal sealed record LoadOptions
     /// <summary>What the named processes use now; null when none is named.</summary>
     public ServerUse? Use() => ProcessIds.Length == 0 ? null : ServerUse.Of(ProcessIds);
 
+    /// <summary>Their resident bytes without pages of files, which come and go with the code that runs.</summary>
+    public long? PrivateMemory() => ProcessIds.Length == 0 ? null : ProcessIds.Sum(static process =>
+    {
+        long[] pages = Array.ConvertAll(File.ReadAllText($"/proc/{process}/statm").Split(' '), long.Parse);
+        return (pages[1] - pages[2]) * Environment.SystemPageSize;
+    });
+
     public static bool TryParse(string[] args, out LoadOptions options, out string error)
     {
         options = new LoadOptions();

@@ -14,7 +14,7 @@ internal static class WatchRun
         using BenchConnection writer = await HttpConnection.OpenAsync(options);
         await writer.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}", options.ValueBytes));
         ulong index = (await writer.AskAsync(Requests.Get($"/v1/kv/{Requests.Key}"))).Index;
-        long? before = options.Use()?.Memory;
+        long? before = options.PrivateMemory();
         long? asleep = null;
         var watchers = new BenchConnection[options.Connections];
         for (int i = 0; i < watchers.Length; i++) watchers[i] = await HttpConnection.OpenAsync(options);
@@ -26,7 +26,7 @@ internal static class WatchRun
             byte[] query = Requests.Get($"/v1/kv/{Requests.Key}?index={index}&wait=60s");
             foreach (BenchConnection watcher in watchers) await watcher.SendAsync(query, default);
             await Task.Delay(s_settle);
-            asleep ??= options.Use()?.Memory;
+            asleep ??= options.PrivateMemory();
             waking -= options.Use()?.Cpu;
             long begin = Stopwatch.GetTimestamp();
             await writer.AskAsync(Requests.Put($"/v1/kv/{Requests.Key}?flags={round + 1}", options.ValueBytes));

@@ -36,9 +36,8 @@ class Process(contextlib.AbstractContextManager):
             return answer.read()
 
     def cpu(self):
-        """Seconds, user and system."""
-        fields = pathlib.Path(f"/proc/{self.pid}/stat").read_text().rsplit(")", 1)[1].split()
-        return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+        """Seconds, user and system, by the kernel's clock for the process."""
+        return time.clock_gettime(~self.pid << 3 | 2)
 
     def megabytes(self, kind="VmRSS"):
         return int(pathlib.Path(f"/proc/{self.pid}/status").read_text().split(kind + ":")[1].split()[0]) * 1024 / 1e6

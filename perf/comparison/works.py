@@ -108,7 +108,7 @@ def side_by_side(measure):
 @side_by_side
 def waiting(options, program):
     with cluster(program, 1) as (server,):
-        # Ours gives memory back a second after its start, which must not count for the queries.
+        # Ours trims its heap a second after its start, which must not count for the queries.
         time.sleep(2)
         text = project("Load", "-work=watch", f"-address={server.host}:8500", "-connections=5000", "-rounds=10", f"-pid={server.pid}")
         yield "memory for each of 5 000 blocking queries, with its connection", f"{number('# bytes per connection', text) / 1000:.1f} KB"
@@ -120,8 +120,10 @@ def waiting(options, program):
                 starts.append(time.monotonic() - client.begin)
         yield "a client agent, from its start to the first answer", f"{statistics.median(starts) * 1000:.0f} ms"
         with Agent(program, f"-join={server.host}") as client:
-            time.sleep(options.seconds)
-            yield "its memory at rest; without pages of files", f"{client.megabytes():.0f} MB; {client.megabytes('RssAnon'):.0f} MB"
+            time.sleep(20)
+            sizes = [time.sleep(1) or (client.megabytes(), client.megabytes("RssAnon")) for _ in range(40)]
+            yield ("its memory at rest, the median of seconds 20 to 60; without pages of files",
+                   "; ".join(f"{statistics.median(each):.1f} MB" for each in zip(*sizes)))
 
 
 def clients(options, programs):
@@ -145,21 +147,27 @@ def page(options, program):
             {"Check": {"Verb": "set", "Check": {"Node": f"node-{n % 100}", "CheckID": f"s-{n}", "ServiceID": f"s-{n}", "Status": status}}})]
         server.call("/v1/txn", json.dumps(operations).encode())
 
-    def cost(asked, changed):
+    def cost(asked, changed, form=""):
         before = server.cpu() + client.cpu()
         for number in changed:
             register([number], "critical")
-            asked.call("/v1/internal/ui/services", headers={"Accept-Encoding": "gzip"})
-        return f"{(server.cpu() + client.cpu() - before) * 1000 / len(changed):.0f} ms"
+            asked.call("/v1/internal/ui/services" + form, headers={"Accept-Encoding": "gzip"})
+        return (server.cpu() + client.cpu() - before) * 1000 / len(changed)
 
-    with cluster(program, 1) as (server,), Agent(program, f"-join={server.host}") as client:
-        server.fill()
-        for first in range(0, 10_000, 25):
-            register(range(first, first + 25))
-        until("the client agent", lambda: client.call("/v1/kv/ready"))
-        yield "the page's list of 10 000 services: CPU for the first", cost(server, [0])
-        yield "after each change", cost(server, range(1, 21))
-        yield "the same at a client agent, with its server", cost(client, range(21, 41))
+    first = {"?summary": [], "": []}
+    for form in [*first] * 3:
+        with cluster(program, 1) as (server,), Agent(program, f"-join={server.host}") as client:
+            server.fill()
+            for start in range(0, 10_000, 25):
+                register(range(start, start + 25))
+            until("the client agent", lambda: client.call("/v1/kv/ready"))
+            first[form].append(cost(server, [0], form))
+            if len(first[""]) == 3:
+                later = cost(server, range(1, 21)), cost(client, range(21, 41))
+    yield "10 000 services: CPU for a server's first list, as the page asks for it", f"{min(first['?summary']):.0f} ms"
+    yield "its first list in full", f"{min(first['']):.0f} ms"
+    yield "in full after each change", f"{later[0]:.0f} ms"
+    yield "the same at a client agent, with its server", f"{later[1]:.0f} ms"
 
 
 def while_saving(server, pause, *measures):
