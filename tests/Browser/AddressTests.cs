@@ -63,6 +63,17 @@ public sealed class AddressTests(Stage stage)
     }
 
     [BrowserFact]
+    public async Task Mistyped_datacenter_leads_back()
+    {
+        await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
+        tab.Expected = "500";
+        await tab.GoAsync(stage.Root + "dc9");
+        await tab.Sees("This datacenter is not known here");
+        await tab.Click("Go to dc1");
+        await tab.Sees("server-1");
+    }
+
+    [BrowserFact]
     public async Task Page_works_below_the_prefix_of_a_proxy()
     {
         using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}");

@@ -184,6 +184,7 @@ public sealed class StateTests(Stage stage)
         await tab.Type("Find keys", "needle");
         await tab.Click("Search everything below");
         await tab.Sees("deeper/needle");
+        await tab.Until("document.activeElement.type === 'search'", "the focus in the field");
         await tab.Choose("Where to look", "");
         await tab.Sees("No name matches");
     }

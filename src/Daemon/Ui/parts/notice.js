@@ -1,5 +1,7 @@
 // What a screen says when it has no data to show.
 import { h } from '../core/view.js';
+import { settings } from '../core/api.js';
+import { link } from '../core/place.js';
 import { may } from '../core/rights.js';
 
 const words = {
@@ -16,6 +18,7 @@ const words = {
  * @param needs the permission that is missing when this is not permitted: "node:read"
  */
 export function notice(kind, detail, { needs, title, help, action } = {}) {
+  if (detail === 'No path to datacenter') return notice(kind, '', { title: 'This datacenter is not known here', help: 'Its name is mistyped, or none of its servers can be reached.', action: h('a', { href: link(settings.datacenter, 'overview') }, `Go to ${settings.datacenter}`) });
   const [usual, usualHelp] = words[kind] ?? words.refused;
   const denied = kind === 'denied';
   return h('section', { class: `notice ${kind}`, role: kind === 'loading' ? 'status' : null },

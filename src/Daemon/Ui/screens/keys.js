@@ -69,7 +69,7 @@ export function show(host, { dc, signal }) {
     if (scope) return empty(scope === 'values' ? 'No name or value matches' : 'No name matches', null);
     return notice('missing', '', {
       title: list.whole ? 'No name matches' : 'No name matches among those loaded', help: '',
-      action: h('p', {}, h('button', { onclick: () => set('in', 'below') }, 'Search everything below')),
+      action: h('p', {}, h('button', { onclick: () => { set('in', 'below'); host.querySelector('.search').focus(); } }, 'Search everything below')),
     });
   }
 
