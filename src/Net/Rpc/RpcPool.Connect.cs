@@ -21,7 +21,7 @@ public sealed partial class RpcPool
     private async ValueTask<Dialed> ConnectAsync(RpcServerAddress server, CancellationToken cancellation)
     {
         if (server.ProtocolVersion < ProtocolVersionMin) return new Dialed(null, RpcErrors.UnsupportedVersion(server.ProtocolVersion));
-        var key = new RpcPoolKey(server.Node, server.EndPoint);
+        RpcPoolKey key = LaneWithRoom(server, out _);
         TaskCompletionSource<Dialed>? dial;
         bool lead;
         lock (_gate)

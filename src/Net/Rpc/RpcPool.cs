@@ -7,7 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Calls methods of servers over one multiplexed connection each, kept for the next calls. Thread safe.
+/// Calls methods of servers over one multiplexed connection each, or more for thousands of calls at once, kept for the next
+/// calls. Thread safe.
 /// </summary>
 /// <remarks>
 /// A call has no time-out of its own: a peer that is dead is noticed by the connection's keep-alive. Errors are results with
@@ -78,9 +79,20 @@ public sealed partial class RpcPool : IAsyncDisposable
     internal void Remove(RpcPoolKey key, RpcPoolConnection connection) =>
         _connections.TryRemove(new KeyValuePair<RpcPoolKey, RpcPoolConnection>(key, connection));
 
-    private bool TrySend(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation) =>
-        _connections.TryGetValue(new RpcPoolKey(server.Node, server.EndPoint), out RpcPoolConnection? connection)
-        && connection.TrySend(call, cancellation);
+    private bool TrySend(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation)
+    {
+        LaneWithRoom(server, out RpcPoolConnection? connection);
+        return connection?.TrySend(call, cancellation) == true;
+    }
+
+    /// <summary>The first, so that the later ones fall idle when fewer calls wait.</summary>
+    /// <param name="connection">Null when it has none yet.</param>
+    private RpcPoolKey LaneWithRoom(RpcServerAddress server, out RpcPoolConnection? connection)
+    {
+        var key = new RpcPoolKey(server.Node, server.EndPoint, Lane: 0);
+        while (_connections.TryGetValue(key, out connection) && connection.IsFull) key = key with { Lane = key.Lane + 1 };
+        return key;
+    }
 
     private async Task SendLaterAsync(RpcServerAddress server, RpcPendingCall call, CancellationToken cancellation)
     {
@@ -88,7 +100,7 @@ public sealed partial class RpcPool : IAsyncDisposable
         {
             string? cause = null;
             // A connection that turns out to be broken is replaced once.
-            for (int attempt = 0; attempt < 2; attempt++)
+            for (int broken = 0; broken < 2;)
             {
                 Dialed dialed = await ConnectAsync(server, cancellation).ConfigureAwait(false);
                 if (dialed.Connection is null)
@@ -97,9 +109,12 @@ public sealed partial class RpcPool : IAsyncDisposable
                     return;
                 }
 
+                // Others have waited for the same dial.
+                if (dialed.Connection.IsFull) continue;
                 cause = await dialed.Connection.SendAsync(call, cancellation).ConfigureAwait(false);
                 if (cause is null) return;
                 dialed.Connection.Drop(cause);
+                broken++;
             }
 
             call.NeverSent(RpcOutcome.NotSent, RpcErrors.StartStreamPrefix + cause);

@@ -1,7 +1,8 @@
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>What makes two calls share a connection.</summary>
-internal readonly record struct RpcPoolKey(string Node, System.Net.IPEndPoint EndPoint);
+/// <param name="Lane">Counts the connections to one server, from 0.</param>
+internal readonly record struct RpcPoolKey(string Node, System.Net.IPEndPoint EndPoint, int Lane);
 
 /// <summary>
 /// One connection of the pool: its free streams, last in first out, and the number of calls that use it. Once dropped it
@@ -30,6 +31,9 @@ internal sealed class RpcPoolConnection
     public RpcPool Pool { get; }
 
     public RpcServerAddress Server { get; }
+
+    /// <summary>Whether further calls belong on another connection.</summary>
+    public bool IsFull => Volatile.Read(ref _calls) >= Pool.Settings.CallsMax;
 
     /// <summary>Free streams.</summary>
     public int IdleStreams

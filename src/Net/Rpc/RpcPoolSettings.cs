@@ -11,6 +11,12 @@ public sealed record RpcPoolSettings
     /// <summary>Free streams kept per connection: 32 on client agents, 64 on servers. Surplus ones close after their call.</summary>
     public int IdleStreamsMax { get; init; } = 32;
 
+    /// <summary>
+    /// Calls on one connection; for more another is opened. Well below <see cref="YamuxSettings.MaxStreams"/>, to which streams that are
+    /// free or closing count too.
+    /// </summary>
+    public int CallsMax { get; init; } = 8192;
+
     /// <summary>How long a connection stays without a call: 127 s on client agents, 120 s on servers. Zero keeps it for good.</summary>
     public TimeSpan IdleTime { get; init; } = TimeSpan.FromSeconds(127);
 

@@ -71,6 +71,25 @@ public sealed class RpcPoolTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Calls_beyond_what_a_connection_takes_get_further_ones()
+    {
+        var settings = new RpcPoolSettings { Datacenter = "dc1", CallsMax = 10 };
+        await using var pool = new RpcPool(_connector, settings, _timers, NullLogger.Instance);
+        var waiting = new List<Task<RpcResponse<byte[]>>>();
+        for (int calls = 1; calls <= 35; calls++)
+        {
+            waiting.Add(pool.CallAsync(s_address, _gated, []).AsTask());
+            await Eventually.TrueAsync(() => _connector.Sessions.Sum(static session => session.Callers.Count) == calls, "its stream");
+        }
+
+        Assert.Equal([5, 10, 10, 10], _connector.Sessions.Select(static session => session.Callers.Count).Order());
+        _gate.SetResult();
+        Assert.All(await Task.WhenAll(waiting).InTimeAsync(), static response => Assert.Null(response.Error));
+        Assert.Null((await pool.CallAsync(s_address, TestMethods.PingCall, default).InTimeAsync()).Error);
+        Assert.Equal(4, _connector.Dials);
+    }
+
+    [Fact]
     public async Task No_more_streams_than_the_cap_are_kept()
     {
         await PingAsync();
