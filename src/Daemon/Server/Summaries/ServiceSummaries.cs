@@ -174,8 +174,9 @@ internal static class ServiceSummaries
         {
             bool isNewNode = _counted?.Name != instance.Node.Name;
             _counted = instance.Node;
-            foreach (HealthCheck check in instance.Checks)
+            for (int i = 0; i < instance.Checks.Count; i++)
             {
+                HealthCheck check = instance.Checks[i];
                 if (!isNewNode && check.ServiceId.Length == 0) continue;
                 if (check.Status == CheckStatus.Passing) _passing++;
                 else if (check.Status == CheckStatus.Warning) _warning++;
