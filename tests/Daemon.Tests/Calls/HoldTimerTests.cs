@@ -1,0 +1,15 @@
+using Consul.Fast.Daemon.Calls;
+
+namespace Consul.Fast.Daemon.Tests.Calls;
+
+public sealed class HoldTimerTests
+{
+    [Theory]
+    [InlineData(8, 1, 500)]
+    [InlineData(8, 5000, 500)]
+    [InlineData(8, 20_000, 2000)]
+    [InlineData(8, 200_000, 4000)]
+    [InlineData(0, 20_000, 0)]
+    public void A_crowd_tries_less_often_but_within_its_hold_time(int holdSeconds, int pausing, int milliseconds) =>
+        Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), HoldTimer.LongestPause(TimeSpan.FromSeconds(holdSeconds), pausing));
+}
