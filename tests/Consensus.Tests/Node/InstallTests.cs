@@ -90,7 +90,10 @@ public class InstallTests
     [Fact]
     public async Task Heartbeats_are_answered_and_nobody_stands_while_a_snapshot_streams_in()
     {
-        await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
+        // One leader has to last for seconds, also on a machine that stalls for longer than the usual lease.
+        TimeSpan patience = TimeSpan.FromSeconds(2);
+        await using MemoryCluster cluster = new("a", "b", "c") { Timings = new(patience, patience, patience, TimeSpan.FromMilliseconds(50)) };
+        await cluster.StartAllAsync();
         (string leader, string behind) = await LeaveBehindAsync(cluster);
         ulong term = cluster[leader].Status.Term;
         TaskCompletionSource open = new();
@@ -98,7 +101,7 @@ public class InstallTests
         cluster.Network.WrapSnapshot = state => held = new HeldStream(state, 20, open.Task);
         cluster.Network.Rejoin(behind);
         await SingleServer.UntilAsync(() => held is { Reached.IsCompleted: true });
-        long later = TimeProvider.System.GetTimestamp() + (3 * TimeProvider.System.TimestampFrequency);
+        long later = TimeProvider.System.GetTimestamp() + (long)(3 * patience.TotalSeconds * TimeProvider.System.TimestampFrequency);
         // Three times as long as a follower waits for its leader.
         await SingleServer.UntilAsync(() => cluster[behind].Status.LastContact > later);
         await cluster.ProposeAsync(leader, 10, "meanwhile");
