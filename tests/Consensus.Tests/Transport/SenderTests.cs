@@ -49,8 +49,9 @@ public sealed class SenderTests : IAsyncDisposable
         PreVoteRequest question = new(3, "10.0.0.1:8300", 7, 2);
         foreach (RaftRequest request in new RaftRequest[] { question, vote, Heartbeat(3), new TimeoutNowRequest(3), question })
         {
+            int answered = _sender.Responses.Count;
             Send(request);
-            await AnswersAsync(_sender.Responses.Count + 1);
+            await AnswersAsync(answered + 1);
         }
 
         Assert.Equal(
