@@ -22,7 +22,14 @@ foreach (string argument in args)
     settings[parts[0]] = parts[1];
 }
 
-var run = new StateRun(Number("-keys", 1_000_000), Math.Max(16, Number("-value", 100)), Number("-rounds", 3));
+int valueBytes = Number("-value", 100);
+if (valueBytes < 16)
+{
+    await Console.Error.WriteLineAsync($"-value={valueBytes} is too small\n\n{Usage}");
+    return 1;
+}
+
+var run = new StateRun(Number("-keys", 1_000_000), valueBytes, Number("-rounds", 3));
 run.Fill();
 if (settings.TryGetValue("-archive", out string? file))
 {

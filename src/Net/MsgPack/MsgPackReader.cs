@@ -298,7 +298,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return Failed ? 0 : (int)count;
     }
 
-    /// <summary>With one way out: the compiler passes a span that comes from several through memory, which triples the cost.</summary>
+    /// <summary>With one way out: the compiler passes a span that comes from several through memory, which doubles the cost.</summary>
     private ReadOnlySpan<byte> ReadRaw(bool allowBin, out bool isNil)
     {
         int code = AtEnd ? -1 : _input[_position++];

@@ -20,7 +20,8 @@ internal enum HeapAction
 
 /// <summary>
 /// Decides when memory that was needed once goes back to the system. The collector runs when something is allocated: an agent
-/// whose data was deleted allocates little, and would keep its largest size for ever. Looks are evenly spaced; not thread safe.
+/// whose data was deleted allocates little, and would keep its largest size for ever. The first look follows the start, the
+/// others are evenly spaced. Not thread safe.
 /// </summary>
 internal sealed class HeapRules
 {

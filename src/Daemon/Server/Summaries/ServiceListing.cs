@@ -18,9 +18,6 @@ internal sealed class ServiceListing<T>(
     Func<T, string> nameOf,
     Action<Utf8JsonWriter, T> write)
 {
-    /// <summary>So large that the collector does not move it. Later lines share none: each could keep a block alive.</summary>
-    private const int FirstBlockBytes = 128 * 1024;
-
     private volatile Listing? _last;
 
     /// <param name="output">Gets JSON without indentation.</param>
@@ -30,12 +27,12 @@ internal sealed class ServiceListing<T>(
     {
         Listing listing = _last = _last is { } last
             ? Update(last, instances, links)
-            : new Listing([.. instances.Select(RowOf)], links, LinesOf(sum(instances, links), FirstBlockBytes));
+            : new Listing([.. instances.Select(RowOf)], links, LinesOf(sum(instances, links)));
         output.WriteByte((byte)'[');
         for (int i = 0; i < listing.Lines.Count; i++)
         {
             if (i > 0) output.WriteByte((byte)',');
-            output.Write(listing.Lines[i].Json.Span);
+            output.Write(listing.Lines[i].Json);
         }
 
         output.WriteByte((byte)']');
@@ -51,7 +48,7 @@ internal sealed class ServiceListing<T>(
         foreach (Row row in rows)
             if (hashes.Contains(row.Service) || hashes.Contains(row.Destination)) concerned.Add(row.Instance);
         // Of other services that these instances count for, only a part is here.
-        List<Line> fresh = LinesOf(sum(concerned, links).Where(item => changed.Contains(nameOf(item))), blockBytes: 0);
+        List<Line> fresh = LinesOf(sum(concerned, links).Where(item => changed.Contains(nameOf(item))));
         List<Line> kept = last.Lines.FindAll(line => !hashes.Contains(line.Hash) || !changed.Contains(line.Name));
         return new Listing(rows, links, Merge(kept, fresh));
     }
@@ -96,10 +93,8 @@ internal sealed class ServiceListing<T>(
 
     private static int HashOf(string name) => name.GetHashCode(StringComparison.Ordinal);
 
-    /// <param name="blockBytes">Lines share arrays of this size.</param>
-    private List<Line> LinesOf(IEnumerable<T> items, int blockBytes)
+    private List<Line> LinesOf(IEnumerable<T> items)
     {
-        Memory<byte> block = default;
         var lines = new List<Line>();
         var buffer = new ArrayBufferWriter<byte>();
         using var writer = new Utf8JsonWriter(buffer, JsonLayout.Compact);
@@ -107,10 +102,7 @@ internal sealed class ServiceListing<T>(
         {
             write(writer, item);
             writer.Flush();
-            if (block.Length < buffer.WrittenCount) block = GC.AllocateUninitializedArray<byte>(Math.Max(blockBytes, buffer.WrittenCount));
-            buffer.WrittenMemory.CopyTo(block);
-            lines.Add(new Line(nameOf(item), HashOf(nameOf(item)), block[..buffer.WrittenCount]));
-            block = block[buffer.WrittenCount..];
+            lines.Add(new Line(nameOf(item), HashOf(nameOf(item)), buffer.WrittenSpan.ToArray()));
             buffer.ResetWrittenCount();
             writer.Reset();
         }
@@ -137,7 +129,7 @@ internal sealed class ServiceListing<T>(
     /// <summary>An instance with the hashes of the names that it counts for, by which it is found without looking into it.</summary>
     private readonly record struct Row(CheckServiceNode Instance, int Service, int Destination);
 
-    private sealed record Line(string Name, int Hash, ReadOnlyMemory<byte> Json) : IComparable<Line>
+    private sealed record Line(string Name, int Hash, byte[] Json) : IComparable<Line>
     {
         public int CompareTo(Line? other) => string.CompareOrdinal(Name, other?.Name);
     }
