@@ -36,12 +36,13 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
 
     public Task ProcessRequestAsync(HttpExchange context)
     {
-        long start = Stopwatch.GetTimestamp();
+        long start = context.Woken?.Start ?? Stopwatch.GetTimestamp();
         try
         {
             ValueTask handled = Handle(context);
             if (!handled.IsCompletedSuccessfully) return FinishAsync(context, handled, start);
             handled.GetAwaiter().GetResult();
+            if (FellAsleep(context, start)) return Task.CompletedTask;
             ValueTask completed = context.CompleteAsync();
             if (!completed.IsCompletedSuccessfully) return FinishAsync(context, completed, start);
             completed.GetAwaiter().GetResult();
@@ -74,6 +75,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
                 await exchange.RefuseBodyAsync(refusal.Message);
             }
 
+            if (FellAsleep(exchange, start)) return;
             await exchange.CompleteAsync();
             Report(exchange, start);
         }
@@ -85,6 +87,12 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         {
             Fail(exchange, exception);
         }
+    }
+
+    private static bool FellAsleep(HttpExchange exchange, long start)
+    {
+        exchange.Sleeping?.Start = start;
+        return exchange.Sleeping is not null;
     }
 
     private ValueTask Handle(HttpExchange exchange)

@@ -163,34 +163,6 @@ internal sealed partial class HttpExchange
         return false;
     }
 
-    /// <summary>Makes a read, once more at the leader when the answer is older than the request allows.</summary>
-    public ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
-        RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
-        where TRequest : QueryRequest
-    {
-        return request.AllowStale && request.MaxStale > TimeSpan.Zero ? ReadFreshEnoughAsync() : services.CallAsync(method, request);
-
-        async ValueTask<RpcResult<TReply>> ReadFreshEnoughAsync()
-        {
-            RpcResult<TReply> result = await services.CallAsync(method, request);
-            return IsTooStale(request, result) ? await services.CallAsync(method, request) : result;
-        }
-    }
-
-    /// <summary>
-    /// Whether an answer is older than the request allows; the request then asks the leader, and has to be made once more.
-    /// </summary>
-    public bool IsTooStale<T>(QueryRequest request, in RpcResult<T> result)
-    {
-        if (request.MaxStale <= TimeSpan.Zero || !request.AllowStale) return false;
-        if (result.Error is not null || result.Meta.LastContact <= request.MaxStale) return false;
-        request.AllowStale = false;
-        request.MaxStale = default;
-        request.IsAnsweredHere = false;
-        _mode = LeaderMode;
-        return true;
-    }
-
     /// <summary>Sets the headers of a read's metadata; the default value stands for a failed read.</summary>
     public void SetMeta(QueryMeta meta, bool effectiveConsistency)
     {

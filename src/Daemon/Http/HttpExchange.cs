@@ -146,6 +146,7 @@ internal sealed partial class HttpExchange
         _target = "";
         if (_refusals is not null) _refusals.IsAnswering = false;
         ResetAnswer();
+        ResetSleep();
     }
 
     private void FindPath()

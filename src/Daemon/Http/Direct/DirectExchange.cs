@@ -10,11 +10,13 @@ using Microsoft.Net.Http.Headers;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>What handlers see of a request that is answered directly: the same as of one that went through the web server.</summary>
-internal sealed class DirectExchange(DirectSession session, DirectConnection connection, AnswerWriter output)
+/// <remarks>Serves one session at a time.</remarks>
+internal sealed class DirectExchange
     : IFeatureCollection, IHostContextContainer<HttpExchange>, IHttpRequestFeature, IHttpResponseFeature, IHttpResponseBodyFeature,
     IHttpRequestLifetimeFeature, IHttpConnectionFeature, IRequestBodyPipeFeature
 {
     private readonly AnswerHead _answer = new();
+    private DirectSession _session = null!;
     private ReadOnlySequence<byte> _bodyBytes;
     private PipeReader? _body;
     private Stream? _bodyStream;
@@ -59,27 +61,32 @@ internal sealed class DirectExchange(DirectSession session, DirectConnection con
 
     Stream IHttpResponseFeature.Body { get => Stream; set => throw Fixed(); }
 
-    public Stream Stream => _answerStream ??= output.AsStream(leaveOpen: true);
+    public Stream Stream => _answerStream ??= _session.Output.AsStream(leaveOpen: true);
 
-    public PipeWriter Writer => output;
+    public PipeWriter Writer => _session.Output;
 
-    CancellationToken IHttpRequestLifetimeFeature.RequestAborted { get => session.WatchClient(); set => throw Fixed(); }
+    CancellationToken IHttpRequestLifetimeFeature.RequestAborted { get => _session.WatchClient(); set => throw Fixed(); }
 
-    string IHttpConnectionFeature.ConnectionId { get => connection.ConnectionId; set => throw Fixed(); }
+    string IHttpConnectionFeature.ConnectionId { get => _session.Connection.ConnectionId; set => throw Fixed(); }
 
-    IPAddress? IHttpConnectionFeature.RemoteIpAddress { get => (connection.RemoteEndPoint as IPEndPoint)?.Address; set => throw Fixed(); }
+    IPAddress? IHttpConnectionFeature.RemoteIpAddress { get => Remote?.Address; set => throw Fixed(); }
 
-    IPAddress? IHttpConnectionFeature.LocalIpAddress { get => (connection.LocalEndPoint as IPEndPoint)?.Address; set => throw Fixed(); }
+    IPAddress? IHttpConnectionFeature.LocalIpAddress { get => Local?.Address; set => throw Fixed(); }
 
-    int IHttpConnectionFeature.RemotePort { get => (connection.RemoteEndPoint as IPEndPoint)?.Port ?? 0; set => throw Fixed(); }
+    int IHttpConnectionFeature.RemotePort { get => Remote?.Port ?? 0; set => throw Fixed(); }
 
-    int IHttpConnectionFeature.LocalPort { get => (connection.LocalEndPoint as IPEndPoint)?.Port ?? 0; set => throw Fixed(); }
+    int IHttpConnectionFeature.LocalPort { get => Local?.Port ?? 0; set => throw Fixed(); }
 
     object? IFeatureCollection.this[Type key] { get => key.IsInstanceOfType(this) ? this : null; set => throw Fixed(); }
 
+    private IPEndPoint? Remote => _session.Connection.RemoteEndPoint as IPEndPoint;
+
+    private IPEndPoint? Local => _session.Connection.LocalEndPoint as IPEndPoint;
+
     /// <summary>Starts with the request whose head was read last.</summary>
-    public void Begin(ReadOnlyMemory<byte> body)
+    public void Begin(DirectSession session, ReadOnlyMemory<byte> body)
     {
+        _session = session;
         _bodyBytes = body.IsEmpty ? ReadOnlySequence<byte>.Empty : new ReadOnlySequence<byte>(body);
         _answer.Reset();
         HasStarted = false;
@@ -90,6 +97,7 @@ internal sealed class DirectExchange(DirectSession session, DirectConnection con
     {
         _body = null;
         _bodyStream = null;
+        _answerStream = null;
         _bodyBytes = default;
     }
 
@@ -102,8 +110,8 @@ internal sealed class DirectExchange(DirectSession session, DirectConnection con
         if (HasStarted) return Task.CompletedTask;
         HasStarted = true;
         // The only value that handlers give it is the end of the connection.
-        if (_answer.Remove(HeaderNames.Connection)) session.Stop();
-        output.Begin(_answer, closes: !session.GoesOn);
+        if (_answer.Remove(HeaderNames.Connection)) _session.Stop();
+        _session.Output.Begin(_answer, closes: !_session.GoesOn);
         return Task.CompletedTask;
     }
 
@@ -121,7 +129,7 @@ internal sealed class DirectExchange(DirectSession session, DirectConnection con
 
     public void OnCompleted(Func<object, Task> callback, object state) => throw Fixed();
 
-    void IHttpRequestLifetimeFeature.Abort() => session.Abort();
+    void IHttpRequestLifetimeFeature.Abort() => _session.Abort();
 
     IEnumerator<KeyValuePair<Type, object>> IEnumerable<KeyValuePair<Type, object>>.GetEnumerator() =>
         Enumerable.Empty<KeyValuePair<Type, object>>().GetEnumerator();

@@ -27,7 +27,7 @@ internal sealed class DirectInput
     private byte[] Array => _large ?? _small;
 
     /// <summary>Looks whether a request begins here.</summary>
-    public HeadKind ReadHead(RequestHead head) => Count == 0 ? HeadKind.Incomplete : head.Read(Array, _start, _end);
+    public HeadKind ReadHead(RequestHead head) => head.Read(Array, _start, _end);
 
     /// <summary>The body of the request that begins here.</summary>
     public ReadOnlyMemory<byte> Body(RequestHead head) => Array.AsMemory(_start + head.Length, head.BodyLength);

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Consul.Fast.Net.Transport;
+using Microsoft.Extensions.ObjectPool;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -13,14 +14,17 @@ internal sealed class DirectSession
     /// <summary>Answers to a client that sends many requests at once leave together, up to this size.</summary>
     private const int UnsentMax = 64 * 1024;
 
+    private static readonly DefaultObjectPool<DirectExchange> s_exchanges = new(new DefaultPooledObjectPolicy<DirectExchange>());
+
     private readonly DirectConnection _connection;
     private readonly PolledSocket _polled;
     private readonly HttpApplication _application;
     private readonly int _headMax;
     private readonly DirectInput _input = new();
     private readonly AnswerWriter _output;
-    private readonly DirectExchange _exchange;
-    private readonly RequestHead _head;
+
+    /// <summary>Null before the first request, and from when one sleeps until the next.</summary>
+    private DirectExchange? _exchange;
     private volatile bool _isIdle;
     private volatile bool _isStopping;
     private volatile bool _isAborted;
@@ -33,39 +37,55 @@ internal sealed class DirectSession
         _application = application;
         _headMax = headMax;
         _output = new AnswerWriter(connection.Socket);
-        _exchange = new DirectExchange(this, connection, _output);
-        _head = _exchange.Request;
     }
+
+    public DirectConnection Connection => _connection;
+
+    public AnswerWriter Output => _output;
 
     /// <summary>What has come and is not answered.</summary>
     public ReadOnlyMemory<byte> Unread => _input.Unread;
 
     /// <summary>Whether another request may follow the present one.</summary>
-    public bool GoesOn => _head.KeepsAlive && !_isStopping;
+    public bool GoesOn => Head.KeepsAlive && !_isStopping;
+
+    private DirectExchange Exchange => _exchange ??= s_exchanges.Get();
+
+    private RequestHead Head => Exchange.Request;
 
     /// <returns>True when the connection is over; false when the next request is not plain.</returns>
     /// <exception cref="SocketException">The client broke the connection.</exception>
     public async Task<bool> AnswerAllAsync()
     {
+        SleepingCall? slept = null;
         for (int turns = 0; !_isAborted;)
         {
-            HeadKind kind = _input.ReadHead(_head);
-            if (kind == HeadKind.Plain && _head.Length > _headMax) kind = HeadKind.Special;
-            if (kind == HeadKind.Plain && _input.Count >= _head.WholeLength)
+            HeadKind kind = ReadHead();
+            if (kind == HeadKind.Plain && _input.Count >= Head.WholeLength)
             {
-                HttpExchange context = Begin();
+                HttpExchange context = Begin(slept);
                 Task answered = _application.ProcessRequestAsync(context);
                 if (!answered.IsCompletedSuccessfully) await answered;
-                End(context);
+                bool goesOn = GoesOn, hasSlept = slept is not null;
+                slept = End(context);
+                if (hasSlept || slept is not null) ReturnExchange();
+                if (slept is not null)
+                {
+                    // Answers to earlier requests do not wait for this one.
+                    await FlushAsync();
+                    await slept;
+                    continue;
+                }
+
                 if (_isAborted) return true;
-                if (GoesOn && _output.UnflushedBytes < UnsentMax) continue;
-                if (!await FlushAsync() || !GoesOn) return true;
+                if (goesOn && _output.UnflushedBytes < UnsentMax) continue;
+                if (!await FlushAsync() || !goesOn || _isStopping) return true;
                 continue;
             }
 
             if (!await FlushAsync()) return true;
             if (kind == HeadKind.Special) return false;
-            if (kind == HeadKind.Plain) _input.Reserve(_head.WholeLength);
+            if (kind == HeadKind.Plain) _input.Reserve(Head.WholeLength);
             else if (!_input.TryMakeRoomForHead()) return false;
             if (!TryBecomeIdle()) return true;
             ValueTask arrival = _polled.WaitAsync();
@@ -108,7 +128,7 @@ internal sealed class DirectSession
     }
 
     /// <summary>Fires when the client of the present request goes away. Who has sent more is there.</summary>
-    public CancellationToken WatchClient() => _input.Count > _head.WholeLength ? CancellationToken.None : _polled.Gone;
+    public CancellationToken WatchClient() => _input.Count > Head.WholeLength ? CancellationToken.None : _polled.Gone;
 
     /// <summary>Gives back all memory. Nobody uses the session after this.</summary>
     public void Release()
@@ -118,20 +138,40 @@ internal sealed class DirectSession
         _input.Release();
     }
 
-    private HttpExchange Begin()
+    private HeadKind ReadHead()
     {
-        _isIdle = false;
-        _exchange.Begin(_input.Body(_head));
-        return _application.CreateContext(_exchange);
+        if (_input.Count == 0) return HeadKind.Incomplete;
+        HeadKind kind = _input.ReadHead(Head);
+        return kind == HeadKind.Plain && Head.Length > _headMax ? HeadKind.Special : kind;
     }
 
-    private void End(HttpExchange context)
+    private HttpExchange Begin(SleepingCall? woken)
     {
+        _isIdle = false;
+        Exchange.Begin(this, _input.Body(Head));
+        HttpExchange context = _application.CreateContext(Exchange);
+        context.AllowSleep(woken);
+        return context;
+    }
+
+    /// <returns>What the request waits for, which then stays unread; null when it is answered.</returns>
+    private SleepingCall? End(HttpExchange context)
+    {
+        SleepingCall? sleeping = context.Sleeping;
         _application.DisposeContext(context, null);
-        _exchange.End();
+        Exchange.End();
+        if (sleeping is not null) return sleeping;
         _polled.ForgetListeners();
         _output.End();
-        _input.Consume(_head.WholeLength);
+        _input.Consume(Head.WholeLength);
+        return null;
+    }
+
+    /// <summary>Watches take turns with a few exchanges, which are in the processor's cache when thousands wake.</summary>
+    private void ReturnExchange()
+    {
+        s_exchanges.Return(Exchange);
+        _exchange = null;
     }
 
     /// <summary>False when no other request is to begin.</summary>

@@ -25,16 +25,22 @@ internal sealed partial class HealthEndpoint
         }
 
         ServiceView view = views!.Open(request, out bool isNew);
-        return view.State is { } state && state.Index > request.MinQueryIndex
-            ? AnswerViewAsync(exchange, request, view, state, keeps, isHit: !isNew)
-            : WaitForViewAsync(exchange, request, view, keeps);
+        if (!exchange.TryWake(request, out ValueTask<RpcResult<ServiceState>> next))
+        {
+            if (view.State is { } state && state.Index > request.MinQueryIndex)
+                return AnswerViewAsync(exchange, request, view, state, keeps, isHit: !isNew);
+            request.Cancellation = exchange.Aborted;
+            next = exchange.SleepOn(request, views.WaitAsync(view, request), HttpExchange.Asleep<ServiceState>());
+        }
+
+        return WaitForViewAsync(exchange, request, view, next, keeps);
     }
 
     private async ValueTask WaitForViewAsync(
-        HttpExchange exchange, ServiceSpecificRequest request, ServiceView view, Predicate<CheckServiceNode>? keeps)
+        HttpExchange exchange, ServiceSpecificRequest request, ServiceView view, ValueTask<RpcResult<ServiceState>> next,
+        Predicate<CheckServiceNode>? keeps)
     {
-        request.Cancellation = exchange.Aborted;
-        RpcResult<ServiceState> found = await views!.WaitAsync(view, request);
+        RpcResult<ServiceState> found = await next;
         if (found.Error is { } error) exchange.Error(error);
         else await AnswerViewAsync(exchange, request, view, found.Value, keeps, isHit: false);
     }

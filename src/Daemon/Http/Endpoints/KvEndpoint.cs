@@ -49,18 +49,14 @@ internal sealed class KvEndpoint(RpcServices services, AnswerMemory memory)
         if (query.Count > 0 && query.Has("keys")) return ListKeysAsync(exchange, request.Key);
         if (query.Count > 0 && query.Has("recurse")) return ListAsync(exchange, request);
         if (IsKeyMissing(exchange)) return default;
-        ValueTask<RpcResult<DirEntry?>> read = services.CallAsync(KvsMethods.Get, request);
-        if (!read.IsCompletedSuccessfully || request.MaxStale > TimeSpan.Zero) return AnswerEntryAsync(exchange, request, read);
+        ValueTask<RpcResult<DirEntry?>> read = exchange.ReadAsync(services, KvsMethods.Get, request);
+        if (!read.IsCompletedSuccessfully) return AnswerEntryAsync(exchange, read);
         AnswerEntry(exchange, read.Result);
         return default;
     }
 
-    private async ValueTask AnswerEntryAsync(HttpExchange exchange, KeyRequest request, ValueTask<RpcResult<DirEntry?>> read)
-    {
-        RpcResult<DirEntry?> result = await read;
-        if (exchange.IsTooStale(request, result)) result = await services.CallAsync(KvsMethods.Get, request);
-        AnswerEntry(exchange, result);
-    }
+    private static async ValueTask AnswerEntryAsync(HttpExchange exchange, ValueTask<RpcResult<DirEntry?>> read) =>
+        AnswerEntry(exchange, await read);
 
     private static void AnswerEntry(HttpExchange exchange, in RpcResult<DirEntry?> result)
     {

@@ -1,0 +1,36 @@
+using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Calls;
+
+namespace Consul.Fast.Daemon.Http;
+
+/// <summary>The call of a blocking query, kept while its exchange serves others. Awaiting it leaves the result for the handler.</summary>
+internal abstract class SleepingCall(QueryRequest request) : INotifyCompletion
+{
+    public QueryRequest Request => request;
+
+    /// <summary>Timestamp of when its HTTP request began.</summary>
+    public long Start { get; set; }
+
+    public abstract bool IsCompleted { get; }
+
+    public SleepingCall GetAwaiter() => this;
+
+    public abstract void OnCompleted(Action continuation);
+
+    public abstract void GetResult();
+}
+
+/// <inheritdoc cref="SleepingCall"/>
+internal sealed class SleepingCall<T>(QueryRequest request, ValueTask<T> call) : SleepingCall(request)
+{
+    public ValueTask<T> Call => call;
+
+    public override bool IsCompleted => call.IsCompleted;
+
+    public override void OnCompleted(Action continuation) => call.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
+
+    public override void GetResult()
+    {
+        // A call gives its result only once.
+    }
+}
