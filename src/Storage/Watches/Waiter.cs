@@ -7,10 +7,9 @@ namespace Consul.Fast.Storage.Watches;
 /// One sleeping query: its completion, its deadline and its places in the topic lists, reused for query after query.
 /// All fields but the completion source are guarded by the hub's lock.
 /// </summary>
-internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeReason>
+internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeReason>, IThreadPoolWorkItem
 {
-    // Continuations write whole answers: they must not run on the thread that applies the log.
-    private ManualResetValueTaskSourceCore<WakeReason> _completion = new() { RunContinuationsAsynchronously = true };
+    private ManualResetValueTaskSourceCore<WakeReason> _completion;
 
     public WatchHub Hub => hub;
 
@@ -30,7 +29,8 @@ internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeRe
 
     public ValueTask<WakeReason> Task => new(this, _completion.Version);
 
-    public void Complete() => _completion.SetResult(Reason);
+    /// <summary>The query goes on, on this thread.</summary>
+    public void Execute() => _completion.SetResult(Reason);
 
     public WakeReason GetResult(short token)
     {

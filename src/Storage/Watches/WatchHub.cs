@@ -103,7 +103,7 @@ public sealed class WatchHub(TimerWheel timers)
             Detach(waiter, WakeReason.TimedOut);
         }
 
-        waiter.Complete();
+        ThreadPool.UnsafeQueueUserWorkItem(waiter, preferLocal: false);
     }
 
     internal void OnCancelled(Waiter waiter)
@@ -114,7 +114,7 @@ public sealed class WatchHub(TimerWheel timers)
             Detach(waiter, WakeReason.Cancelled);
         }
 
-        waiter.Complete();
+        ThreadPool.UnsafeQueueUserWorkItem(waiter, preferLocal: false);
     }
 
     /// <summary>Takes a waiter back once its result has been read.</summary>
@@ -162,8 +162,7 @@ public sealed class WatchHub(TimerWheel timers)
 
     private static void Complete(List<Waiter>? woken)
     {
-        if (woken is null) return;
-        foreach (Waiter waiter in woken) waiter.Complete();
+        if (woken is not null) new WakeRun(woken).Start();
     }
 }
 

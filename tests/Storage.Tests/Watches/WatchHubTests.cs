@@ -1,4 +1,5 @@
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.Tests.Watches;
@@ -131,6 +132,22 @@ public sealed class WatchHubTests : IDisposable
         });
         await Task.WhenAll(tasks).WaitAsync(Deadline);
         Assert.Equal(0, _hub.Sleeping);
+    }
+
+    [Fact]
+    public async Task Woken_queries_go_on_away_from_the_publisher_and_in_batches()
+    {
+        Task<bool>[] batched = [.. Enumerable.Range(0, 1000).Select(async _ =>
+        {
+            var watches = new WatchSet();
+            watches.AddKey(WatchTable.Kv, Bytes("k"));
+            await _hub.WaitAsync(watches, _version, Long, default).ConfigureAwait(false);
+            return Thread.CurrentThread.IsThreadPoolThread && WorkBatch.TryDefer(new WorkItem(static () => { }));
+        })];
+
+        new Thread(() => Publish("k")).Start();
+
+        Assert.DoesNotContain(false, await Task.WhenAll(batched).WaitAsync(Deadline));
     }
 
     private static byte[] Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
