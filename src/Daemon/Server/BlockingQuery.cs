@@ -42,7 +42,16 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         QueryOutcome<T>? before = null;
         while (true)
         {
-            if (request.RequireConsistent && await ConfirmAsync(request) is { } unconfirmed) return RpcResult<T>.Fail(unconfirmed);
+            if (request.RequireConsistent)
+            {
+                // The gate's confirmation in its two steps: each method between would allocate for each read.
+                long asked = Stopwatch.GetTimestamp();
+                string? unconfirmed =
+                    await server.Consensus.VerifyLeaderAsync(request.Cancellation) ?? await gate.AwaitReadyAsync(request.Cancellation);
+                _confirmations.RecordSince(asked);
+                if (unconfirmed is not null) return RpcResult<T>.Fail(unconfirmed);
+            }
+
             watches?.Clear();
             ClusterState state = server.Store.Current;
             QueryOutcome<T> outcome = run(state, argument, watches);
@@ -70,9 +79,6 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             if (reason != WakeReason.Changed) return Result(outcome);
         }
     }
-
-    private ValueTask<string?> ConfirmAsync(QueryRequest request) =>
-        gate.ConfirmAsync(request.Cancellation).MeasuredAsync(_confirmations, Stopwatch.GetTimestamp());
 
     private RpcResult<T> Result<T>(in QueryOutcome<T> outcome) => outcome.Error is { } error
         ? RpcResult<T>.Fail(error, gate.Meta(outcome.Index))

@@ -39,18 +39,19 @@ internal sealed class LeaderGate(IServerContext server)
 
     /// <summary>Confirms leadership with a quorum and waits until this leader has taken over.</summary>
     /// <returns>Null when a read now is linearizable, otherwise the error text.</returns>
-    public async ValueTask<string?> ConfirmAsync(CancellationToken cancellation = default)
-    {
-        if (await server.Consensus.VerifyLeaderAsync(cancellation) is { } error) return error;
-        return server.ConsistentReadReady ? null : await AwaitReadyAsync(cancellation);
-    }
+    public async ValueTask<string?> ConfirmAsync(CancellationToken cancellation = default) =>
+        await server.Consensus.VerifyLeaderAsync(cancellation) ?? await AwaitReadyAsync(cancellation);
+
+    /// <summary>The second half of <see cref="ConfirmAsync"/>.</summary>
+    public ValueTask<string?> AwaitReadyAsync(CancellationToken cancellation) =>
+        server.ConsistentReadReady ? default : AwaitCurrentAsync(cancellation);
 
     /// <summary>
     /// Waits while this leader takes over or its state is being replaced; a server that does not lead has nothing to settle.
     /// </summary>
     /// <returns>Null when the state may be read, otherwise the error text.</returns>
     public ValueTask<string?> AwaitSettledAsync(CancellationToken cancellation) =>
-        IsLeader && !server.ConsistentReadReady ? AwaitReadyAsync(cancellation) : default;
+        IsLeader ? AwaitReadyAsync(cancellation) : default;
 
     /// <summary>Waits until a stale read may be served; a server that has just started would tell of a state long gone.</summary>
     /// <returns>Null when the state may be read, otherwise the error text.</returns>
@@ -76,7 +77,7 @@ internal sealed class LeaderGate(IServerContext server)
         return new QueryMeta(index, age > TimeSpan.Zero ? age : TimeSpan.Zero, status.LeaderAddress.Length > 0);
     }
 
-    private async ValueTask<string?> AwaitReadyAsync(CancellationToken cancellation)
+    private async ValueTask<string?> AwaitCurrentAsync(CancellationToken cancellation)
     {
         var held = new HoldTimer(server.Options.RpcHoldTimeout, server.Time);
         while (!IsCurrent)

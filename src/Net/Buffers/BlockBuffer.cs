@@ -18,7 +18,6 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
     private Segment? _spare;
     private int _spares;
     private int _firstOffset;
-    private Memory<byte> _free;
 
     /// <summary>Bytes written and not taken.</summary>
     public long Length { get; private set; }
@@ -35,22 +34,24 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         }
     }
 
+    private int Room => _last is null ? 0 : _last.Memory.Length - _last.Written;
+
     public Memory<byte> GetMemory(int sizeHint = 0)
     {
-        if (_free.Length == 0 || _free.Length < sizeHint) AddBlock(sizeHint);
-        return _free;
+        if (Room < Math.Max(sizeHint, 1)) AddBlock(sizeHint);
+        return _last!.Memory[_last.Written..];
     }
 
     public Span<byte> GetSpan(int sizeHint = 0)
     {
-        if (_free.Length == 0 || _free.Length < sizeHint) AddBlock(sizeHint);
-        return _free.Span;
+        if (Room < Math.Max(sizeHint, 1)) AddBlock(sizeHint);
+        return _last!.Memory.Span[_last.Written..];
     }
 
     public void Advance(int count)
     {
         if (count == 0) return;
-        _free = _free[count..];
+        ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)count, (uint)Room, nameof(count));
         _last!.Written += count;
         Length += count;
     }
@@ -94,7 +95,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
     {
         ArgumentNullException.ThrowIfNull(target);
         if (IsEmpty) return;
-        if (Length <= target._free.Length)
+        if (Length <= target.Room)
         {
             CopyTo(target);
             return;
@@ -103,11 +104,9 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         if (target.IsEmpty) (target._firstOffset, target._first) = (_firstOffset, _first);
         else AppendTo(target);
         target._last = _last;
-        target._free = _free;
         target.Length += Length;
         _first = null;
         _last = null;
-        _free = default;
         _firstOffset = 0;
         Length = 0;
         TakeSparesOf(target);
@@ -132,7 +131,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         while (!IsEmpty)
         {
             ReadOnlySpan<byte> head = FirstSpan.Span;
-            head.CopyTo(target._free.Span);
+            head.CopyTo(target.GetSpan(head.Length));
             target.Advance(head.Length);
             Consume(head.Length);
         }
@@ -162,7 +161,6 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         if (_last is null) _first = segment;
         else _last.Next = segment;
         _last = segment;
-        _free = segment.Memory;
     }
 
     private Segment? TakeSpare()
@@ -185,12 +183,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         Segment head = _first!;
         _first = head.Next;
         _firstOffset = 0;
-        if (_first is null)
-        {
-            _last = null;
-            _free = default;
-        }
-
+        if (_first is null) _last = null;
         head.Return();
         if (_spares == SpareMax)
         {

@@ -57,6 +57,7 @@ public struct MsgPackScanner
         MsgPackScanStatus status;
         while (true)
         {
+            if (_skip == 0 && _headLeft == 0) position = PassShortValues(piece, position, maxBytes - Length);
             if (_skip > 0)
             {
                 int step = (int)Math.Min(_skip, piece.Length - position);
@@ -98,6 +99,24 @@ public struct MsgPackScanner
         Length += position;
         used = position;
         return status;
+    }
+
+    /// <summary>Short texts, small numbers and flags, which most values are, while they are whole and within the limit.</summary>
+    private int PassShortValues(ReadOnlySpan<byte> piece, int position, long room)
+    {
+        long values = _values;
+        for (; values > 0 && position < piece.Length; values--)
+        {
+            byte code = piece[position];
+            int end = position + 1;
+            if (code is >= MsgPackCode.FixRaw and < MsgPackCode.Nil) end += code & 0x1f;
+            else if (code is not (< MsgPackCode.FixMap or MsgPackCode.Nil or MsgPackCode.False or MsgPackCode.True)) break;
+            if (end > piece.Length || end + values > room) break;
+            position = end;
+        }
+
+        _values = values;
+        return position;
     }
 
     private bool TakeHeadByte(byte value)
