@@ -17,11 +17,13 @@ internal readonly struct HoldTimer(TimeSpan hold, TimeProvider time)
 
     public bool IsOver => time.GetElapsedTime(_start) >= hold;
 
-    /// <summary>Waits before the next try. Ends early, without an exception, when it is given up.</summary>
+    /// <summary>Waits before the next try, within the hold time. Ends early, without an exception, when it is given up.</summary>
     public async ValueTask PauseAsync(CancellationToken cancellation)
     {
         TimeSpan pause = LongestPause(hold, Interlocked.Increment(ref s_pausing)) * Random.Shared.NextDouble();
-        await Task.Delay(pause, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        double left = Math.Max(0, Math.Ceiling((hold - time.GetElapsedTime(_start)).TotalMilliseconds));
+        await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(pause.TotalMilliseconds, left)), time, cancellation)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref s_pausing);
     }
 

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Tests.Server.Forwarding;
 
 namespace Consul.Fast.Daemon.Tests.Calls;
 
@@ -12,4 +13,13 @@ public sealed class HoldTimerTests
     [InlineData(0, 20_000, 0)]
     public void A_crowd_tries_less_often_but_within_its_hold_time(int holdSeconds, int pausing, int milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), HoldTimer.LongestPause(TimeSpan.FromSeconds(holdSeconds), pausing));
+
+    [Fact]
+    public async Task The_last_pause_ends_with_the_hold_time()
+    {
+        var time = new JumpingTime();
+        var held = new HoldTimer(TimeSpan.FromSeconds(7), time);
+        while (!held.IsOver) await held.PauseAsync(CancellationToken.None);
+        Assert.Equal(TimeSpan.FromSeconds(7), time.Elapsed);
+    }
 }
