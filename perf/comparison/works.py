@@ -45,9 +45,13 @@ def latency(result, share):
 
 
 def in_turn(options, *measures):
-    """Of each measure the round with the least CPU time."""
+    """The results of each round, by their ratio of CPU times: only what ran within the same seconds can be compared."""
     rounds = [[measure() for measure in measures] for _ in range(options.rounds)]
-    return [min(results, key=lambda result: result[CPU]) for results in zip(*rounds)]
+    return sorted(rounds, key=lambda results: results[0][CPU] / (results[1][CPU] if len(results) > 1 else 1))
+
+
+def middle(ordered):
+    return ordered[len(ordered) // 2]
 
 
 def requests(options, programs):
@@ -59,8 +63,10 @@ def requests(options, programs):
                 servers[0].call(KEY, bytes(512))
                 servers[0].fill()
             for work, asked, flags in works:
-                results = in_turn(options, *[lambda each=each: bench(each, options.seconds, *flags, asked=asked) for each in clusters])
-                cells = [cell for result in results for cell in (f"{result[CPU]:.1f} µs", latency(result, "P99"))]
+                rounds = in_turn(options, *[lambda each=each: bench(each, options.seconds, *flags, asked=asked) for each in clusters])
+                results = middle(rounds)
+                slow = [middle(sorted(each, key=lambda result: result["LatencyMicroseconds"]["P99"])) for each in zip(*rounds)]
+                cells = [cell for result, p99 in zip(results, slow) for cell in (f"{result[CPU]:.1f} µs", latency(p99, "P99"))]
                 yield [work, *cells, *[f"{other[CPU] / results[0][CPU]:.1f}" for other in results[1:]]]
 
 
@@ -78,7 +84,7 @@ def others(options, programs):
     yield ["work", "CPU", "beside", "its CPU", "ours to its"]
     with cluster(programs[0], 1) as servers:
         def row(work, flag, name, measure):
-            ours, its = in_turn(options, lambda: bench(servers, options.seconds, flag), measure)
+            ours, its = middle(in_turn(options, lambda: bench(servers, options.seconds, flag), measure))
             return [work, f"{ours[CPU]:.1f} µs", name, f"{its[CPU]:.1f} µs", f"{ours[CPU] / its[CPU]:.2f}"]
 
         if shutil.which("nginx"):
@@ -193,7 +199,7 @@ def snapshots(options, program):
         servers[0].call("/v1/snapshot", saved)
         yield (f"an archive of {len(saved) / 1e6:.0f} MB restored; the peak of memory",
                f"{time.monotonic() - begin:.1f} s; {servers[0].megabytes('VmHWM'):.0f} MB")
-        write = lambda: bench(servers, 2 * options.seconds, "-work=put")
+        write = lambda: bench(servers, 3 * options.seconds, "-work=put")
         alone, (saving,) = write(), while_saving(servers[0], 0, write)
         yield "55 000 writes over 64 connections, by their rate", f"{55_000 / alone['RequestsPerSecond']:.1f} s"
         yield "their p99; while that state is saved again and again", f"{latency(alone, 'P99')}; {latency(saving, 'P99')}"
