@@ -205,14 +205,21 @@ def snapshots(options, program):
         yield "their p99; while that state is saved again and again", f"{latency(alone, 'P99')}; {latency(saving, 'P99')}"
 
 
+def stolen():
+    """Seconds for which the host of a virtual machine has kept its cores from it."""
+    return int(pathlib.Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
+
+
 def pauses(options, programs):
     yield [f"{options.minutes:g} min, 130 000 keys saved every 10 s", "p99", "p99.9", "longest"]
     works = {"5 000 reads a second": ["-work=get", "-rate=5000"], "1 000 writes a second": ["-work=put", "-rate=1000"]}
     with cluster(programs[0], 1) as servers:
         servers[0].call("/v1/snapshot", archive(130_000))
+        before = stolen()
         results = while_saving(servers[0], 10, *[lambda flags=flags: bench(servers, 60 * options.minutes, *flags) for flags in works.values()])
     for work, result in zip(works, results):
         yield [work, *[latency(result, share) for share in ("P99", "P99.9", "Max")]]
+    yield [f"the machine's host kept its cores for {stolen() - before:.1f} s meanwhile"]
 
 
 SECTIONS = {"requests": requests, "others": others, "waiting": waiting, "clients": clients, "page": page,
