@@ -3,41 +3,30 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Storage.Watches;
 
-/// <summary>
-/// One sleeping query: its completion, its deadline and its places in the topic lists, reused for query after query.
-/// All fields but the completion source are guarded by the hub's lock.
-/// </summary>
+/// <summary>One sleep of a query: its completion, its deadline and its places in the topic lists, which the hub's lock guards.</summary>
 internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeReason>, IThreadPoolWorkItem
 {
     private ManualResetValueTaskSourceCore<WakeReason> _completion;
 
-    public WatchHub Hub => hub;
+    public TopicWait? LastWait { get; private set; }
 
-    public List<TopicWait> Waits { get; } = [];
-
-    /// <summary>How many of <see cref="Waits"/> are in use; the others are kept for the next wait.</summary>
-    public int WaitCount { get; set; }
-
-    public bool Sleeping { get; set; }
-
-    public WakeReason Reason { get; set; }
-
-    /// <summary>Time stamp of the deadline: distinguishes a late timer of an earlier wait from this wait's own.</summary>
-    public long Deadline { get; set; }
+    /// <summary>Null while it sleeps.</summary>
+    public WakeReason? Reason { get; set; }
 
     public CancellationTokenRegistration Cancellation { get; set; }
 
     public ValueTask<WakeReason> Task => new(this, _completion.Version);
 
+    public void End(WakeReason reason) => hub.End(this, reason);
+
     /// <summary>The query goes on, on this thread.</summary>
-    public void Execute() => _completion.SetResult(Reason);
+    public void Execute() => _completion.SetResult(Reason!.Value);
 
     public WakeReason GetResult(short token)
     {
-        WakeReason reason = _completion.GetResult(token);
-        _completion.Reset();
-        hub.Release(this);
-        return reason;
+        hub.CancelDeadline(this);
+        Cancellation.Unregister();
+        return _completion.GetResult(token);
     }
 
     public ValueTaskSourceStatus GetStatus(short token) => _completion.GetStatus(token);
@@ -45,19 +34,18 @@ internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeRe
     public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _completion.OnCompleted(continuation, state, token, flags);
 
-    protected override void OnTimer() => hub.OnDeadline(this);
+    public TopicWait NextWait() => LastWait = new TopicWait(this, LastWait);
 
-    public TopicWait NextWait()
-    {
-        if (WaitCount == Waits.Count) Waits.Add(new TopicWait(this));
-        return Waits[WaitCount++];
-    }
+    protected override void OnTimer() => End(WakeReason.TimedOut);
 }
 
 /// <summary>A waiter's place in the list of one topic.</summary>
-internal sealed class TopicWait(Waiter waiter)
+internal sealed class TopicWait(Waiter waiter, TopicWait? earlier)
 {
     public Waiter Waiter { get; } = waiter;
+
+    /// <summary>Its place in another list.</summary>
+    public TopicWait? Earlier { get; } = earlier;
 
     public TopicList? List { get; set; }
 

@@ -20,16 +20,13 @@ internal sealed class WakeRun(List<Waiter> woken) : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute()
     {
+        int size = Math.Clamp(woken.Count / Environment.ProcessorCount, 1, BatchMax);
+        int end = Interlocked.Add(ref _taken, size);
         using (WorkBatch.Begin())
         {
-            for (int i = 0; i < BatchMax; i++)
-            {
-                int next = Interlocked.Increment(ref _taken) - 1;
-                if (next >= woken.Count) return;
-                woken[next].Execute();
-            }
+            for (int i = end - size; i < Math.Min(end, woken.Count); i++) woken[i].Execute();
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (end < woken.Count) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
     }
 }

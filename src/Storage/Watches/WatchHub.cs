@@ -8,14 +8,10 @@ namespace Consul.Fast.Storage.Watches;
 /// </summary>
 public sealed class WatchHub(TimerWheel timers)
 {
-    /// <summary>Waiters kept for reuse; beyond a burst of this size the collector gets them back.</summary>
-    private const int PooledWaiters = 4096;
-
     private static readonly int TableCount = Enum.GetValues<WatchTable>().Length;
 
     private readonly Lock _gate = new();
     private readonly TopicIndex[] _tables = [.. Enumerable.Range(0, TableCount).Select(static _ => new TopicIndex())];
-    private readonly Stack<Waiter> _pool = new();
     private readonly List<TopicList> _matches = [];
     private int _sleeping;
     private ulong _publishedVersion;
@@ -31,24 +27,17 @@ public sealed class WatchHub(TimerWheel timers)
     public ValueTask<WakeReason> WaitAsync(WatchSet watches, ulong seenVersion, TimeSpan timeout, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(watches);
-        Waiter waiter;
-        ValueTask<WakeReason> task;
+        var waiter = new Waiter(this);
         lock (_gate)
         {
             if (_publishedVersion > seenVersion) return ValueTask.FromResult(WakeReason.Changed);
-            if (!_pool.TryPop(out waiter!)) waiter = new Waiter(this);
-            foreach (WatchTopic topic in watches.Topics) _tables[(int)topic.Table].Subscribe(topic, waiter);
-            waiter.Sleeping = true;
-            waiter.Deadline = timers.Time.GetTimestamp() + (long)(timeout.TotalSeconds * timers.Time.TimestampFrequency);
+            for (int i = 0; i < watches.Topics.Count; i++) _tables[(int)watches.Topics[i].Table].Subscribe(watches.Topics[i], waiter);
             _sleeping++;
-            task = waiter.Task;
-            timers.Schedule(waiter, timeout);
-            // Registered under the lock so that the waiter cannot be woken and reused before the registration is stored;
-            // a token that is cancelled already calls back on this thread, which may enter the lock again.
-            waiter.Cancellation = cancellation.UnsafeRegister(static state => ((Waiter)state!).Hub.OnCancelled((Waiter)state), waiter);
         }
 
-        return task;
+        timers.Schedule(waiter, timeout);
+        waiter.Cancellation = cancellation.UnsafeRegister(static waiter => ((Waiter)waiter!).End(WakeReason.Cancelled), waiter);
+        return waiter.Task;
     }
 
     /// <summary>
@@ -94,41 +83,19 @@ public sealed class WatchHub(TimerWheel timers)
         Complete(woken);
     }
 
-    internal void OnDeadline(Waiter waiter)
+    /// <summary>Wakes one waiter, unless it is awake.</summary>
+    internal void End(Waiter waiter, WakeReason reason)
     {
         lock (_gate)
         {
-            // The wheel's late call for an earlier wait of a reused waiter must not end the present one.
-            if (!waiter.Sleeping || timers.Time.GetTimestamp() < waiter.Deadline) return;
-            Detach(waiter, WakeReason.TimedOut);
+            if (waiter.Reason is not null) return;
+            Detach(waiter, reason);
         }
 
         ThreadPool.UnsafeQueueUserWorkItem(waiter, preferLocal: false);
     }
 
-    internal void OnCancelled(Waiter waiter)
-    {
-        lock (_gate)
-        {
-            if (!waiter.Sleeping) return;
-            Detach(waiter, WakeReason.Cancelled);
-        }
-
-        ThreadPool.UnsafeQueueUserWorkItem(waiter, preferLocal: false);
-    }
-
-    /// <summary>Takes a waiter back once its result has been read.</summary>
-    internal void Release(Waiter waiter)
-    {
-        timers.Cancel(waiter);
-        // Waits for a callback that is running, so that it cannot reach the waiter's next wait.
-        waiter.Cancellation.Dispose();
-        waiter.Cancellation = default;
-        lock (_gate)
-        {
-            if (_pool.Count < PooledWaiters) _pool.Push(waiter);
-        }
-    }
+    internal void CancelDeadline(Waiter waiter) => timers.Cancel(waiter);
 
     private List<Waiter>? WakeAll(WakeReason reason)
     {
@@ -153,11 +120,9 @@ public sealed class WatchHub(TimerWheel timers)
 
     private void Detach(Waiter waiter, WakeReason reason)
     {
-        waiter.Sleeping = false;
         waiter.Reason = reason;
         _sleeping--;
-        for (int i = 0; i < waiter.WaitCount; i++) waiter.Waits[i].Unsubscribe();
-        waiter.WaitCount = 0;
+        for (TopicWait? wait = waiter.LastWait; wait is not null; wait = wait.Earlier) wait.Unsubscribe();
     }
 
     private static void Complete(List<Waiter>? woken)

@@ -101,7 +101,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task Waiters_are_reused_through_many_concurrent_rounds_without_a_lost_wake()
+    public async Task Many_concurrent_rounds_lose_no_wake()
     {
         const int Rounds = 2000;
         const int Watchers = 8;

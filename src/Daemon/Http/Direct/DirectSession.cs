@@ -1,7 +1,6 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Consul.Fast.Net.Transport;
-using Microsoft.Extensions.ObjectPool;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -14,7 +13,9 @@ internal sealed class DirectSession
     /// <summary>Answers to a client that sends many requests at once leave together, up to this size.</summary>
     private const int UnsentMax = 64 * 1024;
 
-    private static readonly DefaultObjectPool<DirectExchange> s_exchanges = new(new DefaultPooledObjectPolicy<DirectExchange>());
+    /// <summary>Watches take turns with one exchange for each thread, which is in its core's cache when thousands wake.</summary>
+    [ThreadStatic]
+    private static DirectExchange? _spare;
 
     private readonly DirectConnection _connection;
     private readonly PolledSocket _polled;
@@ -49,7 +50,7 @@ internal sealed class DirectSession
     /// <summary>Whether another request may follow the present one.</summary>
     public bool GoesOn => Head.KeepsAlive && !_isStopping;
 
-    private DirectExchange Exchange => _exchange ??= s_exchanges.Get();
+    private DirectExchange Exchange => _exchange ??= Interlocked.Exchange(ref _spare, null) ?? new DirectExchange();
 
     private RequestHead Head => Exchange.Request;
 
@@ -68,7 +69,7 @@ internal sealed class DirectSession
                 if (!answered.IsCompletedSuccessfully) await answered;
                 bool goesOn = GoesOn, hasSlept = slept is not null;
                 slept = End(context);
-                if (hasSlept || slept is not null) ReturnExchange();
+                if (hasSlept || slept is not null) (_spare, _exchange) = (_exchange, null);
                 if (slept is not null)
                 {
                     // Answers to earlier requests do not wait for this one.
@@ -165,13 +166,6 @@ internal sealed class DirectSession
         _output.End();
         _input.Consume(Head.WholeLength);
         return null;
-    }
-
-    /// <summary>Watches take turns with a few exchanges, which are in the processor's cache when thousands wake.</summary>
-    private void ReturnExchange()
-    {
-        s_exchanges.Return(Exchange);
-        _exchange = null;
     }
 
     /// <summary>False when no other request is to begin.</summary>
