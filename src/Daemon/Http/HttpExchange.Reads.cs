@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Calls;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <content>Reads, of the servers or of the agent's cache. They may <see cref="SleepOn">sleep</see>.</content>
+/// <content>Reads, of the servers or of the agent's cache. They may sleep.</content>
 internal sealed partial class HttpExchange
 {
     /// <summary>Makes a read, once more at the leader when the answer is older than the request allows.</summary>
@@ -31,7 +31,7 @@ internal sealed partial class HttpExchange
     {
         if (request.MinQueryIndex == 0) return services.CallAsync(method, request);
         if (TryWake(request, out ValueTask<RpcResult<TReply>> woken)) return woken;
-        return SleepOn(request, services.CallAsync(method, request), Asleep<TReply>());
+        return SleepOn(request, services.CallAsync(method, request));
     }
 
     private async ValueTask<RpcResult<TReply>> ReadFreshEnoughAsync<TRequest, TReply>(

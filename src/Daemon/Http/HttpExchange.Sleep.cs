@@ -6,7 +6,8 @@ namespace Consul.Fast.Daemon.Http;
 /// <content>
 /// Blocking queries that hold no exchange while they wait. Their handler runs twice: the first time its call is taken from it, it
 /// is told of a failure, and its answer is dropped; the second time, when the call has ended, it gets the result in place of a new call.
-/// So a handler must change nothing before its first blocking call.
+/// So a handler must change nothing before its first blocking call; and what it answers must not depend on who asks (<see
+/// cref="Direct.SharedAnswer"/>).
 /// </content>
 internal sealed partial class HttpExchange
 {
@@ -17,9 +18,6 @@ internal sealed partial class HttpExchange
 
     /// <summary>The call that the connection has to wait for, after the handler's first run.</summary>
     internal SleepingCall? Sleeping { get; private set; }
-
-    /// <summary>What a handler gets in its first run.</summary>
-    public static RpcResult<T> Asleep<T>() => RpcResult<T>.Fail("asleep");
 
     /// <summary>The result of the first run's call, in the second.</summary>
     public bool TryWake<T>(QueryRequest request, out ValueTask<T> call)
@@ -32,21 +30,29 @@ internal sealed partial class HttpExchange
         return true;
     }
 
-    /// <summary>The call itself, or <paramref name="asleep"/> when the connection waits for it instead of the handler.</summary>
-    public ValueTask<T> SleepOn<T>(QueryRequest request, ValueTask<T> call, T asleep)
-    {
-        bool sleeps = _maySleep && request.MinQueryIndex > 0 && !call.IsCompleted && HttpMethods.IsGet(Method);
-        _maySleep = false;
-        if (!sleeps) return call;
-        Sleeping = new SleepingCall<T>(request, call);
-        // The call goes on with them.
-        (_keyRequest, _argumentBytes) = (null, null);
-        return new ValueTask<T>(asleep);
-    }
+    /// <summary>The call itself, or a failure when the connection waits for it instead of the handler.</summary>
+    public ValueTask<RpcResult<T>> SleepOn<T>(QueryRequest request, ValueTask<RpcResult<T>> call) => SleepOn(
+        request,
+        call,
+        Asleep<T>(),
+        static (one, other) => ReferenceEquals(one.Value, other.Value) && one.Meta == other.Meta && one.Error == other.Error);
 
     /// <summary>For a connection that can begin the request again.</summary>
     /// <param name="woken">Null in the first run.</param>
     internal void AllowSleep(SleepingCall? woken) => (_maySleep, Woken) = (woken is null, woken);
+
+    private static RpcResult<T> Asleep<T>() => RpcResult<T>.Fail("asleep");
+
+    private ValueTask<T> SleepOn<T>(QueryRequest request, ValueTask<T> call, T asleep, Func<T, T, bool>? isSame = null)
+    {
+        bool sleeps = _maySleep && request.MinQueryIndex > 0 && !call.IsCompleted && HttpMethods.IsGet(Method);
+        _maySleep = false;
+        if (!sleeps) return call;
+        Sleeping = new SleepingCall<T>(request, call, isSame);
+        // The call goes on with them.
+        (_keyRequest, _argumentBytes) = (null, null);
+        return new ValueTask<T>(asleep);
+    }
 
     private void ResetSleep() => (_maySleep, Woken, Sleeping) = (false, null, null);
 }

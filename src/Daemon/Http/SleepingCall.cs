@@ -18,10 +18,14 @@ internal abstract class SleepingCall(QueryRequest request) : INotifyCompletion
     public abstract void OnCompleted(Action continuation);
 
     public abstract void GetResult();
+
+    /// <summary>Whether both have ended with the same.</summary>
+    public abstract bool HasResultOf(SleepingCall other);
 }
 
 /// <inheritdoc cref="SleepingCall"/>
-internal sealed class SleepingCall<T>(QueryRequest request, ValueTask<T> call) : SleepingCall(request)
+/// <param name="isSame">Null where results are not compared.</param>
+internal sealed class SleepingCall<T>(QueryRequest request, ValueTask<T> call, Func<T, T, bool>? isSame) : SleepingCall(request)
 {
     public ValueTask<T> Call => call;
 
@@ -31,6 +35,10 @@ internal sealed class SleepingCall<T>(QueryRequest request, ValueTask<T> call) :
 
     public override void GetResult()
     {
-        // A call gives its result only once.
+        // A call gives its result only once; an exception is for the handler.
+        if (call.IsCompletedSuccessfully) call = new ValueTask<T>(call.Result);
     }
+
+    public override bool HasResultOf(SleepingCall other) => isSame is not null && call.IsCompletedSuccessfully
+        && other is SleepingCall<T> { Call: { IsCompletedSuccessfully: true } its } && isSame(call.Result, its.Result);
 }

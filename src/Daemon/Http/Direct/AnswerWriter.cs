@@ -29,6 +29,9 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     private byte[] _array = [];
     private int _length;
 
+    // Where the last answer begins; -1 once a part of it is sent.
+    private int _answer = -1;
+
     // Of a body without a declared length: where the present piece begins, or -1.
     private int _piece = -1;
     private bool _isInPieces;
@@ -40,10 +43,14 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
 
     public override long UnflushedBytes => _length;
 
+    /// <summary>Empty unless all of it is unsent.</summary>
+    public ReadOnlySpan<byte> LastAnswer => _answer < 0 ? default : _array.AsSpan(_answer.._length);
+
     /// <summary>Begins an answer with its head.</summary>
     public void Begin(AnswerHead head, bool closes)
     {
         Reserve(head.SizeMax());
+        _answer = _length;
         _length += head.Write(_array.AsSpan(_length), closes);
         _isInPieces = head.ContentLength is null;
     }
@@ -70,6 +77,13 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
         _length -= gathered;
         if (_length == 0) Release();
         return body[(sent - gathered)..];
+    }
+
+    /// <summary>Adds a whole answer.</summary>
+    public void Repeat(ReadOnlySpan<byte> answer)
+    {
+        answer.CopyTo(GetSpan(answer.Length));
+        Advance(answer.Length);
     }
 
     public override void Advance(int bytes)
@@ -116,6 +130,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     private bool TrySend(ArraySegment<byte> more, out int sent)
     {
         sent = 0;
+        _answer = -1;
         try
         {
             SocketError error;
@@ -200,6 +215,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     {
         _length = 0;
         _piece = -1;
+        _answer = -1;
         if (_array.Length == 0) return;
         ArrayPool<byte>.Shared.Return(_array);
         _array = [];

@@ -67,14 +67,14 @@ internal sealed class DirectSession
                 HttpExchange context = Begin(slept);
                 Task answered = _application.ProcessRequestAsync(context);
                 if (!answered.IsCompletedSuccessfully) await answered;
-                bool goesOn = GoesOn, hasSlept = slept is not null;
-                slept = End(context);
-                if (hasSlept || slept is not null) (_spare, _exchange) = (_exchange, null);
+                bool goesOn = GoesOn;
+                slept = End(context, slept);
                 if (slept is not null)
                 {
                     // Answers to earlier requests do not wait for this one.
                     await FlushAsync();
                     await slept;
+                    if (TryShareAnswer(slept)) slept = null;
                     continue;
                 }
 
@@ -156,16 +156,36 @@ internal sealed class DirectSession
     }
 
     /// <returns>What the request waits for, which then stays unread; null when it is answered.</returns>
-    private SleepingCall? End(HttpExchange context)
+    private SleepingCall? End(HttpExchange context, SleepingCall? woken)
     {
         SleepingCall? sleeping = context.Sleeping;
+        if (sleeping is null)
+        {
+            _output.End();
+            if (woken is not null && GoesOn && !_isAborted && context is { ErrorText: null, Woken: null, Route: { } route })
+                SharedAnswer.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastAnswer);
+        }
+
         _application.DisposeContext(context, null);
         Exchange.End();
-        if (sleeping is not null) return sleeping;
+        if (sleeping is null) Consume(Head.WholeLength);
+        if ((sleeping ?? woken) is not null) (_spare, _exchange) = (_exchange, null);
+        return sleeping;
+    }
+
+    private bool TryShareAnswer(SleepingCall woken)
+    {
+        if (_isStopping || SharedAnswer.Find(woken, _input.Unread.Span) is not { } shared) return false;
+        if (!_application.TryReportShared(shared.Route, woken.Start)) return false;
+        _output.Repeat(shared.Bytes);
+        Consume(shared.RequestLength);
+        return true;
+    }
+
+    private void Consume(int requestLength)
+    {
         _polled.ForgetListeners();
-        _output.End();
-        _input.Consume(Head.WholeLength);
-        return null;
+        _input.Consume(requestLength);
     }
 
     /// <summary>False when no other request is to begin.</summary>

@@ -30,7 +30,7 @@ internal sealed partial class HealthEndpoint
             if (view.State is { } state && state.Index > request.MinQueryIndex)
                 return AnswerViewAsync(exchange, request, view, state, keeps, isHit: !isNew);
             request.Cancellation = exchange.Aborted;
-            next = exchange.SleepOn(request, views.WaitAsync(view, request), HttpExchange.Asleep<ServiceState>());
+            next = exchange.SleepOn(request, views.WaitAsync(view, request));
         }
 
         return WaitForViewAsync(exchange, request, view, next, keeps);
