@@ -21,6 +21,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::TakeLookUp", Waits)] = "complete, as was asked before",
         [("src/Daemon/Checks/ScriptLauncher.cs", Waits)] = "threads of its own, which start the commands, and whoever ends them",
         [("src/Daemon/Http/SharedBytes.cs::Ready", Waits)] = "complete, as was asked before",
+        [("src/Daemon/Http/SleepingCall.cs", Waits)] = "complete, as was asked before",
         [("src/Daemon/Http/Endpoints/KvEndpoint.cs::Get", Waits)] = "complete, as was asked before",
         [("src/Daemon/Http/HttpApplication.cs::ProcessRequestAsync", Waits)] = "complete, as was asked before",
         [("src/Daemon/Dns/Responder.cs::Look", Waits)] = "complete, as was asked before",

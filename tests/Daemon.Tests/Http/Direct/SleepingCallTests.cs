@@ -2,11 +2,13 @@ using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Text;
 using System.Threading.Channels;
+using System.Threading.Tasks.Sources;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Http.Direct;
@@ -17,7 +19,7 @@ public sealed class SleepingCallTests
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
 
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
-    private readonly ConcurrentDictionary<HttpExchange, bool> _exchanges = new();
+    private readonly ConcurrentQueue<HttpExchange> _runs = new();
 
     [Fact]
     public async Task Watches_share_their_exchanges_and_each_gets_the_result_of_its_one_call()
@@ -25,7 +27,7 @@ public sealed class SleepingCallTests
         await using HttpTestServer server = await StartAsync();
         List<(Socket Client, Call Call)> watches = [];
         for (int i = 0; i < 200; i++) watches.Add((await SendAsync(server, Get($"key-{i}?index=1", Close)), await NextCallAsync()));
-        Assert.InRange(_exchanges.Count, 1, watches.Count / 2);
+        Assert.InRange(_runs.Distinct().Count(), 1, watches.Count / 2);
 
         foreach ((_, Call call) in watches) call.Answer();
 
@@ -54,13 +56,44 @@ public sealed class SleepingCallTests
         Assert.Equal(error ?? "7", error is null ? answer.Header("X-Consul-Index") : answer.Body);
     }
 
+    [Theory]
+    [InlineData("", "same", 7ul, true)]
+    [InlineData("", "other", 7ul, false)]
+    [InlineData("", "same", 8ul, false)]
+    [InlineData("X-Consul-Token: another\r\n", "same", 7ul, false)]
+    public async Task Watch_gets_the_answer_of_the_one_before_only_with_the_same_request_and_result(
+        string header, string value, ulong index, bool isShared)
+    {
+        await using HttpTestServer server = await StartAsync();
+        (Socket first, Call firstCall) = await FallAsleepAsync(server, "");
+        (Socket second, Call secondCall) = await FallAsleepAsync(server, header);
+        DirEntry entry = Entry("same");
+        int runs = _runs.Count;
+
+        await Task.Run(() =>
+        {
+            using WorkBatch batch = WorkBatch.Begin();
+            firstCall.Result.SetResult(RpcResult<DirEntry?>.Ok(entry, new QueryMeta(7, TimeSpan.Zero, true)));
+            secondCall.Result.SetResult(RpcResult<DirEntry?>.Ok(value == "same" ? entry : Entry(value), new QueryMeta(index, TimeSpan.Zero, true)));
+        });
+
+        Assert.Equal("same", (await ReceiveAsync(first)).Body);
+        Assert.Equal(value, (await ReceiveAsync(second)).Body);
+        Assert.Equal(isShared ? 1 : 2, _runs.Count - runs);
+        await second.SendAsync(Encoding.ASCII.GetBytes(Get("next?raw")));
+        Assert.Equal("next", (await ReceiveAsync(second)).Body);
+        first.Dispose();
+        second.Dispose();
+
+        static DirEntry Entry(string value) => new() { Key = "a"u8.ToArray(), Value = Encoding.ASCII.GetBytes(value), ModifyIndex = 7 };
+    }
+
     [Fact]
     public async Task Requests_before_a_watch_are_answered_at_once_and_those_behind_it_after_it()
     {
         await using HttpTestServer server = await StartAsync();
         using Socket client = await SendAsync(server, Get("before?raw") + Get("watch?raw&index=1") + Get("behind?raw", Close));
-        byte[] first = new byte[2000];
-        Assert.EndsWith("before", Encoding.ASCII.GetString(first, 0, await client.ReceiveAsync(first).WaitAsync(s_deadline)), StringComparison.Ordinal);
+        Assert.Equal("before", (await ReceiveAsync(client)).Body);
 
         (await NextCallAsync()).Answer();
 
@@ -101,6 +134,21 @@ public sealed class SleepingCallTests
         return client;
     }
 
+    private static async Task<RawAnswer> ReceiveAsync(Socket client)
+    {
+        byte[] bytes = new byte[2000];
+        return RawAnswer.Parse(bytes[..await client.ReceiveAsync(bytes).WaitAsync(s_deadline)]);
+    }
+
+    /// <summary>Returns when the connection awaits its call, which then goes on where the call is completed.</summary>
+    private async Task<(Socket Client, Call Call)> FallAsleepAsync(HttpTestServer server, string header)
+    {
+        Socket client = await SendAsync(server, Get("a?raw&index=1", header));
+        Call call = await NextCallAsync();
+        await call.Result.Awaited.WaitAsync(s_deadline);
+        return (client, call);
+    }
+
     private Task<Call> NextCallAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(s_deadline);
 
     private Task<HttpTestServer> StartAsync() => HttpTestServer.StartAsync(routes =>
@@ -109,20 +157,48 @@ public sealed class SleepingCallTests
         new KvEndpoint(new MethodTable().Serve(KvsMethods.Get, ReadAsync).AsServices()).Map(keys);
         routes.Add("/v1/kv/", "GET", exchange =>
         {
-            _exchanges[exchange] = true;
+            _runs.Enqueue(exchange);
             return keys.Routes[0].Handler(exchange);
         });
     });
 
     private ValueTask<RpcResult<DirEntry?>> ReadAsync(KeyRequest request)
     {
-        var call = new Call(request, new TaskCompletionSource<RpcResult<DirEntry?>>());
+        var call = new Call(request, new Completion());
         if (request.MinQueryIndex == 0) call.Answer();
         else _calls.Writer.TryWrite(call);
-        return new ValueTask<RpcResult<DirEntry?>>(call.Result.Task);
+        return new ValueTask<RpcResult<DirEntry?>>(call.Result, 0);
     }
 
-    private sealed record Call(KeyRequest Request, TaskCompletionSource<RpcResult<DirEntry?>> Result)
+    /// <summary>Gives its result once, as the calls of the product do.</summary>
+    private sealed class Completion : IValueTaskSource<RpcResult<DirEntry?>>
+    {
+        private readonly TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private ManualResetValueTaskSourceCore<RpcResult<DirEntry?>> _core;
+
+        public Task Awaited => _awaited.Task;
+
+        public void SetResult(RpcResult<DirEntry?> result) => _core.SetResult(result);
+
+        public void SetException(Exception exception) => _core.SetException(exception);
+
+        public RpcResult<DirEntry?> GetResult(short token)
+        {
+            RpcResult<DirEntry?> result = _core.GetResult(token);
+            _core.Reset();
+            return result;
+        }
+
+        public ValueTaskSourceStatus GetStatus(short token) => _core.GetStatus(token);
+
+        public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+        {
+            _core.OnCompleted(continuation, state, token, flags);
+            _awaited.SetResult();
+        }
+    }
+
+    private sealed record Call(KeyRequest Request, Completion Result)
     {
         /// <summary>With the key as its value, as the request names it now.</summary>
         public void Answer(string? error = null) => Result.SetResult(error is null
