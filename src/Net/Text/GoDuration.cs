@@ -81,7 +81,8 @@ public static class GoDuration
 
     public static string Format(TimeSpan duration) => Format(ToNanoseconds(duration));
 
-    public static TimeSpan ToTimeSpan(long nanoseconds) => new(nanoseconds / 100);
+    /// <summary>Never zero for a positive one: zero mostly means a default, or no limit.</summary>
+    public static TimeSpan ToTimeSpan(long nanoseconds) => new(nanoseconds is > 0 and < 100 ? 1 : nanoseconds / 100);
 
     public static long ToNanoseconds(TimeSpan duration) => duration.Ticks > long.MaxValue / 100 ? long.MaxValue : duration.Ticks * 100;
 

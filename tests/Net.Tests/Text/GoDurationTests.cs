@@ -5,6 +5,15 @@ namespace Consul.Fast.Net.Tests.Text;
 public sealed class GoDurationTests
 {
     [Theory]
+    [InlineData(0, 0)]
+    [InlineData(1, 1)]
+    [InlineData(99, 1)]
+    [InlineData(250, 2)]
+    [InlineData(-250, -2)]
+    public void A_duration_below_a_tick_does_not_become_none(long nanoseconds, long ticks) =>
+        Assert.Equal(ticks, GoDuration.ToTimeSpan(nanoseconds).Ticks);
+
+    [Theory]
     [InlineData("1h0m0s", 3600)]
     [InlineData("1.5s", 1.5)]
     [InlineData("90m", 5400)]
