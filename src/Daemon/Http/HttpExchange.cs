@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// One request and its answer. Reused for all requests of a connection and valid only while its handler runs; one thread
+/// One request and its answer. Reused for later requests, also of other connections, and valid only while its handler runs; one thread
 /// at a time. Everything that a plain request does not need is made on demand.
 /// </summary>
 internal sealed partial class HttpExchange
