@@ -162,8 +162,9 @@ internal sealed partial class RaftCore
     public void OnWriteFailed(TimeSpan now, int generation)
     {
         if (generation != _log.Generation) return;
-        bool hasPeers = _peers.Count > 0;
         _log.Rewind();
+        // The removal of the last peer may be among what is gone.
+        bool hasPeers = _peers.Count > 0 || Latest.Configuration.Servers.Any(server => server.Id != _settings.ServerId);
         FailGates(_stateGates);
         FailGates(_entryGates);
         OnConfigurationChanged();
