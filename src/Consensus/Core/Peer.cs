@@ -62,9 +62,6 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
 
     public int HeartbeatFailures { get; set; }
 
-    /// <summary>Newest verify round that went out with a heartbeat.</summary>
-    public ulong SentRound { get; set; }
-
     /// <summary>Newest verify round this peer confirmed.</summary>
     public ulong ConfirmedRound { get; set; }
 

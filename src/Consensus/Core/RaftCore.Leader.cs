@@ -64,6 +64,7 @@ internal sealed partial class RaftCore
         index = AppendOwn(now, EntryType.Configuration, ConfigurationCodec.Encode(next), default, point);
         OnConfigurationChanged();
         SyncPeers(now);
+        AdvanceVerification(now);
         AdvanceCommit(now);
         return ChangeOutcome.Appended;
     }

@@ -1,12 +1,9 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>A leader's traffic with its peers: entries, heartbeats, the lease and verification.</summary>
+/// <summary>A leader's traffic with its peers: entries, heartbeats and the lease.</summary>
 internal sealed partial class RaftCore
 {
     private static readonly TimeSpan LeaseRecheckFloor = TimeSpan.FromMilliseconds(10);
-
-    /// <summary>A peer that confirmed after the quorum sits out verify rounds this long: the most that a read loses by it.</summary>
-    private static readonly TimeSpan SpareTime = TimeSpan.FromMilliseconds(5);
 
     /// <summary>Bytes of entries in one request; a single entry may be larger.</summary>
     private const int MaxRequestBytes = 1 << 20;
@@ -19,32 +16,6 @@ internal sealed partial class RaftCore
 
     private AppendRequest? _shared;
     private TimeSpan _leaseAt;
-    private ulong _verifyRound;
-
-    /// <summary>Newest verify round that a quorum has confirmed.</summary>
-    public ulong VerifiedRound { get; private set; }
-
-    /// <summary>
-    /// Asks a quorum whether this server still leads. The question is answered yes when <see cref="VerifiedRound"/> has
-    /// reached the returned round, and no when leadership ends before; 0 when this server does not lead.
-    /// </summary>
-    public ulong VerifyLeader(TimeSpan now)
-    {
-        if (Role != RaftRole.Leader) return 0;
-        _verifyRound++;
-        if (IsSoleVoter)
-        {
-            VerifiedRound = _verifyRound;
-            return _verifyRound;
-        }
-
-        foreach (Peer peer in _peers)
-        {
-            if (!peer.HeartbeatInflight) AskForRound(now, peer);
-        }
-
-        return _verifyRound;
-    }
 
     public void OnAppendResponse(TimeSpan now, string peerId, AppendRequest request, AppendResponse response)
     {
@@ -123,24 +94,8 @@ internal sealed partial class RaftCore
     {
         peer.HeartbeatInflight = false;
         peer.HeartbeatFailures = 0;
-        if (!response.Success)
-        {
-            if (VerifiedRound < _verifyRound) BecomeFollower(now, Term);
-            return;
-        }
-
-        if (request.Round > peer.ConfirmedRound) peer.SpareUntil = request.Round <= VerifiedRound ? now + SpareTime : now;
-        peer.ConfirmedRound = Math.Max(peer.ConfirmedRound, request.Round);
-        VerifiedRound = Math.Max(VerifiedRound, QuorumPosition(_verifyRound, static p => p.ConfirmedRound));
-        if (peer.SentRound < _verifyRound) AskForRound(now, peer);
-    }
-
-    private void AskForRound(TimeSpan now, Peer peer)
-    {
-        // A peer that fails gets the round with its next attempt: one for each read would flood the log.
-        if (peer.HeartbeatFailures > 0 && now < peer.HeartbeatAt) return;
-        if (now >= peer.SpareUntil) SendHeartbeat(now, peer);
-        else if (peer.SpareUntil < peer.HeartbeatAt) peer.HeartbeatAt = peer.SpareUntil;
+        if (response.Success) OnRoundConfirmed(now, peer, request.Round);
+        else if (IsVerifying) BecomeFollower(now, Term);
     }
 
     private void OnEntriesAnswered(TimeSpan now, Peer peer, AppendRequest request, AppendResponse response)
@@ -317,7 +272,6 @@ internal sealed partial class RaftCore
     private void SendHeartbeat(TimeSpan now, Peer peer)
     {
         peer.HeartbeatInflight = true;
-        peer.SentRound = _verifyRound;
         peer.HeartbeatAt = now + _random.Spread(_settings.Timings.Heartbeat / 10);
         AppendRequest request = new(Term, Leader, 0, 0, null, 0, 0, Heartbeat: true, _verifyRound, now);
         _output.Requests.Add(new PeerRequest(peer.Server, request));

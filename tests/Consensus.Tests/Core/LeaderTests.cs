@@ -167,6 +167,42 @@ public class LeaderTests
     }
 
     [Fact]
+    public void No_round_begins_while_one_is_under_way()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Elapse(TimeSpan.Zero);
+        bed.Accept("b");
+        ulong first = 0;
+        ulong second = 0;
+        bed.Step((core, now) => first = core.VerifyLeader(now));
+        bed.Step((core, now) => second = core.VerifyLeader(now));
+        // It answers a heartbeat from before both, and is asked for the round under way.
+        bed.Accept("c");
+        Assert.Equal([first, first], bed.Sent.Select(s => s.Request).OfType<AppendRequest>().Where(r => r.Heartbeat).Select(r => r.Round));
+        bed.Accept("c");
+        Assert.Equal(first, bed.Core.VerifiedRound);
+        bed.Accept("c");
+        Assert.Equal(second, bed.Core.VerifiedRound);
+    }
+
+    [Fact]
+    public void Questions_are_answered_when_the_last_peer_is_removed()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Accept("b");
+        Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "c"));
+        bed.CompleteWrites();
+        bed.Accept("b");
+        ulong round = 0;
+        for (int i = 0; i < 2; i++) bed.Step((core, now) => round = core.VerifyLeader(now));
+        Assert.Equal(0ul, bed.Core.VerifiedRound);
+
+        Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "b"));
+
+        Assert.Equal(round, bed.Core.VerifiedRound);
+    }
+
+    [Fact]
     public void Peer_that_answered_late_sits_out_rounds_until_the_other_keeps_them_waiting()
     {
         CoreBed bed = CoreBed.Leader();
@@ -219,6 +255,24 @@ public class LeaderTests
         bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
         bed.FailWrites();
         Assert.Equal((RaftRole.Follower, 2ul), (bed.Core.Role, bed.Core.LastIndex));
+    }
+
+    [Fact]
+    public void A_leader_that_loses_the_removal_of_its_last_peer_with_a_failed_write_steps_down()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Accept("b");
+        Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "c"));
+        bed.CompleteWrites();
+        bed.Accept("b");
+        // The peer has this entry, and would take another one of the same index and term for it.
+        bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        bed.Accept("b");
+        Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "b"));
+
+        bed.FailWrites();
+
+        Assert.Equal((RaftRole.Follower, 3ul), (bed.Core.Role, bed.Core.LastIndex));
     }
 
     [Fact]

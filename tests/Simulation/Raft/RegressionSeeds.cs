@@ -23,6 +23,7 @@ public class RegressionSeeds
         { "3+2mxr", 82, "a change of the servers while a snapshot is restored" },
         { "3+0", 50, "a read that a round from before it would confirm" },
         { "3+0", 62, "a read that nobody would confirm" },
+        { "2+2m", 1135, "a failed write took the removal of the last peer with it, and the leader went on in its term" },
     };
 
     [Theory]

@@ -150,6 +150,7 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
             switch (call.Request, response)
             {
                 case (AppendRequest request, AppendResponse answer):
+                    if (answer.Success) call.Sender.OnAccepted(peerId, request.SentAt);
                     core.OnAppendResponse(now, peerId, request, answer);
                     break;
                 case (VoteRequest request, VoteResponse answer):

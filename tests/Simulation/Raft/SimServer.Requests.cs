@@ -22,6 +22,9 @@ internal sealed partial class SimServer
 {
     private readonly Dictionary<ulong, Action<RequestOutcome>> _proposals = [];
     private readonly List<PendingRead> _reads = [];
+
+    /// <summary>By peer: when the newest request that it accepted had been sent.</summary>
+    private readonly Dictionary<string, TimeSpan> _accepted = [];
     private bool _ready;
 
     /// <summary>Makes the first configuration, on a server that is in it.</summary>
@@ -40,9 +43,14 @@ internal sealed partial class SimServer
             return;
         }
 
-        _reads.Add(new PendingRead(round, register, done));
+        _reads.Add(new PendingRead(round, Clock.Now, register, done));
         Pump();
     });
+
+    public void OnAccepted(string peerId, TimeSpan sentAt)
+    {
+        if (sentAt > _accepted.GetValueOrDefault(peerId)) _accepted[peerId] = sentAt;
+    }
 
     /// <summary>Asks for a change of the servers; refused without notice when it cannot be now.</summary>
     public void Change(ConfigurationChange change) =>
@@ -115,8 +123,17 @@ internal sealed partial class SimServer
         {
             PendingRead read = _reads[0];
             _reads.RemoveAt(0);
+            CheckConfirmed(read);
             read.Done(RequestOutcome.Done, Machine[read.Register]);
         }
+    }
+
+    private void CheckConfirmed(PendingRead read)
+    {
+        string[] voters = [.. Core.Latest.Configuration.Servers.Where(server => server.Suffrage == Suffrage.Voter).Select(server => server.Id)];
+        int asked = voters.Count(id => id == Id || (_accepted.TryGetValue(id, out TimeSpan sentAt) && sentAt >= read.AskedAt));
+        if (asked <= voters.Length / 2)
+            throw new InvariantException($"{Id} answers a read that {asked} of {voters.Length} voters have confirmed since it came");
     }
 
     private void FailProposals(ulong above)
@@ -132,8 +149,9 @@ internal sealed partial class SimServer
     {
         _proposals.Clear();
         _reads.Clear();
+        _accepted.Clear();
         _ready = false;
     }
 
-    private readonly record struct PendingRead(ulong Round, int Register, Action<RequestOutcome, ulong> Done);
+    private readonly record struct PendingRead(ulong Round, TimeSpan AskedAt, int Register, Action<RequestOutcome, ulong> Done);
 }

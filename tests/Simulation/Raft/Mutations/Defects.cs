@@ -13,6 +13,7 @@ internal static class Defects
     private const string PreVote = "RaftCore.PreVote.cs";
     private const string Replication = "RaftCore.Replication.cs";
     private const string Transfer = "RaftCore.Transfer.cs";
+    private const string Verification = "RaftCore.Verification.cs";
     private const string Log = "RaftLog.cs";
 
     public static readonly Mutation[] All =
@@ -73,12 +74,15 @@ internal static class Defects
             "if (_held || _install is not null) return;",
             "",
             "3+0r"),
-        new("A read is confirmed by nobody", Replication,
-            "if (IsSoleVoter)\n        {\n            VerifiedRound",
-            "if (Role == RaftRole.Leader)\n        {\n            VerifiedRound"),
-        new("A read is confirmed by a round that began before it", Replication,
-            "Math.Max(peer.ConfirmedRound, request.Round);",
+        new("A read is confirmed by nobody", Verification,
+            "QuorumPosition(_verifyRound, static peer => peer.ConfirmedRound)",
+            "_verifyRound"),
+        new("A read is confirmed by a round that began before it", Verification,
+            "Math.Max(peer.ConfirmedRound, round);",
             "Math.Max(peer.ConfirmedRound, _verifyRound);"),
+        new("A read joins the round that is under way", Verification,
+            "_wantedRound = _verifyRound + 1;",
+            "_wantedRound = VerifiedRound + 1;"),
         new("A state counts as complete by any part of what is committed", Follower,
             "TimeSpan? allAt = commit == request.LeaderCommit ? now : null;",
             "TimeSpan? allAt = now;"),
@@ -94,6 +98,10 @@ internal static class Defects
             "Latest.Index > DurableIndex ? Math.Min(LastIndex, Latest.Index - 1) : LastIndex;",
             "LastIndex;",
             "2+0m,2+1m"),
+        new("A leader goes on after a failed write took the removal of its last peer", Core,
+            " || Latest.Configuration.Servers.Any(server => server.Id != _settings.ServerId)",
+            "",
+            "2+2m"),
         new("Leadership is handed to a server that lacks entries", Transfer,
             "|| target.MatchIndex < LastIndex) return;",
             ") return;"),
