@@ -34,7 +34,7 @@ internal sealed class ListAnswerCache<T>
     /// <param name="exchange">The request.</param>
     /// <param name="read">The read that gave the list.</param>
     /// <param name="key">What was asked for; each distinct question has its own answer.</param>
-    /// <param name="items">The list.</param>
+    /// <param name="items">The list. It is kept, and must never change.</param>
     public async ValueTask SendAsync(HttpExchange exchange, QueryRequest read, string key, IReadOnlyList<T> items)
     {
         // Rows from another server are new each time: no later request could have the same.
@@ -58,7 +58,7 @@ internal sealed class ListAnswerCache<T>
         {
             bool exists = _answers.TryGetValue(key, out Answer? answer);
             if (exists && answer!.IsOf(items, _same)) return answer;
-            made ??= new Answer([.. items]);
+            made ??= new Answer(items);
             if (exists ? _answers.TryUpdate(key, made, answer!) : _answers.TryAdd(key, made)) return made;
         }
     }
@@ -69,10 +69,10 @@ internal sealed class ListAnswerCache<T>
         if (!form.TryClaim()) return await form.WaitAsync();
         try
         {
-            if (answer.Items.Length >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+            if (answer.Items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
             byte[] bytes = make(answer);
             form.Complete(bytes);
-            _memory.Note(bytes.Length + EntryBytes + (answer.Items.Length * IntPtr.Size));
+            _memory.Note(bytes.Length + EntryBytes + (answer.Items.Count * IntPtr.Size));
             return bytes;
         }
         catch (Exception exception)
@@ -99,9 +99,9 @@ internal sealed class ListAnswerCache<T>
 
     private static byte[] Compress(Answer answer) => GzipBody.Of(answer.Text.Ready);
 
-    private sealed class Answer(T[] items)
+    private sealed class Answer(IReadOnlyList<T> items)
     {
-        public T[] Items => items;
+        public IReadOnlyList<T> Items => items;
 
         public SharedBytes Text { get; } = new();
 
@@ -109,8 +109,9 @@ internal sealed class ListAnswerCache<T>
 
         public bool IsOf(IReadOnlyList<T> asked, Func<T, T, bool> same)
         {
-            if (asked.Count != items.Length) return false;
-            for (int i = 0; i < items.Length; i++)
+            if (ReferenceEquals(items, asked)) return true;
+            if (asked.Count != items.Count) return false;
+            for (int i = 0; i < items.Count; i++)
             {
                 if (!same(items[i], asked[i])) return false;
             }
