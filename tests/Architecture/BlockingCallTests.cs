@@ -40,8 +40,8 @@ public sealed class BlockingCallTests
 
         [("src/Daemon/Http/Direct/DirectSession.cs::FlushAsync", Waits)] = "complete, as was asked before",
 
-        [("src/Daemon/Http/Direct/AnswerWriter.cs::TrySend", Sockets)] = "the socket does not block",
-        [("src/Daemon/Http/Direct/AnswerWriter.cs::SendBoth", Sockets)] = "the socket does not block",
+        [("src/Daemon/Http/Direct/AnswerWriter.cs::SendNow", Sockets)] = "the socket does not block",
+        [("src/Daemon/Http/Direct/AnswerWriter.cs::SendGatheredAnd", Sockets)] = "the socket does not block",
         [("src/Net/Datagrams/PortableDatagramEndpoint.cs", Sockets)] = "the socket does not block",
         [("src/Net/Transport/ConnectionReader.cs::TryReceiveNow", Sockets)] = "takes only what has arrived",
         [("src/Net/Transport/PolledSocket.cs::TryReceive", Sockets)] = "takes only what has arrived",

@@ -25,6 +25,9 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         set => _options = value;
     }
 
+    /// <summary>Whether somebody looks at each request, which takes its exchange.</summary>
+    public bool ReportsEachRequest => routes.Watch.IsActive || logger.IsEnabled(LogLevel.Debug);
+
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
     {
         var container = contextFeatures as IHostContextContainer<HttpExchange>;
@@ -61,14 +64,6 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     }
 
     public void DisposeContext(HttpExchange context, Exception? exception) => context.End();
-
-    /// <summary>Counts a watch that gets another one's answer. False while each request is looked at, which takes its exchange.</summary>
-    public bool TryReportShared(Route route, long start)
-    {
-        if (routes.Watch.IsActive || logger.IsEnabled(LogLevel.Debug)) return false;
-        route.Timings?.Record(HttpMethods.Get, start, isFailed: false);
-        return true;
-    }
 
     private async Task FinishAsync(HttpExchange exchange, ValueTask pending, long start)
     {

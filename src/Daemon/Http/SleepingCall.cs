@@ -1,23 +1,19 @@
-using System.Runtime.CompilerServices;
 using Consul.Fast.Daemon.Calls;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>The call of a blocking query, kept while its exchange serves others. Awaiting it leaves the result for the handler.</summary>
-internal abstract class SleepingCall(QueryRequest request) : INotifyCompletion
+/// <summary>The call of a blocking query, kept while its exchange serves others.</summary>
+internal abstract class SleepingCall(QueryRequest request)
 {
     public QueryRequest Request => request;
 
     /// <summary>Timestamp of when its HTTP request began.</summary>
     public long Start { get; set; }
 
-    public abstract bool IsCompleted { get; }
+    public abstract void OnEnded(Action continuation);
 
-    public SleepingCall GetAwaiter() => this;
-
-    public abstract void OnCompleted(Action continuation);
-
-    public abstract void GetResult();
+    /// <summary>Keeps the result for the handler, when the call has ended.</summary>
+    public abstract void TakeResult();
 
     /// <summary>Whether both have ended with the same.</summary>
     public abstract bool HasResultOf(SleepingCall other);
@@ -29,11 +25,9 @@ internal sealed class SleepingCall<T>(QueryRequest request, ValueTask<T> call, F
 {
     public ValueTask<T> Call => call;
 
-    public override bool IsCompleted => call.IsCompleted;
+    public override void OnEnded(Action continuation) => call.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
 
-    public override void OnCompleted(Action continuation) => call.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
-
-    public override void GetResult()
+    public override void TakeResult()
     {
         // A call gives its result only once; an exception is for the handler.
         if (call.IsCompletedSuccessfully) call = new ValueTask<T>(call.Result);

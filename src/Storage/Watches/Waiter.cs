@@ -61,9 +61,11 @@ internal sealed class TopicWait(Waiter waiter, TopicWait? earlier)
     }
 }
 
-/// <summary>The waiters of one topic, in a list that any of them leaves in constant time.</summary>
+/// <summary>The waiters of one topic, the oldest first, in a list that any of them leaves in constant time.</summary>
 internal sealed class TopicList(TopicIndex owner, in WatchTopic topic)
 {
+    private TopicWait? _last;
+
     public TopicIndex Owner { get; } = owner;
 
     public WatchTopic Topic { get; } = topic;
@@ -73,17 +75,18 @@ internal sealed class TopicList(TopicIndex owner, in WatchTopic topic)
     public void Add(TopicWait wait)
     {
         wait.List = this;
-        wait.Previous = null;
-        wait.Next = First;
-        if (First is not null) First.Previous = wait;
-        First = wait;
+        wait.Previous = _last;
+        if (_last is null) First = wait;
+        else _last.Next = wait;
+        _last = wait;
     }
 
     public void Remove(TopicWait wait)
     {
         if (wait.Previous is null) First = wait.Next;
         else wait.Previous.Next = wait.Next;
-        if (wait.Next is not null) wait.Next.Previous = wait.Previous;
+        if (wait.Next is null) _last = wait.Previous;
+        else wait.Next.Previous = wait.Previous;
         wait.List = null;
         wait.Previous = null;
         wait.Next = null;

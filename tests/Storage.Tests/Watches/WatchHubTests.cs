@@ -150,13 +150,28 @@ public sealed class WatchHubTests : IDisposable
         Assert.DoesNotContain(false, await Task.WhenAll(batched).WaitAsync(Deadline));
     }
 
+    /// <summary>The first, a middle one and the last leave the list, and another one joins it.</summary>
+    [Fact]
+    public async Task Waiters_that_leave_a_topic_take_no_other_with_them()
+    {
+        using var leaving = new CancellationTokenSource();
+        List<Task<WakeReason>> waits = [.. Enumerable.Range(0, 5).Select(i => WaitOnKey("k", i % 2 == 0 ? leaving.Token : default))];
+        await leaving.CancelAsync();
+        waits.Add(WaitOnKey("k"));
+
+        Publish("k");
+
+        Assert.Equal(
+            waits.Select((_, i) => i % 2 == 0 ? WakeReason.Cancelled : WakeReason.Changed), await Task.WhenAll(waits).WaitAsync(Deadline));
+    }
+
     private static byte[] Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 
-    private Task<WakeReason> WaitOnKey(string key)
+    private Task<WakeReason> WaitOnKey(string key, CancellationToken cancellation = default)
     {
         var watches = new WatchSet();
         watches.AddKey(WatchTable.Kv, Bytes(key));
-        return _hub.WaitAsync(watches, _version, Long, default).AsTask();
+        return _hub.WaitAsync(watches, _version, Long, cancellation).AsTask();
     }
 
     private Task<WakeReason> WaitOnPrefix(string prefix)

@@ -71,7 +71,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     {
         if (IsGone || _isInPieces || body.Length < UncopiedMin || !MemoryMarshal.TryGetArray(body, out ArraySegment<byte> bytes))
             return body;
-        IsGone = !TrySend(bytes, out int sent);
+        int sent = SendGatheredAnd(bytes);
         int gathered = Math.Min(sent, _length);
         _array.AsSpan(gathered.._length).CopyTo(_array);
         _length -= gathered;
@@ -79,11 +79,11 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
         return body[(sent - gathered)..];
     }
 
-    /// <summary>Adds a whole answer.</summary>
+    /// <summary>Sends a whole answer as far as the socket takes it now, and gathers the rest.</summary>
     public void Repeat(ReadOnlySpan<byte> answer)
     {
-        answer.CopyTo(GetSpan(answer.Length));
-        Advance(answer.Length);
+        int sent = _length == 0 && !IsGone ? SendNow(answer) : 0;
+        if (sent < answer.Length) this.Write(answer[sent..]);
     }
 
     public override void Advance(int bytes)
@@ -110,7 +110,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
         if (_length == 0) return new ValueTask<FlushResult>(new FlushResult(isCanceled: false, IsGone));
         if (!IsGone)
         {
-            IsGone = !TrySend(default, out int sent);
+            int sent = SendNow(_array.AsSpan(0, _length));
             if (!IsGone && sent < _length) return SendRestAsync(sent, cancellationToken);
         }
 
@@ -125,30 +125,42 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
 
     public override void Complete(Exception? exception = null) => Release();
 
-    /// <summary>False when the client cannot be reached.</summary>
-    /// <param name="more">Follows what has been gathered.</param>
-    private bool TrySend(ArraySegment<byte> more, out int sent)
+    /// <returns>How much the socket has taken.</returns>
+    private int SendNow(ReadOnlySpan<byte> bytes)
     {
-        sent = 0;
-        _answer = -1;
         try
         {
-            SocketError error;
-            sent = more.Count == 0 ? socket.Send(_array.AsSpan(0, _length), SocketFlags.None, out error) : SendBoth(more, out error);
-            return error is SocketError.Success or SocketError.WouldBlock;
+            return Noted(socket.Send(bytes, SocketFlags.None, out SocketError error), error);
         }
         catch (ObjectDisposedException)
         {
-            return false;
+            return Noted(0, SocketError.Shutdown);
         }
     }
 
-    private int SendBoth(ArraySegment<byte> more, out SocketError error)
+    /// <inheritdoc cref="SendNow"/>
+    private int SendGatheredAnd(ArraySegment<byte> more)
     {
         ArraySegment<byte>[] parts = _parts ??= new ArraySegment<byte>[2];
         (parts[0], parts[1]) = (new ArraySegment<byte>(_array, 0, _length), more);
-        int sent = socket.Send(parts, SocketFlags.None, out error);
-        Array.Clear(parts);
+        try
+        {
+            return Noted(socket.Send(parts, SocketFlags.None, out SocketError error), error);
+        }
+        catch (ObjectDisposedException)
+        {
+            return Noted(0, SocketError.Shutdown);
+        }
+        finally
+        {
+            Array.Clear(parts);
+        }
+    }
+
+    private int Noted(int sent, SocketError error)
+    {
+        _answer = -1;
+        IsGone = error is not (SocketError.Success or SocketError.WouldBlock);
         return sent;
     }
 

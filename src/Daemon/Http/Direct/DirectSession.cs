@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
 using Consul.Fast.Net.Transport;
+using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -50,6 +51,9 @@ internal sealed class DirectSession
     /// <summary>Whether another request may follow the present one.</summary>
     public bool GoesOn => Head.KeepsAlive && !_isStopping;
 
+    /// <summary>Whether a request may be answered without its handler.</summary>
+    public bool MayShare => !_isStopping && !_application.ReportsEachRequest;
+
     private DirectExchange Exchange => _exchange ??= Interlocked.Exchange(ref _spare, null) ?? new DirectExchange();
 
     private RequestHead Head => Exchange.Request;
@@ -73,8 +77,7 @@ internal sealed class DirectSession
                 {
                     // Answers to earlier requests do not wait for this one.
                     await FlushAsync();
-                    await slept;
-                    if (TryShareAnswer(slept)) slept = null;
+                    slept = await new DirectWatch(this, slept);
                     continue;
                 }
 
@@ -131,6 +134,14 @@ internal sealed class DirectSession
     /// <summary>Fires when the client of the present request goes away. Who has sent more is there.</summary>
     public CancellationToken WatchClient() => _input.Count > Head.WholeLength ? CancellationToken.None : _polled.Gone;
 
+    /// <summary>Ends a request that slept, and was sent another one's answer.</summary>
+    /// <param name="start">Timestamp of when it began.</param>
+    public void EndShared(SharedAnswer answer, long start)
+    {
+        answer.Route.Timings?.Record(HttpMethods.Get, start, isFailed: false);
+        Consume(answer.RequestLength);
+    }
+
     /// <summary>Gives back all memory. Nobody uses the session after this.</summary>
     public void Release()
     {
@@ -163,7 +174,7 @@ internal sealed class DirectSession
         {
             _output.End();
             if (woken is not null && GoesOn && !_isAborted && context is { ErrorText: null, Woken: null, Route: { } route })
-                SharedAnswer.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastAnswer);
+                WokenWatches.Answer?.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastAnswer);
         }
 
         _application.DisposeContext(context, null);
@@ -171,15 +182,6 @@ internal sealed class DirectSession
         if (sleeping is null) Consume(Head.WholeLength);
         if ((sleeping ?? woken) is not null) (_spare, _exchange) = (_exchange, null);
         return sleeping;
-    }
-
-    private bool TryShareAnswer(SleepingCall woken)
-    {
-        if (_isStopping || SharedAnswer.Find(woken, _input.Unread.Span) is not { } shared) return false;
-        if (!_application.TryReportShared(shared.Route, woken.Start)) return false;
-        _output.Repeat(shared.Bytes);
-        Consume(shared.RequestLength);
-        return true;
     }
 
     private void Consume(int requestLength)

@@ -1,19 +1,12 @@
 using System.Buffers;
-using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>
-/// This thread's last answer to a woken watch, until its <see cref="WorkBatch"/> ends: the next watch with the same request, byte for
-/// byte, and the same result gets it without a handler.
-/// </summary>
-internal sealed class SharedAnswer : IThreadPoolWorkItem
+/// <summary>The last answer to a woken watch: also that of one with the same request, byte for byte, and the same result.</summary>
+internal sealed class SharedAnswer
 {
     /// <summary>Beside a longer one the handler costs little.</summary>
     private const int AnswerMax = 16 * 1024;
-
-    [ThreadStatic]
-    private static SharedAnswer? _ofThread;
 
     private readonly PooledBuffer _request = new();
     private readonly PooledBuffer _answer = new();
@@ -26,22 +19,19 @@ internal sealed class SharedAnswer : IThreadPoolWorkItem
     public ReadOnlySpan<byte> Bytes => _answer.WrittenSpan;
 
     /// <param name="unread">Begins with the request.</param>
-    public static SharedAnswer? Find(SleepingCall woken, ReadOnlySpan<byte> unread) =>
-        _ofThread is { _call: { } call } last && woken.HasResultOf(call) && unread.StartsWith(last._request.WrittenSpan) ? last : null;
+    public bool IsFor(SleepingCall woken, ReadOnlySpan<byte> unread) =>
+        _call is not null && woken.HasResultOf(_call) && unread.StartsWith(_request.WrittenSpan);
 
-    public static void Keep(SleepingCall woken, Route route, ReadOnlySpan<byte> request, ReadOnlySpan<byte> answer)
+    public void Keep(SleepingCall woken, Route route, ReadOnlySpan<byte> request, ReadOnlySpan<byte> answer)
     {
-        SharedAnswer last = _ofThread ??= new SharedAnswer();
-        if (answer.Length is 0 or > AnswerMax || !WorkBatch.TryDefer(last)) return;
-        last.Forget();
-        (last._call, last.Route) = (woken, route);
-        last._request.Write(request);
-        last._answer.Write(answer);
+        if (answer.Length is 0 or > AnswerMax) return;
+        Forget();
+        (_call, Route) = (woken, route);
+        _request.Write(request);
+        _answer.Write(answer);
     }
 
-    void IThreadPoolWorkItem.Execute() => Forget();
-
-    private void Forget()
+    public void Forget()
     {
         _call = null;
         _request.Clear();

@@ -84,8 +84,35 @@ public sealed class SleepingCallTests
         Assert.Equal("next", (await ReceiveAsync(second)).Body);
         first.Dispose();
         second.Dispose();
+    }
 
-        static DirEntry Entry(string value) => new() { Key = "a"u8.ToArray(), Value = Encoding.ASCII.GetBytes(value), ModifyIndex = 7 };
+    [Fact]
+    public async Task Each_run_of_like_watches_costs_one_handler_and_their_connections_go_on()
+    {
+        await using HttpTestServer server = await StartAsync();
+        DirEntry one = Entry("one");
+        DirEntry other = Entry("other");
+        DirEntry[] results = [one, one, one, other, other, one];
+        List<(Socket Client, Call Call)> watches = [];
+        for (int i = 0; i < results.Length; i++) watches.Add(await FallAsleepAsync(server, "", behind: Get($"next-{i}?raw", Close)));
+        int runs = _runs.Count;
+
+        await Task.Run(() =>
+        {
+            using WorkBatch batch = WorkBatch.Begin();
+            for (int i = 0; i < results.Length; i++)
+                watches[i].Call.Result.SetResult(RpcResult<DirEntry?>.Ok(results[i], new QueryMeta(7, TimeSpan.Zero, true)));
+        });
+
+        for (int i = 0; i < results.Length; i++)
+        {
+            using Socket client = watches[i].Client;
+            Assert.Matches(
+                $"(?s)^HTTP/1.1 200.*\r\n\r\n{Encoding.ASCII.GetString(results[i].Value!)}HTTP/1.1 200.*\r\n\r\nnext-{i}$",
+                Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client)));
+        }
+
+        Assert.Equal(3 + results.Length, _runs.Count - runs);
     }
 
     [Fact]
@@ -125,6 +152,8 @@ public sealed class SleepingCallTests
         Assert.Equal("b", (await server.GetRawAsync("/v1/kv/b?raw")).Body);
     }
 
+    private static DirEntry Entry(string value) => new() { Key = "a"u8.ToArray(), Value = Encoding.ASCII.GetBytes(value), ModifyIndex = 7 };
+
     private static string Get(string target, string headers = "") => $"GET /v1/kv/{target} HTTP/1.1\r\nHost: a\r\n{headers}\r\n";
 
     private static async Task<Socket> SendAsync(HttpTestServer server, string requests)
@@ -141,9 +170,9 @@ public sealed class SleepingCallTests
     }
 
     /// <summary>Returns when the connection awaits its call, which then goes on where the call is completed.</summary>
-    private async Task<(Socket Client, Call Call)> FallAsleepAsync(HttpTestServer server, string header)
+    private async Task<(Socket Client, Call Call)> FallAsleepAsync(HttpTestServer server, string header, string behind = "")
     {
-        Socket client = await SendAsync(server, Get("a?raw&index=1", header));
+        Socket client = await SendAsync(server, Get("a?raw&index=1", header) + behind);
         Call call = await NextCallAsync();
         await call.Result.Awaited.WaitAsync(s_deadline);
         return (client, call);
