@@ -58,7 +58,6 @@ internal sealed partial class HealthEndpoint
         }
 
         IReadOnlyList<CheckServiceNode> found = keeps is null ? state.Instances : [.. state.Instances.Where(each => keeps(each))];
-        if (passing) found = OnlyPassing(found);
         found = ReadAnswers.Translate(exchange, request.Datacenter, found, WanAddresses.Translate, isKept: true);
         request.IsAnsweredHere = true;
         string key = keeps is null ? view.Name : view.Name + CacheKeys.NarrowingOf(request);

@@ -24,12 +24,17 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<CheckServiceNode>> s_writeInstances =
         ReadAnswers.ListWriter<CheckServiceNode>(RecordJson.Write);
 
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<CheckServiceNode>> s_writePassing =
+        ReadAnswers.ListWriter<CheckServiceNode>(static (writer, instance) =>
+        {
+            if (IsPassing(instance)) RecordJson.Write(writer, instance);
+        });
+
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<HealthCheck>> s_writeChecks =
         ReadAnswers.ListWriter<HealthCheck>(RecordJson.Write);
 
     private readonly ListAnswerCache<CheckServiceNode> _all = new(memory, s_writeInstances, ReadAnswers.SameRows);
-    private readonly ListAnswerCache<CheckServiceNode> _passing = new(memory, s_writeInstances, ReadAnswers.SameRows);
-    private volatile Sifted? _lastSifted;
+    private readonly ListAnswerCache<CheckServiceNode> _passing = new(memory, s_writePassing, ReadAnswers.SameRows);
     private readonly ListAnswerCache<HealthCheck> _inState = new(memory, s_writeChecks, ReferenceEquals);
 
     public void Map(RouteTable routes)
@@ -105,8 +110,8 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         }
 
         IReadOnlyList<CheckServiceNode> found = ReadAnswers.Translate(
-            exchange, request.Datacenter, passing ? OnlyPassing(result.Value) : result.Value, WanAddresses.Translate, request.UseCache);
-        if (ReadAnswers.KeyOf(request) is not { } key) await exchange.JsonListAsync(found, s_writeInstances);
+            exchange, request.Datacenter, result.Value, WanAddresses.Translate, request.UseCache);
+        if (ReadAnswers.KeyOf(request) is not { } key) await exchange.JsonListAsync(found, passing ? s_writePassing : s_writeInstances);
         else await (passing ? _passing : _all).SendAsync(exchange, request, key, found);
     }
 
@@ -118,13 +123,6 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         return string.IsNullOrEmpty(text) || Coercions.TryFlag(text, out passing, out _);
     }
 
-    /// <summary>Remembers the last: all who wait for a service come with the same list.</summary>
-    private IReadOnlyList<CheckServiceNode> OnlyPassing(IReadOnlyList<CheckServiceNode> instances)
-    {
-        if (_lastSifted is { } last && ReferenceEquals(last.All, instances)) return last.Passing;
-        return (_lastSifted = new Sifted(instances, instances.All(IsPassing) ? instances : [.. instances.Where(IsPassing)])).Passing;
-    }
-
     private static bool IsPassing(CheckServiceNode instance)
     {
         for (int i = 0; i < instance.Checks.Count; i++)
@@ -134,6 +132,4 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
 
         return true;
     }
-
-    private sealed record Sifted(IReadOnlyList<CheckServiceNode> All, IReadOnlyList<CheckServiceNode> Passing);
 }
