@@ -19,13 +19,16 @@ internal sealed partial class HttpExchange
     /// <summary>The call that the connection has to wait for, after the handler's first run.</summary>
     internal SleepingCall? Sleeping { get; private set; }
 
+    /// <summary>What a handler is told in its first run.</summary>
+    public static RpcResult<T> Asleep<T>() => RpcResult<T>.Fail("asleep");
+
     /// <summary>The result of the first run's call, in the second.</summary>
-    public bool TryWake<T>(QueryRequest request, out ValueTask<T> call)
+    public bool TryWake<T>(QueryRequest? request, out ValueTask<T> call)
     {
         call = default;
         if (Woken is not SleepingCall<T> woken) return false;
         Woken = null;
-        request.IsAnsweredHere = woken.Request.IsAnsweredHere;
+        request?.IsAnsweredHere = woken.Request!.IsAnsweredHere;
         call = woken.Call;
         return true;
     }
@@ -37,15 +40,19 @@ internal sealed partial class HttpExchange
         Asleep<T>(),
         static (one, other) => ReferenceEquals(one.Value, other.Value) && one.Meta == other.Meta && one.Error == other.Error);
 
+    /// <summary>Waits for something of the agent's own.</summary>
+    /// <param name="start">Begins the wait, which must not keep the exchange.</param>
+    /// <param name="asleep">Stands for the result in the handler's first run.</param>
+    public ValueTask<T> WaitAsync<T>(Func<ValueTask<T>> start, T asleep) =>
+        TryWake(request: null, out ValueTask<T> woken) ? woken : SleepOn(request: null, start(), asleep);
+
     /// <summary>For a connection that can begin the request again.</summary>
     /// <param name="woken">Null in the first run.</param>
     internal void AllowSleep(SleepingCall? woken) => (_maySleep, Woken) = (woken is null, woken);
 
-    private static RpcResult<T> Asleep<T>() => RpcResult<T>.Fail("asleep");
-
-    private ValueTask<T> SleepOn<T>(QueryRequest request, ValueTask<T> call, T asleep, Func<T, T, bool>? isSame = null)
+    private ValueTask<T> SleepOn<T>(QueryRequest? request, ValueTask<T> call, T asleep, Func<T, T, bool>? isSame = null)
     {
-        bool sleeps = _maySleep && request.MinQueryIndex > 0 && !call.IsCompleted && HttpMethods.IsGet(Method);
+        bool sleeps = _maySleep && request is not { MinQueryIndex: 0 } && !call.IsCompleted && HttpMethods.IsGet(Method);
         _maySleep = false;
         if (!sleeps) return call;
         Sleeping = new SleepingCall<T>(request, call, isSame);

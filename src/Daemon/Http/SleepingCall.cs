@@ -3,9 +3,10 @@ using Consul.Fast.Daemon.Calls;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>The call of a blocking query, kept while its exchange serves others.</summary>
-internal abstract class SleepingCall(QueryRequest request)
+internal abstract class SleepingCall(QueryRequest? request)
 {
-    public QueryRequest Request => request;
+    /// <summary>Null for a wait of the agent's own.</summary>
+    public QueryRequest? Request => request;
 
     /// <summary>Timestamp of when its HTTP request began.</summary>
     public long Start { get; set; }
@@ -21,7 +22,7 @@ internal abstract class SleepingCall(QueryRequest request)
 
 /// <inheritdoc cref="SleepingCall"/>
 /// <param name="isSame">Null where results are not compared.</param>
-internal sealed class SleepingCall<T>(QueryRequest request, ValueTask<T> call, Func<T, T, bool>? isSame) : SleepingCall(request)
+internal sealed class SleepingCall<T>(QueryRequest? request, ValueTask<T> call, Func<T, T, bool>? isSame) : SleepingCall(request)
 {
     public ValueTask<T> Call => call;
 

@@ -53,7 +53,8 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
             Wait = options.MaxQueryTime,
             Cancellation = options.Cancellation,
         };
-        CacheAnswer<IssuedCert> answer = await leaves.GetAsync(request);
+        CacheAnswer<IssuedCert> answer = await exchange.WaitAsync(
+            () => leaves.GetAsync(request), new CacheAnswer<IssuedCert>(HttpExchange.Asleep<IssuedCert>(), IsHit: false, default));
         if (answer.Result.Error is { } error)
         {
             exchange.Error(error);

@@ -69,42 +69,32 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         TimeSpan limit = waitNs <= 0 ? WaitDefault : GoDuration.ToTimeSpan(waitNs);
         if (limit > WaitMax) limit = WaitMax;
         limit *= 1 + (Random.Shared.NextDouble() / 16);
+        NodeService? service = await exchange.WaitAsync(() => FindChangedAsync(id, known, limit, caller, exchange.Aborted), asleep: null);
+        if (service is null) exchange.NotFound($"unknown service ID: {id}");
+        else if (!caller.MayRead(AccessResource.Service, service.Service)) exchange.Error(AccessErrors.PermissionDenied);
+        else Answer(exchange, service);
+    }
+
+    /// <summary>The service once its hash is not the known one, or the time is over. Who may not read it does not wait.</summary>
+    private async ValueTask<NodeService?> FindChangedAsync(
+        string id, string known, TimeSpan limit, Authorizer caller, CancellationToken cancellation)
+    {
         long start = time.GetTimestamp();
         while (agent.State.WatchService(id) is var (service, changed))
         {
-            if (!caller.MayRead(AccessResource.Service, service.Service))
-            {
-                exchange.Error(AccessErrors.PermissionDenied);
-                return;
-            }
-
-            string hash = AgentServiceJson.ContentHash(service, datacenter);
             TimeSpan left = limit - time.GetElapsedTime(start);
-            if (hash != known || left <= TimeSpan.Zero)
-            {
-                Answer(exchange, service, hash);
-                return;
-            }
-
-            try
-            {
-                await changed.WaitAsync(left, time, exchange.Aborted);
-            }
-            catch (TimeoutException)
-            {
-                // The current state is the answer.
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
+            bool waits = known.Length > 0 && left > TimeSpan.Zero && !cancellation.IsCancellationRequested
+                && caller.MayRead(AccessResource.Service, service.Service) && AgentServiceJson.ContentHash(service, datacenter) == known;
+            if (!waits) return service;
+            await changed.WaitAsync(left, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        exchange.NotFound($"unknown service ID: {id}");
+        return null;
     }
 
-    private void Answer(HttpExchange exchange, NodeService service, string hash)
+    private void Answer(HttpExchange exchange, NodeService service)
     {
+        string hash = AgentServiceJson.ContentHash(service, datacenter);
         exchange.SetHeader("X-Consul-Contenthash", hash);
         exchange.Json(
             (service, datacenter, hash),

@@ -60,6 +60,13 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         var wait = new DcSpecificRequest();
         if (!exchange.TryParseWait(wait)) return;
         string name = exchange.Query.Get("name") ?? "";
+        UserEvent[] found = await exchange.WaitAsync(() => FindAsync(name, caller, wait), asleep: []);
+        exchange.SetHeader("X-Consul-Index", IndexOf(found).ToString(CultureInfo.InvariantCulture));
+        exchange.Json(found, WriteList);
+    }
+
+    private async ValueTask<UserEvent[]> FindAsync(string name, Authorizer caller, QueryRequest wait)
+    {
         TimeSpan limit = wait.MaxQueryTime <= TimeSpan.Zero || wait.MaxQueryTime > WaitMax ? WaitMax : wait.MaxQueryTime;
         long start = time.GetTimestamp();
         while (true)
@@ -67,31 +74,16 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
             UserEventList list = events.Current;
             UserEvent[] found = [.. list.Events.Where(received =>
                 (name.Length == 0 || received.Content.Name == name) && caller.MayRead(AccessResource.Event, received.Content.Name))];
-            // The index of nothing is not zero, so that a caller who asks again waits.
-            ulong index = found.Length == 0 ? 1 : found[^1].Index;
             TimeSpan left = limit - time.GetElapsedTime(start);
             // Indexes are in no order: only the same one means that there is nothing new.
-            if (wait.MinQueryIndex == 0 || index != wait.MinQueryIndex || left <= TimeSpan.Zero)
-            {
-                exchange.SetHeader("X-Consul-Index", index.ToString(CultureInfo.InvariantCulture));
-                exchange.Json(found, WriteList);
-                return;
-            }
-
-            try
-            {
-                await list.Replaced.Task.WaitAsync(left, time, wait.Cancellation);
-            }
-            catch (TimeoutException)
-            {
-                // The list as it is now is the answer.
-            }
-            catch (OperationCanceledException)
-            {
-                return;
-            }
+            if (wait.MinQueryIndex == 0 || IndexOf(found) != wait.MinQueryIndex) return found;
+            if (left <= TimeSpan.Zero || wait.Cancellation.IsCancellationRequested) return found;
+            await list.Replaced.Task.WaitAsync(left, time, wait.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    /// <summary>That of nothing is not zero, so that a caller who asks again waits.</summary>
+    private static ulong IndexOf(UserEvent[] found) => found.Length == 0 ? 1 : found[^1].Index;
 
     private static void WriteList(Utf8JsonWriter writer, UserEvent[] list)
     {

@@ -40,6 +40,37 @@ public sealed class SleepingCallTests
         Assert.Equal(0, _calls.Reader.Count);
     }
 
+    [Fact]
+    public async Task Waits_of_the_agents_own_share_their_exchanges_and_begin_once()
+    {
+        var waits = Channel.CreateUnbounded<TaskCompletionSource<string>>();
+        await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add("/v1/kv/", "GET", async exchange =>
+        {
+            _runs.Enqueue(exchange);
+            exchange.Text(200, await exchange.WaitAsync(Begin, asleep: "dropped"));
+        }));
+        List<(Socket Client, TaskCompletionSource<string> Wait)> watches = [];
+        for (int i = 0; i < 200; i++)
+            watches.Add((await SendAsync(server, Get("a", Close)), await waits.Reader.ReadAsync().AsTask().WaitAsync(s_deadline)));
+        Assert.InRange(_runs.Distinct().Count(), 1, watches.Count / 2);
+
+        for (int i = 0; i < watches.Count; i++)
+        {
+            using Socket client = watches[i].Client;
+            watches[i].Wait.SetResult($"result {i}");
+            Assert.Equal($"result {i}", RawAnswer.Parse(await HttpTestServer.ReadToEndAsync(client)).Body);
+        }
+
+        Assert.Equal(0, waits.Reader.Count);
+
+        ValueTask<string> Begin()
+        {
+            var wait = new TaskCompletionSource<string>();
+            waits.Writer.TryWrite(wait);
+            return new ValueTask<string>(wait.Task);
+        }
+    }
+
     [Theory]
     [InlineData("a?index=1", null)]
     [InlineData("a%20b?index=1&raw&max_stale=1m", null)]
