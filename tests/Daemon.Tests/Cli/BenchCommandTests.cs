@@ -40,6 +40,41 @@ public sealed class BenchCommandTests
         Assert.Contains("times: status 403", failed.Out, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Chart_that_cannot_be_written_does_not_cost_the_figures()
+    {
+        using var agent = new StubAgent { Otherwise = (200, "true") };
+
+        CliRun run = await agent.Run("bench", "-duration=100ms", "-connections=1", "-chart=/dev/null/chart.svg");
+
+        Assert.Equal(1, run.Exit);
+        Assert.Contains("answered  ", run.Out, StringComparison.Ordinal);
+        Assert.Contains("/dev/null/chart.svg", run.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Each_of_several_processes_counts()
+    {
+        using var agent = new StubAgent { Otherwise = (200, "true") };
+
+        CliRun run = await agent.Run("bench", "-duration=100ms", "-pid=99999999", $"-pid={Environment.ProcessId}");
+
+        Assert.Equal(new CliRun(1, "", "Error: there is no process 99999999 on this machine\n"), run);
+    }
+
+    [Fact]
+    public async Task Run_without_any_answer_says_so()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        using var agent = new StubAgent();
+
+        CliRun run = await agent.Run(
+            "bench", $"-http-addr={silent.LocalEndpoint}", "-duration=100ms", "-connections=1", "-work=path", "-path=/v1/kv/a");
+
+        Assert.Equal((1, "Error: no request was answered before the time was over\n"), (run.Exit, run.Error));
+    }
+
     [Theory]
     [InlineData("-work=dance", "Unknown work: dance (get, put or path)")]
     [InlineData("-work=path", "-path names what to read, from /v1/ on, and goes with -work=path")]

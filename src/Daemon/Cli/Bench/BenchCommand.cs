@@ -21,20 +21,20 @@ internal sealed class BenchCommand : ClientCommand
     private readonly Flag<long> _duration;
     private readonly Flag<long> _rate;
     private readonly Flag<long> _valueSize;
-    private readonly Flag<string> _processes;
+    private readonly Flag<List<string>> _processes;
     private readonly Flag<string> _format;
     private readonly Flag<string> _chart;
 
     public BenchCommand()
         : base(ClientFlagSets.Server)
     {
-        _work = Flags.String("work", "What to do: get (read one key), put (write keys), or path (read what -path names).", "get");
+        _work = Flags.String("work", "What to do: get (read one key; the default), put (write keys), or path (read what -path names).", "get");
         _path = Flags.String("path", "With -work=path: what to read, such as /v1/health/service/web?passing.");
-        _connections = Flags.Int("connections", "Connections, each with one request at a time.", 64);
-        _duration = Flags.Duration("duration", "How long to measure.", 10_000_000_000);
+        _connections = Flags.Int("connections", "Connections, each with one request at a time. 64 by default.", 64);
+        _duration = Flags.Duration("duration", "How long to measure. 10s by default.", 10_000_000_000);
         _rate = Flags.Int("rate", "Requests a second, on all connections together. By default as many as are answered.");
-        _valueSize = Flags.Int("value-size", "Bytes of each value.", 512);
-        _processes = Flags.String("pid", "The server's process `id` on this machine, or several: tells its CPU time and memory.");
+        _valueSize = Flags.Int("value-size", "Bytes of each value. 512 by default.", 512);
+        _processes = Flags.Strings("pid", "The server's process `id` on this machine: tells its CPU time and memory. May be repeated.");
         _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
         _chart = Flags.String("chart", "Also draws the times into this `file`, as SVG.");
     }
@@ -53,6 +53,8 @@ internal sealed class BenchCommand : ClientCommand
           and one that has to wait counts from when it was due.
         """;
 
+    private string Processes => string.Join(',', _processes.Value);
+
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
     {
         if (Fault(arguments) is { } fault) return context.Fail(fault);
@@ -65,9 +67,10 @@ internal sealed class BenchCommand : ClientCommand
         try
         {
             BenchResult result = await MeasureAsync(new BenchRun(plan), context, interrupts.Token);
-            if (_chart.Value.Length > 0) await File.WriteAllTextAsync(_chart.Value, BenchChart.Draw(result), CancellationToken.None);
             context.Out.WriteLine(_format.Value == "json" ? result.ToJson() : result.ToText());
-            return result.Latencies.Count > 0 && result.Failures.Count == 0 ? ExitCode.Success : ExitCode.Error;
+            if (_chart.Value.Length > 0) await File.WriteAllTextAsync(_chart.Value, BenchChart.Draw(result), CancellationToken.None);
+            if (result.Failures.Count > 0) return ExitCode.Error;
+            return result.Latencies.Count > 0 ? ExitCode.Success : context.Fail("Error: no request was answered before the time was over");
         }
         catch (Exception away) when (away is IOException or SocketException or UnauthorizedAccessException)
         {
@@ -103,13 +106,13 @@ internal sealed class BenchCommand : ClientCommand
         if (_format.Value is not ("pretty" or "json")) return $"Unknown format: {_format.Value}";
         if (_duration.Value <= 0) return "-duration must be above zero";
         if (ProcessIds().Contains(-1))
-            return $"-pid takes numbers of processes with commas between them, not {GoText.Quote(_processes.Value)}";
+            return $"-pid takes numbers of processes with commas between them, not {GoText.Quote(Processes)}";
         return OutOfRange("connections", _connections.Value, 1, ConnectionsMax) ?? OutOfRange("rate", _rate.Value, 0, 10_000_000)
             ?? OutOfRange("value-size", _valueSize.Value, 0, 512 * 1024);
     }
 
     /// <summary>-1 for what is no number.</summary>
-    private long[] ProcessIds() => [.. _processes.Value.Split(',', StringSplitOptions.RemoveEmptyEntries)
+    private long[] ProcessIds() => [.. Processes.Split(',', StringSplitOptions.RemoveEmptyEntries)
         .Select(static text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : -1)];
 
     private BenchPlan PlanOf(ConsulClient client, string folder)
