@@ -28,7 +28,7 @@ internal sealed class BenchCommand : ClientCommand
     public BenchCommand()
         : base(ClientFlagSets.Server)
     {
-        _work = Flags.String("work", "What to do: get (read one key; the default), put (write keys), or path (read what -path names).", "get");
+        _work = Flags.String("work", "What to do: get (read one key; the default), put (write keys), or path (read -path).", "get");
         _path = Flags.String("path", "With -work=path: what to read, such as /v1/health/service/web?passing.");
         _connections = Flags.Int("connections", "Connections, each with one request at a time. 64 by default.", 64);
         _duration = Flags.Duration("duration", "How long to measure. 10s by default.", 10_000_000_000);
