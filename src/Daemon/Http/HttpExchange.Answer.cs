@@ -235,13 +235,7 @@ internal sealed partial class HttpExchange
         PipeWriter writer = _responseBody.Writer;
         if (!started.IsCompletedSuccessfully || _body.WrittenCount > PieceBytes)
             return CompletePiecesAsync(started, writer, _body.WrittenMemory);
-        if (_body.WrittenCount > 0 && !HttpMethods.IsHead(Method))
-        {
-            // With its size, because the writer of a connection that is gone gives what is asked for and nothing without a size.
-            _body.WrittenSpan.CopyTo(writer.GetSpan(_body.WrittenCount));
-            writer.Advance(_body.WrittenCount);
-        }
-
+        if (_body.WrittenCount > 0 && !HttpMethods.IsHead(Method)) Copy(_body.WrittenSpan, writer);
         return default;
     }
 
@@ -252,11 +246,16 @@ internal sealed partial class HttpExchange
         if (HttpMethods.IsHead(Method)) return new ValueTask(started);
         PipeWriter writer = _responseBody.Writer;
         if (!started.IsCompletedSuccessfully || _shared.Length > SharedAtOnceBytes) return CompletePiecesAsync(started, writer, _shared);
-        ReadOnlyMemory<byte> rest = writer is AnswerWriter direct ? direct.SendAtOnce(_shared) : _shared;
-        if (rest.IsEmpty) return default;
-        rest.Span.CopyTo(writer.GetSpan(rest.Length));
-        writer.Advance(rest.Length);
+        if (writer is AnswerWriter direct) direct.WriteShared(_shared);
+        else Copy(_shared.Span, writer);
         return default;
+    }
+
+    /// <summary>Asks with the size: the writer of a connection that is gone gives what is asked for, and nothing without a size.</summary>
+    private static void Copy(ReadOnlySpan<byte> body, PipeWriter writer)
+    {
+        body.CopyTo(writer.GetSpan(body.Length));
+        writer.Advance(body.Length);
     }
 
     private static async ValueTask CompletePiecesAsync(Task started, PipeWriter writer, ReadOnlyMemory<byte> rest)

@@ -29,7 +29,10 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     private byte[] _array = [];
     private int _length;
 
-    // Where the last answer begins; -1 once a part of it is sent.
+    // A body behind what is gathered, until anything else is written or sent.
+    private ArraySegment<byte> _uncopied;
+
+    // Where the last answer begins; -1 unless all of it is gathered.
     private int _answer = -1;
 
     // Of a body without a declared length: where the present piece begins, or -1.
@@ -41,9 +44,12 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
 
     public override bool CanGetUnflushedBytes => true;
 
-    public override long UnflushedBytes => _length;
+    public override long UnflushedBytes => _length + _uncopied.Count;
 
-    /// <summary>Empty unless all of it is unsent.</summary>
+    /// <summary>Whether something is unsent, and takes little memory here.</summary>
+    public bool HoldsLittle => _length is > 0 and < UncopiedMin;
+
+    /// <summary>Empty unless all of it is gathered.</summary>
     public ReadOnlySpan<byte> LastAnswer => _answer < 0 ? default : _array.AsSpan(_answer.._length);
 
     /// <summary>Begins an answer with its head.</summary>
@@ -65,25 +71,33 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
         Advance(5);
     }
 
-    /// <summary>Sends what has been gathered and a large body behind it, as far as the socket takes them now, without a copy.</summary>
-    /// <returns>What is left of the body, to be written as usual.</returns>
-    public ReadOnlyMemory<byte> SendAtOnce(ReadOnlyMemory<byte> body)
+    /// <summary>Writes a whole body that never changes. A large one is not copied as far as the socket takes it at once.</summary>
+    public void WriteShared(ReadOnlyMemory<byte> body)
     {
-        if (IsGone || _isInPieces || body.Length < UncopiedMin || !MemoryMarshal.TryGetArray(body, out ArraySegment<byte> bytes))
-            return body;
-        int sent = SendGatheredAnd(bytes);
+        SendUncopied();
+        if (!_isInPieces && body.Length >= UncopiedMin && MemoryMarshal.TryGetArray(body, out _uncopied)) _answer = -1;
+        else Gather(body.Span);
+    }
+
+    /// <summary>Sends answers that have ended as far as the socket takes them now.</summary>
+    public void SendGathered()
+    {
+        ArraySegment<byte> body = _uncopied;
+        _uncopied = default;
+        if (IsGone) return;
+        int sent = body.Count == 0 ? SendNow(_array.AsSpan(0, _length)) : SendGatheredAnd(body);
         int gathered = Math.Min(sent, _length);
         _array.AsSpan(gathered.._length).CopyTo(_array);
         _length -= gathered;
         if (_length == 0) Release();
-        return body[(sent - gathered)..];
+        Gather(body.AsSpan(sent - gathered));
     }
 
     /// <summary>Sends a whole answer as far as the socket takes it now, and gathers the rest.</summary>
     public void Repeat(ReadOnlySpan<byte> answer)
     {
         int sent = _length == 0 && !IsGone ? SendNow(answer) : 0;
-        if (sent < answer.Length) this.Write(answer[sent..]);
+        Gather(answer[sent..]);
     }
 
     public override void Advance(int bytes)
@@ -107,6 +121,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default)
     {
         EndPiece();
+        SendUncopied();
         if (_length == 0) return new ValueTask<FlushResult>(new FlushResult(isCanceled: false, IsGone));
         if (!IsGone)
         {
@@ -185,6 +200,18 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
         return new FlushResult(isCanceled: false, IsGone);
     }
 
+    private void SendUncopied()
+    {
+        if (_uncopied.Count > 0) SendGathered();
+    }
+
+    private void Gather(ReadOnlySpan<byte> bytes)
+    {
+        if (bytes.IsEmpty) return;
+        bytes.CopyTo(GetSpan(bytes.Length));
+        Advance(bytes.Length);
+    }
+
     private void BeginPiece(int sizeHint)
     {
         Reserve(PieceHead + Math.Max(sizeHint, 1) + PieceTail);
@@ -215,6 +242,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
 
     private void Reserve(int bytes)
     {
+        SendUncopied();
         int needed = checked(_length + bytes);
         if (needed <= _array.Length) return;
         byte[] larger = ArrayPool<byte>.Shared.Rent(Math.Max(needed, Math.Max(FirstSize, _array.Length * 2)));
@@ -226,6 +254,7 @@ internal sealed class AnswerWriter(Socket socket) : PipeWriter
     private void Release()
     {
         _length = 0;
+        _uncopied = default;
         _piece = -1;
         _answer = -1;
         if (_array.Length == 0) return;

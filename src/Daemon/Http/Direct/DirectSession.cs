@@ -83,10 +83,12 @@ internal sealed class DirectSession
 
                 if (_isAborted) return true;
                 if (goesOn && _output.UnflushedBytes < UnsentMax) continue;
+                await DueAnswers.SendAsync(_output);
                 if (!await FlushAsync() || !goesOn || _isStopping) return true;
                 continue;
             }
 
+            await DueAnswers.SendAsync(_output);
             if (!await FlushAsync()) return true;
             if (kind == HeadKind.Special) return false;
             if (kind == HeadKind.Plain) _input.Reserve(Head.WholeLength);

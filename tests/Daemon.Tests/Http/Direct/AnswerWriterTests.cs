@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Http.Direct;
 
@@ -12,12 +11,29 @@ public sealed class AnswerWriterTests
     [InlineData(100, 20_000, 1_000_000, true)]
     [InlineData(100, 2_000_000, 4096, false)]
     [InlineData(2_000_000, 20_000, 4096, false)]
-    public Task A_body_sent_at_once_comes_whole_and_in_order(int gathered, int body, int socketBytes, bool leavesWhole) =>
+    public Task A_shared_body_comes_whole_and_in_order(int gathered, int body, int socketBytes, bool leavesWhole) =>
         ArrivesAsync(gathered, body, socketBytes, (writer, bytes) =>
         {
-            ReadOnlyMemory<byte> rest = writer.SendAtOnce(bytes);
-            Assert.Equal(leavesWhole, rest.IsEmpty);
-            writer.Write(rest.Span);
+            writer.WriteShared(bytes);
+            Assert.Equal(gathered + body, writer.UnflushedBytes);
+            writer.SendGathered();
+            Assert.Equal(leavesWhole, writer.UnflushedBytes == 0);
+        });
+
+    /// <summary>A flush follows; more bytes; another such body.</summary>
+    [Theory]
+    [InlineData(0, 1_000_000)]
+    [InlineData(0, 4096)]
+    [InlineData(100, 1_000_000)]
+    [InlineData(100, 4096)]
+    [InlineData(50_000, 1_000_000)]
+    [InlineData(50_000, 4096)]
+    public Task A_body_that_is_not_copied_goes_before_what_follows_it(int following, int socketBytes) =>
+        ArrivesAsync(100, 300_000, socketBytes, (writer, bytes) =>
+        {
+            writer.WriteShared(bytes[..^following]);
+            Assert.True(writer.HoldsLittle);
+            writer.WriteShared(bytes[^following..]);
         });
 
     /// <summary>The socket takes all; a part; nothing, since other bytes go first.</summary>
@@ -49,20 +65,16 @@ public sealed class AnswerWriterTests
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
         CancellationToken cancellation = deadline.Token;
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        using var client = new TcpClient();
-        await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, cancellation);
-        using Socket socket = await listener.AcceptSocketAsync(cancellation);
-        (socket.Blocking, socket.SendBufferSize) = (false, socketBytes);
+        using var pair = SocketPair.Open();
+        pair.Server.SendBufferSize = socketBytes;
         byte[] all = new byte[gathered + body];
         new Random(1).NextBytes(all);
 
-        var writer = new AnswerWriter(socket);
+        var writer = new AnswerWriter(pair.Server);
         writer.Write(all.AsSpan(0, gathered));
         send(writer, all.AsMemory(gathered));
         byte[] received = new byte[all.Length];
-        await Task.WhenAll(writer.FlushAsync(cancellation).AsTask(), client.GetStream().ReadExactlyAsync(received, cancellation).AsTask());
+        await Task.WhenAll(writer.FlushAsync(cancellation).AsTask(), pair.Client.ReadExactlyAsync(received, cancellation).AsTask());
         Assert.Equal(all, received);
         Assert.False(writer.IsGone);
     }
