@@ -15,6 +15,9 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     /// <summary>A wait is lengthened by a random part of this share of it, so that waiters do not come back as one.</summary>
     private const int JitterFraction = 16;
 
+    [ThreadStatic]
+    private static WatchSet? _watches;
+
     private readonly IMetricSeries _queries = server.Metrics.Series(MetricKind.Counter, "rpc.query");
     private readonly IMetricSeries _confirmations = server.Metrics.Series(MetricKind.Sample, "rpc.consistentRead");
 
@@ -34,7 +37,6 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     private async ValueTask<RpcResult<T>> RunSlowAsync<TArgument, T>(
         QueryRequest request, TArgument argument, Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run)
     {
-        WatchSet? watches = request.MinQueryIndex > 0 ? new WatchSet() : null;
         ulong minimum = request.MinQueryIndex;
         TimeSpan limit = WaitLimit(request);
         long start = server.Time.GetTimestamp();
@@ -52,7 +54,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
                 if (unconfirmed is not null) return RpcResult<T>.Fail(unconfirmed);
             }
 
-            watches?.Clear();
+            WatchSet? watches = minimum > 0 ? EmptyWatchSet() : null;
             ClusterState state = server.Store.Current;
             QueryOutcome<T> outcome = run(state, argument, watches);
             if (watches is null || outcome.Error is not null) return Result(outcome);
@@ -78,6 +80,14 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 
             if (reason != WakeReason.Changed) return Result(outcome);
         }
+    }
+
+    /// <summary>The thread's own: good until the next await.</summary>
+    private static WatchSet EmptyWatchSet()
+    {
+        WatchSet watches = _watches ??= new WatchSet();
+        watches.Clear();
+        return watches;
     }
 
     private RpcResult<T> Result<T>(in QueryOutcome<T> outcome) => outcome.Error is { } error

@@ -45,7 +45,10 @@ public sealed partial class ClusterState
         var source = new ConfigEntrySource(this, looked);
         var compiler = new DiscoveryChainCompiler(query, DiscoveryChainEntries.Collect(source, query.Service));
         CompiledDiscoveryChain? chain = compiler.Compile();
-        return new ServiceChain(chain, compiler.Fault, source.HasFound) { Topics = [.. looked.Topics.Select(static topic => topic.Key)] };
+        return new ServiceChain(chain, compiler.Fault, source.HasFound)
+        {
+            Topics = [.. looked.Topics.Select(topic => looked.KeyOf(topic).ToArray())],
+        };
     }
 
     /// <summary>The settings of a service's proxy from the entries, or the error; and whether there is any entry for it.</summary>

@@ -10,14 +10,14 @@ internal sealed class TopicIndex
     private readonly Dictionary<byte[], TopicList> _prefixes = new(BytesComparer.Instance);
     private readonly SortedDictionary<int, int> _prefixLengths = [];
 
-    public void Subscribe(in WatchTopic topic, Waiter waiter)
+    public void Subscribe(ReadOnlySpan<byte> key, bool isPrefix, Waiter waiter)
     {
-        Dictionary<byte[], TopicList> topics = topic.IsPrefix ? _prefixes : _exact;
-        if (!topics.TryGetValue(topic.Key, out TopicList? list))
+        Dictionary<byte[], TopicList> topics = isPrefix ? _prefixes : _exact;
+        if (!topics.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out TopicList? list))
         {
-            list = new TopicList(this, topic);
-            topics.Add(topic.Key, list);
-            if (topic.IsPrefix) _prefixLengths[topic.Key.Length] = _prefixLengths.GetValueOrDefault(topic.Key.Length) + 1;
+            list = new TopicList(this, key.ToArray(), isPrefix);
+            topics.Add(list.Key, list);
+            if (isPrefix) _prefixLengths[key.Length] = _prefixLengths.GetValueOrDefault(key.Length) + 1;
         }
 
         list.Add(waiter.NextWait());
@@ -26,8 +26,8 @@ internal sealed class TopicIndex
     /// <summary>Removes a topic without watches.</summary>
     public void Drop(TopicList list)
     {
-        byte[] key = list.Topic.Key;
-        if (!list.Topic.IsPrefix)
+        byte[] key = list.Key;
+        if (!list.IsPrefix)
         {
             _exact.Remove(key);
             return;
@@ -38,7 +38,7 @@ internal sealed class TopicIndex
     }
 
     /// <summary>Adds the lists that a change concerns.</summary>
-    public void Match(in WatchTopic change, List<TopicList> matches)
+    public void Match(in Change change, List<TopicList> matches)
     {
         if (change.IsPrefix) MatchRange(change.Key, matches);
         else if (_exact.TryGetValue(change.Key, out TopicList? exact)) matches.Add(exact);

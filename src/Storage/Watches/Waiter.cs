@@ -62,13 +62,15 @@ internal sealed class TopicWait(Waiter waiter, TopicWait? earlier)
 }
 
 /// <summary>The waiters of one topic, the oldest first, in a list that any of them leaves in constant time.</summary>
-internal sealed class TopicList(TopicIndex owner, in WatchTopic topic)
+internal sealed class TopicList(TopicIndex owner, byte[] key, bool isPrefix)
 {
     private TopicWait? _last;
 
     public TopicIndex Owner { get; } = owner;
 
-    public WatchTopic Topic { get; } = topic;
+    public byte[] Key { get; } = key;
+
+    public bool IsPrefix { get; } = isPrefix;
 
     public TopicWait? First { get; private set; }
 

@@ -31,7 +31,8 @@ public sealed class WatchHub(TimerWheel timers)
         lock (_gate)
         {
             if (_publishedVersion > seenVersion) return ValueTask.FromResult(WakeReason.Changed);
-            for (int i = 0; i < watches.Topics.Count; i++) _tables[(int)watches.Topics[i].Table].Subscribe(watches.Topics[i], waiter);
+            foreach (WatchSet.Topic topic in watches.Topics)
+                _tables[(int)topic.Table].Subscribe(watches.KeyOf(topic), topic.IsPrefix, waiter);
             _sleeping++;
         }
 
@@ -52,7 +53,7 @@ public sealed class WatchHub(TimerWheel timers)
         {
             _publishedVersion = version;
             if (_sleeping == 0) return;
-            foreach (WatchTopic change in changes.Changes)
+            foreach (Change change in changes.Changes)
             {
                 _tables[(int)change.Table].Match(change, _matches);
                 woken = Wake(WakeReason.Changed, woken);

@@ -1,25 +1,42 @@
+using System.Buffers;
+
 namespace Consul.Fast.Storage.Watches;
 
-/// <summary>What one run of a query read, so that it can be woken by exactly the changes that concern it.</summary>
+/// <summary>
+/// What one run of a query read, so that it can be woken by exactly the changes that concern it. One that is used again allocates nothing.
+/// </summary>
 public sealed class WatchSet
 {
-    private readonly List<WatchTopic> _topics = [];
+    private readonly List<Topic> _topics = [];
+    private readonly ArrayBufferWriter<byte> _keys = new();
 
-    public IReadOnlyList<WatchTopic> Topics => _topics;
+    internal List<Topic> Topics => _topics;
 
     /// <summary>One row of a table, by its (lower-cased where the table says so) key.</summary>
-    public void AddKey(WatchTable table, ReadOnlySpan<byte> key) => _topics.Add(new WatchTopic(table, key.ToArray(), IsPrefix: false));
+    public void AddKey(WatchTable table, ReadOnlySpan<byte> key) => Add(table, key, isPrefix: false);
 
     /// <summary>All rows whose key starts with a prefix; the empty prefix is the whole table.</summary>
-    public void AddPrefix(WatchTable table, ReadOnlySpan<byte> prefix) =>
-        _topics.Add(new WatchTopic(table, prefix.ToArray(), IsPrefix: true));
+    public void AddPrefix(WatchTable table, ReadOnlySpan<byte> prefix) => Add(table, prefix, isPrefix: true);
 
     public void AddTable(WatchTable table) => AddPrefix(table, default);
 
-    public void Clear() => _topics.Clear();
-}
+    public void Clear()
+    {
+        _topics.Clear();
+        _keys.ResetWrittenCount();
+    }
 
-public readonly record struct WatchTopic(WatchTable Table, byte[] Key, bool IsPrefix);
+    internal ReadOnlySpan<byte> KeyOf(Topic topic) => _keys.WrittenSpan[topic.Key];
+
+    private void Add(WatchTable table, ReadOnlySpan<byte> key, bool isPrefix)
+    {
+        int start = _keys.WrittenCount;
+        _keys.Write(key);
+        _topics.Add(new Topic(table, start.._keys.WrittenCount, isPrefix));
+    }
+
+    internal readonly record struct Topic(WatchTable Table, Range Key, bool IsPrefix);
+}
 
 /// <summary>Tables that can be watched.</summary>
 public enum WatchTable : byte

@@ -165,6 +165,36 @@ public sealed class WatchHubTests : IDisposable
             waits.Select((_, i) => i % 2 == 0 ? WakeReason.Cancelled : WakeReason.Changed), await Task.WhenAll(waits).WaitAsync(Deadline));
     }
 
+    [Fact]
+    public async Task A_set_serves_one_wait_after_the_other()
+    {
+        var watches = new WatchSet();
+        Task<WakeReason>[] waits = [.. "ab".Select(name =>
+        {
+            watches.Clear();
+            watches.AddKey(WatchTable.Nodes, Bytes("other"));
+            watches.AddKey(WatchTable.Kv, Bytes($"{name}"));
+            return _hub.WaitAsync(watches, _version, Long, default).AsTask();
+        })];
+
+        Publish("a");
+
+        Assert.Equal(WakeReason.Changed, await waits[0].WaitAsync(Deadline));
+        Assert.Equal(1, _hub.Sleeping);
+    }
+
+    [Fact]
+    public void A_set_that_is_used_again_allocates_nothing()
+    {
+        var watches = new WatchSet();
+        Assert.Equal(0, Allocations.Least(() =>
+        {
+            watches.Clear();
+            watches.AddKey(WatchTable.Kv, "key"u8);
+            watches.AddTable(WatchTable.Nodes);
+        }));
+    }
+
     private static byte[] Bytes(string text) => System.Text.Encoding.UTF8.GetBytes(text);
 
     private Task<WakeReason> WaitOnKey(string key, CancellationToken cancellation = default)
