@@ -1,13 +1,12 @@
 using System.Buffers;
-using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Net.Buffers;
 
 /// <summary>
-/// Blocks of one size in pinned memory: the kernel reads and writes them in place and the collector never moves them. Thread safe,
-/// without locks. Returned blocks are kept; those beyond a number that stay unused for a while are given back to the system, so
-/// that a burst of huge answers costs memory only as long as it lasts.
+/// Blocks of one size in pinned memory: the kernel reads and writes them in place and the collector never moves them. Thread safe.
+/// The block that came back last goes out first: it is still in the cache. Those beyond a number that stay unused for a while are given
+/// back to the system, so that a burst of huge answers costs memory only as long as it lasts.
 /// </summary>
 /// <remarks>
 /// A request above the block size is served with a large block, or from the shared array pool, so that callers need not know the
@@ -31,12 +30,12 @@ public sealed class PinnedBlockPool(
 
     private const int DefaultRetained = 1024;
 
-    private readonly ConcurrentQueue<Block> _free = new();
-    private int _retained;
+    private readonly Lock _gate = new();
+    private readonly Stack<Block> _free = [];
 
     /// <summary>Fewest free blocks since the last trimming: so many were of no use.</summary>
     private int _leastRetained;
-    private int _trimming;
+    private bool _isTrimming;
     private ITimer? _timer;
     private int _outstanding;
 
@@ -47,7 +46,7 @@ public sealed class PinnedBlockPool(
     public static PinnedBlockPool Large { get; } = new(LargeBlock, 128);
 
     /// <summary>Free blocks that are kept at the moment.</summary>
-    internal int Retained => Volatile.Read(ref _retained);
+    internal int Retained => _free.Count;
 
     /// <summary>Blocks rented and not returned.</summary>
     public int Outstanding => Volatile.Read(ref _outstanding);
@@ -57,12 +56,18 @@ public sealed class PinnedBlockPool(
     public override IMemoryOwner<byte> Rent(int minBufferSize = -1)
     {
         if (minBufferSize > blockSize) return minBufferSize <= LargeBlock && this != Large ? Large.Rent() : Shared.Rent(minBufferSize);
-        Interlocked.Increment(ref _outstanding);
-        if (!_free.TryDequeue(out Block? block)) return new Block(this, GC.AllocateUninitializedArray<byte>(blockSize, pinned: true));
-        int left = Interlocked.Decrement(ref _retained);
-        if (left < Volatile.Read(ref _leastRetained)) Volatile.Write(ref _leastRetained, left);
-        block.Rent();
-        return block;
+        lock (_gate)
+        {
+            _outstanding++;
+            if (_free.TryPop(out Block? block))
+            {
+                _leastRetained = Math.Min(_leastRetained, _free.Count);
+                block.Rent();
+                return block;
+            }
+        }
+
+        return new Block(this, GC.AllocateUninitializedArray<byte>(blockSize, pinned: true));
     }
 
     protected override void Dispose(bool disposing)
@@ -73,32 +78,34 @@ public sealed class PinnedBlockPool(
 
     private void Return(Block block)
     {
-        Interlocked.Decrement(ref _outstanding);
-        _free.Enqueue(block);
-        if (Interlocked.Increment(ref _retained) > retainedMax) ScheduleTrim();
+        lock (_gate)
+        {
+            _outstanding--;
+            _free.Push(block);
+            if (!_isTrimming) ScheduleTrim();
+        }
     }
 
     private void ScheduleTrim()
     {
-        if (Volatile.Read(ref _trimming) != 0 || Interlocked.Exchange(ref _trimming, 1) != 0) return;
+        _isTrimming = _free.Count > retainedMax;
+        if (!_isTrimming) return;
         _timer ??= (time ?? TimeProvider.System).CreateTimer(
             static state => ((PinnedBlockPool)state!).Trim(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
-        Volatile.Write(ref _leastRetained, Volatile.Read(ref _retained));
+        _leastRetained = _free.Count;
         _timer.Change(TrimInterval, Timeout.InfiniteTimeSpan);
     }
 
     private void Trim()
     {
-        int retained = Volatile.Read(ref _retained);
-        for (int surplus = Math.Min(Volatile.Read(ref _leastRetained), retained) - retainedMax; surplus > 0; surplus--)
+        List<Block> unused = [];
+        lock (_gate)
         {
-            if (!_free.TryDequeue(out Block? block)) break;
-            Interlocked.Decrement(ref _retained);
-            block.Discard();
+            while (unused.Count < _leastRetained - retainedMax) unused.Add(_free.Pop());
+            ScheduleTrim();
         }
 
-        Volatile.Write(ref _trimming, 0);
-        if (Volatile.Read(ref _retained) > retainedMax) ScheduleTrim();
+        foreach (Block block in unused) block.Discard();
     }
 
     private sealed class Block(PinnedBlockPool pool, byte[] array) : IMemoryOwner<byte>

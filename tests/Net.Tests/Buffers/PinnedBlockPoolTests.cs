@@ -42,6 +42,16 @@ public sealed class PinnedBlockPoolTests : IDisposable
     }
 
     [Fact]
+    public void The_block_that_came_back_last_goes_out_first()
+    {
+        PinnedBlockPool pool = NewPool();
+        (IMemoryOwner<byte> first, IMemoryOwner<byte> last) = (pool.Rent(), pool.Rent());
+        first.Dispose();
+        last.Dispose();
+        Assert.Equal([last, first], [pool.Rent(), pool.Rent()]);
+    }
+
+    [Fact]
     public void Pool_that_keeps_few_has_no_timer()
     {
         PinnedBlockPool pool = NewPool();
