@@ -1,36 +1,35 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>What processes of this machine use, as the kernel tells it.</summary>
 /// <param name="Cpu">User and system time since their start.</param>
 /// <param name="Memory">Resident bytes.</param>
-internal readonly record struct ServerUse(TimeSpan Cpu, long Memory)
+internal readonly partial record struct ServerUse(TimeSpan Cpu, long Memory)
 {
-    /// <summary>The unit of the file: 100 on all platforms of Linux.</summary>
-    private const double TicksPerSecond = 100;
-
-    private const int UserField = 11;
-    private const int ResidentField = 21;
-
     /// <exception cref="IOException">There is no such process.</exception>
     public static ServerUse Of(IEnumerable<long> processes)
     {
         var sum = new ServerUse(TimeSpan.Zero, 0);
+        Span<long> time = stackalloc long[2];
         foreach (long process in processes)
         {
-            string file = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/stat");
-            if (!File.Exists(file)) throw new IOException($"there is no process {process} on this machine");
-            string stat = File.ReadAllText(file);
-            // The second field is the program's name in parentheses, which may hold blanks.
-            string[] fields = stat[(stat.LastIndexOf(')') + 2)..].Split(' ');
-            double ticks = Number(fields[UserField]) + Number(fields[UserField + 1]);
-            long bytes = Number(fields[ResidentField]) * Environment.SystemPageSize;
-            sum = new ServerUse(sum.Cpu + TimeSpan.FromSeconds(ticks / TicksPerSecond), sum.Memory + bytes);
+            string file = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/statm");
+            // By the clock of the process: its files count in steps of 10 ms.
+            if (!File.Exists(file) || FindClock((int)process, out int clock) != 0 || ReadClock(clock, time) != 0)
+                throw new IOException($"there is no process {process} on this machine");
+            TimeSpan cpu = TimeSpan.FromSeconds(time[0]) + TimeSpan.FromTicks(time[1] / TimeSpan.NanosecondsPerTick);
+            long pages = long.Parse(File.ReadAllText(file).Split(' ')[1], CultureInfo.InvariantCulture);
+            sum = new ServerUse(sum.Cpu + cpu, sum.Memory + (pages * Environment.SystemPageSize));
         }
 
         return sum;
     }
 
-    private static long Number(string text) => long.Parse(text, CultureInfo.InvariantCulture);
+    [LibraryImport("libc", EntryPoint = "clock_getcpuclockid")]
+    private static partial int FindClock(int process, out int clock);
+
+    [LibraryImport("libc", EntryPoint = "clock_gettime")]
+    private static partial int ReadClock(int clock, Span<long> secondsAndNanoseconds);
 }
