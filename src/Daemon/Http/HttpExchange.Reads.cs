@@ -61,7 +61,7 @@ internal sealed partial class HttpExchange
         if (TryWake(request, out ValueTask<CacheAnswer<TReply>> woken)) return woken;
         if (cache.TryGet(type, request, out CacheAnswer<TReply> kept)) return new(kept);
         request.Cancellation = Aborted;
-        return SleepOn(request, cache.WaitAsync(type, request), new CacheAnswer<TReply>(Asleep<TReply>(), IsHit: false, default));
+        return SleepOn(request, cache.WaitAsync(type, request), AsleepInCache<TReply>());
     }
 
     /// <summary>Whether an answer is older than the request allows, which then has to be made once more, to the leader.</summary>

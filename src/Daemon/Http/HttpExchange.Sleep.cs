@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Calls;
 using Microsoft.AspNetCore.Http;
 
@@ -19,8 +20,8 @@ internal sealed partial class HttpExchange
     /// <summary>The call that the connection has to wait for, after the handler's first run.</summary>
     internal SleepingCall? Sleeping { get; private set; }
 
-    /// <summary>What a handler is told in its first run.</summary>
-    public static RpcResult<T> Asleep<T>() => RpcResult<T>.Fail("asleep");
+    /// <summary>What a handler that asks a cache is told in its first run.</summary>
+    public static CacheAnswer<T> AsleepInCache<T>() => new(Asleep<T>(), IsHit: false, default);
 
     /// <summary>The result of the first run's call, in the second.</summary>
     public bool TryWake<T>(QueryRequest? request, out ValueTask<T> call)
@@ -49,6 +50,8 @@ internal sealed partial class HttpExchange
     /// <summary>For a connection that can begin the request again.</summary>
     /// <param name="woken">Null in the first run.</param>
     internal void AllowSleep(SleepingCall? woken) => (_maySleep, Woken) = (woken is null, woken);
+
+    private static RpcResult<T> Asleep<T>() => RpcResult<T>.Fail("asleep");
 
     private ValueTask<T> SleepOn<T>(QueryRequest? request, ValueTask<T> call, T asleep, Func<T, T, bool>? isSame = null)
     {

@@ -188,11 +188,7 @@ public class LeaderTests
     [Fact]
     public void Questions_are_answered_when_the_last_peer_is_removed()
     {
-        CoreBed bed = CoreBed.Leader();
-        bed.Accept("b");
-        Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "c"));
-        bed.CompleteWrites();
-        bed.Accept("b");
+        CoreBed bed = LeaderWithOnePeer();
         ulong round = 0;
         for (int i = 0; i < 2; i++) bed.Step((core, now) => round = core.VerifyLeader(now));
         Assert.Equal(0ul, bed.Core.VerifiedRound);
@@ -260,11 +256,7 @@ public class LeaderTests
     [Fact]
     public void A_leader_that_loses_the_removal_of_its_last_peer_with_a_failed_write_steps_down()
     {
-        CoreBed bed = CoreBed.Leader();
-        bed.Accept("b");
-        Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "c"));
-        bed.CompleteWrites();
-        bed.Accept("b");
+        CoreBed bed = LeaderWithOnePeer();
         // The peer has this entry, and would take another one of the same index and term for it.
         bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
         bed.Accept("b");
@@ -340,6 +332,17 @@ public class LeaderTests
         ClusterConfiguration after = ConfigurationRules.Apply(before, new ConfigurationChange(kind, id, $"{id}:8300"));
         string[] names = [.. after.Servers.Select(s => s.Suffrage == Suffrage.Voter ? s.Id : $"({s.Id})")];
         Assert.Equal(expected.Split(' ').Order(), names.Order());
+    }
+
+    /// <summary>The peer is b.</summary>
+    private static CoreBed LeaderWithOnePeer()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Accept("b");
+        Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "c"));
+        bed.CompleteWrites();
+        bed.Accept("b");
+        return bed;
     }
 
     private static ChangeOutcome Change(CoreBed bed, ConfigurationChangeKind kind, string id)

@@ -53,8 +53,7 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
             Wait = options.MaxQueryTime,
             Cancellation = options.Cancellation,
         };
-        CacheAnswer<IssuedCert> answer = await exchange.WaitAsync(
-            () => leaves.GetAsync(request), new CacheAnswer<IssuedCert>(HttpExchange.Asleep<IssuedCert>(), IsHit: false, default));
+        CacheAnswer<IssuedCert> answer = await exchange.WaitAsync(() => leaves.GetAsync(request), HttpExchange.AsleepInCache<IssuedCert>());
         if (answer.Result.Error is { } error)
         {
             exchange.Error(error);
