@@ -6,17 +6,12 @@ namespace Consul.Fast.Net.Buffers;
 /// A byte queue over a chain of pool blocks: written at one end through <see cref="IBufferWriter{T}"/>, taken from the
 /// other. An empty queue holds no block.
 /// </summary>
-/// <remarks>Not thread safe: one owner at a time. Segments are reused, so steady use allocates nothing.</remarks>
+/// <remarks>Not thread safe: one owner at a time. Segments are reused over the whole process, so steady use allocates nothing.</remarks>
 /// <param name="pool">Where blocks come from.</param>
 public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, IDisposable
 {
-    /// <summary>Segments a queue keeps for itself; those of large messages go round through a list of the process.</summary>
-    private const int SpareMax = 2;
-
     private Segment? _first;
     private Segment? _last;
-    private Segment? _spare;
-    private int _spares;
     private int _firstOffset;
 
     /// <summary>Bytes written and not taken.</summary>
@@ -109,7 +104,6 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         _last = null;
         _firstOffset = 0;
         Length = 0;
-        TakeSparesOf(target);
     }
 
     /// <summary>Forgets everything and returns every block.</summary>
@@ -119,12 +113,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         Length = 0;
     }
 
-    public void Dispose()
-    {
-        Clear();
-        _spare = null;
-        _spares = 0;
-    }
+    public void Dispose() => Clear();
 
     private void CopyTo(BlockBuffer target)
     {
@@ -137,14 +126,6 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         }
     }
 
-    /// <summary>Segments travel one way; the target frees them, and without this the source would make new ones for ever.</summary>
-    private void TakeSparesOf(BlockBuffer target)
-    {
-        if (_spares >= target._spares) return;
-        (_spare, target._spare) = (target._spare, _spare);
-        (_spares, target._spares) = (target._spares, _spares);
-    }
-
     private void AppendTo(BlockBuffer target)
     {
         // A head that was partly taken would need an offset in the middle of a chain.
@@ -155,21 +136,12 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
     private void AddBlock(int sizeHint)
     {
         if (_first is not null && Length == 0) Clear();
-        Segment segment = TakeSpare() ?? Segment.TakeShared() ?? new Segment();
+        Segment segment = Segment.TakeSpare() ?? new Segment();
         // Thousands of small blocks for one large message would be more than any pool keeps, and garbage each time.
         segment.Rent(pool, Length < PinnedBlockPool.LargeBlock ? sizeHint : Math.Max(sizeHint, PinnedBlockPool.LargeBlock));
         if (_last is null) _first = segment;
         else _last.Next = segment;
         _last = segment;
-    }
-
-    private Segment? TakeSpare()
-    {
-        if (_spare is not { } segment) return null;
-        _spare = segment.Next;
-        _spares--;
-        segment.Next = null;
-        return segment;
     }
 
     private void DropEmptyHead()
@@ -185,25 +157,16 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         _firstOffset = 0;
         if (_first is null) _last = null;
         head.Return();
-        if (_spares == SpareMax)
-        {
-            head.Share();
-            return;
-        }
-
-        head.Next = _spare;
-        _spare = head;
-        _spares++;
     }
 
     private sealed class Segment
     {
         /// <summary>Serves 16 MiB under way in 4 KiB blocks, in 230 KB.</summary>
-        private const int SharedMax = 4096;
+        private const int SpareMax = 4096;
 
         private static readonly Lock s_gate = new();
-        private static Segment? s_shared;
-        private static int s_sharedCount;
+        private static Segment? s_spare;
+        private static int s_spares;
 
         private IMemoryOwner<byte>? _owner;
 
@@ -213,27 +176,15 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
 
         public int Written { get; set; }
 
-        public static Segment? TakeShared()
+        public static Segment? TakeSpare()
         {
             lock (s_gate)
             {
-                if (s_shared is not { } segment) return null;
-                s_shared = segment.Next;
-                s_sharedCount--;
+                if (s_spare is not { } segment) return null;
+                s_spare = segment.Next;
+                s_spares--;
                 segment.Next = null;
                 return segment;
-            }
-        }
-
-        /// <summary>Leaves a returned segment to whichever queue needs one next.</summary>
-        public void Share()
-        {
-            lock (s_gate)
-            {
-                if (s_sharedCount == SharedMax) return;
-                Next = s_shared;
-                s_shared = this;
-                s_sharedCount++;
             }
         }
 
@@ -250,12 +201,20 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
             Written -= offset;
         }
 
+        /// <summary>Gives the block back, and leaves the segment to whichever queue needs one next.</summary>
         public void Return()
         {
             _owner!.Dispose();
             _owner = null;
             Memory = default;
             Next = null;
+            lock (s_gate)
+            {
+                if (s_spares == SpareMax) return;
+                Next = s_spare;
+                s_spare = this;
+                s_spares++;
+            }
         }
     }
 }
