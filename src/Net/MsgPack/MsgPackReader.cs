@@ -224,7 +224,11 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
     /// <summary>Skips one object of any kind, however deep it goes.</summary>
     public void Skip()
     {
-        for (long left = 1; left > 0 && !Failed; left--) left += SkipHead();
+        for (long left = 1; left > 0 && !Failed;)
+        {
+            _position = MsgPackScanner.PassShortValues(_input, _position, ref left, room: long.MaxValue);
+            if (left > 0) left += SkipHead() - 1;
+        }
     }
 
     /// <summary>Skips an object without what it contains.</summary>

@@ -57,7 +57,7 @@ public struct MsgPackScanner
         MsgPackScanStatus status;
         while (true)
         {
-            if (_skip == 0 && _headLeft == 0) position = PassShortValues(piece, position, maxBytes - Length);
+            if (_skip == 0 && _headLeft == 0) position = PassShortValues(piece, position, ref _values, maxBytes - Length);
             if (_skip > 0)
             {
                 int step = (int)Math.Min(_skip, piece.Length - position);
@@ -102,9 +102,11 @@ public struct MsgPackScanner
     }
 
     /// <summary>Short texts, small numbers and flags, which most values are, while they are whole and within the limit.</summary>
-    private int PassShortValues(ReadOnlySpan<byte> piece, int position, long room)
+    /// <param name="left">Values that are still to come.</param>
+    /// <returns>The position behind them.</returns>
+    internal static int PassShortValues(ReadOnlySpan<byte> piece, int position, ref long left, long room)
     {
-        long values = _values;
+        long values = left;
         for (; values > 0 && position < piece.Length; values--)
         {
             byte code = piece[position];
@@ -115,7 +117,7 @@ public struct MsgPackScanner
             position = end;
         }
 
-        _values = values;
+        left = values;
         return position;
     }
 
