@@ -66,6 +66,10 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public bool IsAnsweredHere { get; set; }
 
+    /// <summary>Even a long read runs on the caller's thread.</summary>
+    [Field(Internal = true)]
+    public bool StaysOnThread { get; set; }
+
     /// <summary>Whether a result with this index may be left out because the caller has it already.</summary>
     public bool IsUnmodified(ulong index) => AllowNotModified && MinQueryIndex > 0 && MinQueryIndex == index;
 
@@ -98,6 +102,7 @@ public abstract class QueryRequest : IDatacenterRequest
         StaleIfError = default;
         Cancellation = default;
         IsAnsweredHere = false;
+        StaysOnThread = false;
     }
 }
 

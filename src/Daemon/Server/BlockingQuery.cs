@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
 /// Runs reads against the published state in the asked consistency mode, and again and again while they wait for a change.
-/// A read that need not wait completes in place and allocates nothing of its own. Thread safe.
+/// A short read that need not wait completes in place and allocates nothing of its own. Thread safe.
 /// </summary>
 internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 {
@@ -25,17 +25,29 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     /// <param name="request">Mode, minimum index and time limit.</param>
     /// <param name="argument">Handed to <paramref name="run"/>, so that it can be static.</param>
     /// <param name="run">One evaluation. It gets a watch set when the read may have to wait.</param>
+    /// <param name="isShort">Whether an evaluation may hold up a thread that serves connections; without it none may.</param>
     public ValueTask<RpcResult<T>> RunAsync<TArgument, T>(
-        QueryRequest request, TArgument argument, Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run)
+        QueryRequest request,
+        TArgument argument,
+        Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run,
+        Func<ClusterState, TArgument, bool>? isShort = null)
     {
         _queries.Record(1);
         request.IsAnsweredHere = true;
-        if (request.MinQueryIndex > 0 || request.RequireConsistent) return RunSlowAsync(request, argument, run);
-        return new ValueTask<RpcResult<T>>(Result(run(server.Store.Current, argument, null)));
+        ClusterState state = server.Store.Current;
+        return request.MinQueryIndex > 0 || request.RequireConsistent || !MayRunHere(request, state, argument, isShort)
+            ? RunSlowAsync(request, argument, run, isShort)
+            : new ValueTask<RpcResult<T>>(Result(run(state, argument, null)));
     }
 
+    /// <summary>For a read of one row, or of those of one node.</summary>
+    public static bool AlwaysShort<TArgument>(ClusterState state, TArgument argument) => true;
+
     private async ValueTask<RpcResult<T>> RunSlowAsync<TArgument, T>(
-        QueryRequest request, TArgument argument, Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run)
+        QueryRequest request,
+        TArgument argument,
+        Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run,
+        Func<ClusterState, TArgument, bool>? isShort)
     {
         ulong minimum = request.MinQueryIndex;
         TimeSpan limit = WaitLimit(request);
@@ -54,6 +66,8 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
                 if (unconfirmed is not null) return RpcResult<T>.Fail(unconfirmed);
             }
 
+            if (!MayRunHere(request, server.Store.Current, argument, isShort))
+                await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
             WatchSet? watches = minimum > 0 ? EmptyWatchSet() : null;
             ClusterState state = server.Store.Current;
             QueryOutcome<T> outcome = run(state, argument, watches);
@@ -81,6 +95,10 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             if (reason != WakeReason.Changed) return Result(outcome);
         }
     }
+
+    private static bool MayRunHere<TArgument>(
+        QueryRequest request, ClusterState state, TArgument argument, Func<ClusterState, TArgument, bool>? isShort) =>
+        request.StaysOnThread || Thread.CurrentThread.IsThreadPoolThread || isShort?.Invoke(state, argument) == true;
 
     /// <summary>The thread's own: good until the next await.</summary>
     private static WatchSet EmptyWatchSet()

@@ -44,6 +44,9 @@ internal sealed class CatalogService
         {
             NodeOf = static (_, instance) => instance.Node,
             NodeNameOf = static instance => instance.Node.Name,
+            IsShort = static (state, request) => request.Connect || request.ServiceAddress.Length > 0
+                ? state.HasFewInstances
+                : state.HasFewInstancesOf(request.ServiceName),
             Asked = counters.Asked,
             Found = counters.Found,
         };
@@ -120,7 +123,8 @@ internal sealed class CatalogService
             return r.IsUnmodified(found.Index)
                 ? new QueryOutcome<IReadOnlyList<ServiceTags>>(found.Index, Unset.List<ServiceTags>(), NotModified: true)
                 : found;
-        });
+        },
+        static (state, r) => r.NodeMetaFilters is null or { Count: 0 } && (state.HasListedServices || state.HasFewInstances));
 
     private ValueTask<RpcResult<IReadOnlyList<ServiceName>>> ServiceListAsync(DcSpecificRequest request) => _queries.RunAsync(
         request,
@@ -159,7 +163,8 @@ internal sealed class CatalogService
                 if (found.Value is not { } value) return new QueryOutcome<NodeServiceList>(found.Index, NodeServiceList.None);
                 IReadOnlyList<NodeService> kept = a.Filter.Keep(value.Services);
                 return new QueryOutcome<NodeServiceList>(found.Index, new NodeServiceList(value.Node, Unset.Is(kept) ? null : kept));
-            });
+            },
+            BlockingQuery.AlwaysShort);
     }
 
     private static QueryResult<IReadOnlyList<ServiceInstance>> Find(ClusterState state, ServiceSpecificRequest request, WatchSet? watches)

@@ -41,7 +41,8 @@ internal sealed class CoordinateService(BlockingQuery queries, CoordinateBatcher
             QueryResult<IReadOnlyList<Coordinate>> found = state.NodeCoordinates(node, watches);
             IReadOnlyList<Coordinate> named = [.. found.Value.Select(each => each with { Node = node })];
             return new QueryOutcome<IReadOnlyList<Coordinate>>(found.Index, Unset.IfEmpty(named));
-        });
+        },
+        BlockingQuery.AlwaysShort);
 
     private RpcResult<bool> Update(CoordinateUpdateRequest request)
     {

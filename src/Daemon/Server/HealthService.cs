@@ -26,6 +26,7 @@ internal sealed class HealthService
         };
         _ofNode = new(queries, datacenter, checks, static (state, request, watches) => state.NodeChecks(request.Node, watches))
         {
+            IsShort = BlockingQuery.AlwaysShort,
             NodeNameOf = static check => check.Node,
         };
         _ofService = new(queries, datacenter, checks, FindChecks) { NodeNameOf = static check => check.Node };
@@ -34,6 +35,9 @@ internal sealed class HealthService
         {
             NodeOf = static (_, instance) => instance.Node,
             NodeNameOf = static instance => instance.Node.Name,
+            IsShort = static (state, request) => request.Connect || request.Ingress
+                ? state.HasFewInstances
+                : state.HasFewInstancesOf(request.ServiceName),
             Asked = counters.Asked,
             Found = counters.Found,
         };

@@ -38,7 +38,8 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
             : RpcResult<bool>.Ok(result.Value is true);
     }
 
-    private ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) => queries.RunAsync(request, request, Get);
+    private ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) =>
+        queries.RunAsync(request, request, Get, BlockingQuery.AlwaysShort);
 
     private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ListAsync(KeyRequest request, ResolvedToken caller)
     {
@@ -55,7 +56,8 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
                 {
                     FilteredByAcls = a.IsTold && shown.Count < found.Value.Count,
                 };
-            });
+            },
+            static (state, a) => state.HasFewKeys(a.Request.Key.Span));
     }
 
     private ValueTask<RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>> ListKeysAsync(KeyListRequest request, ResolvedToken caller)
@@ -75,7 +77,8 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
                 {
                     FilteredByAcls = a.IsTold && hasHidden,
                 };
-            });
+            },
+            static (state, a) => state.HasFewKeys(a.Request.Prefix.Span));
     }
 
     private string? RefuseList(ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>

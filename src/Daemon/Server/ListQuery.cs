@@ -29,6 +29,9 @@ internal sealed class ListQuery<TRequest, TRow>(
     /// <summary>Whether a list that has not changed is left out for a caller that allows it.</summary>
     public bool MayBeNotModified { get; init; }
 
+    /// <summary>Whether <c>find</c> will look at few rows; null when that is never known.</summary>
+    public Func<ClusterState, TRequest, bool>? IsShort { get; init; }
+
     /// <summary>Counts the reads of services by name.</summary>
     public Action<TRequest>? Asked { get; init; }
 
@@ -43,7 +46,8 @@ internal sealed class ListQuery<TRequest, TRow>(
         return queries.RunAsync(
             request,
             (List: this, Request: request, Filter: filter),
-            static (state, a, watches) => a.List.Evaluate(state, a.Request, a.Filter, watches));
+            static (state, a, watches) => a.List.Evaluate(state, a.Request, a.Filter, watches),
+            static (state, a) => a.List.IsShort?.Invoke(state, a.Request) == true);
     }
 
     private QueryOutcome<IReadOnlyList<TRow>> Evaluate(ClusterState state, TRequest request, ListFilter<TRow> filter, WatchSet? watches)

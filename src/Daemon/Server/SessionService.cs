@@ -54,7 +54,8 @@ internal sealed class SessionService(
         return RpcResult<string>.Ok(request.Session.Id);
     }
 
-    private ValueTask<RpcResult<Session?>> GetAsync(SessionSpecificRequest request) => queries.RunAsync(request, request, Get);
+    private ValueTask<RpcResult<Session?>> GetAsync(SessionSpecificRequest request) =>
+        queries.RunAsync(request, request, Get, BlockingQuery.AlwaysShort);
 
     private ValueTask<RpcResult<IReadOnlyList<Session>>> ListAsync(SessionSpecificRequest request) => queries.RunAsync(
         request,

@@ -12,6 +12,8 @@ internal sealed class CatalogLists(ByteMap<NodeService> byName)
     /// <summary>Every service name with the distinct tags of its instances, ordered by name.</summary>
     public IReadOnlyList<ServiceTags> Services => Volatile.Read(ref _services) ?? Build();
 
+    public bool HasServices => Volatile.Read(ref _services) is not null;
+
     /// <summary>How many instances have each kind of part in the mesh.</summary>
     public IReadOnlyDictionary<string, int> MeshInstances => Volatile.Read(ref _meshInstances) ?? CountMeshInstances();
 

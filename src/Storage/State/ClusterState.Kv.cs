@@ -36,15 +36,8 @@ public sealed partial class ClusterState
     /// <see cref="KvPrefixIndex(ReadOnlySpan{byte})"/> for up to so many entries. Of more it is that of all keys, which is never less:
     /// who waits for a greater one misses nothing.
     /// </summary>
-    public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix, int most)
-    {
-        foreach (ByteMapEntry<DirEntry> _ in Tables.Kv.WithPrefix(prefix))
-        {
-            if (most-- == 0) return KvTableIndex;
-        }
-
-        return KvPrefixIndex(prefix);
-    }
+    public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix, int most) =>
+        HasAtMost(Tables.Kv, prefix, most) ? KvPrefixIndex(prefix) : KvTableIndex;
 
     /// <summary>The index of a listing: the newest change under the prefix, deletions included.</summary>
     public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix)

@@ -42,6 +42,8 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         request.Token = token();
         request.AllowStale = config.AllowStale;
         request.Cancellation = inquiry.Cancellation;
+        // The next question finds the answer stored; one that came meanwhile would make it again.
+        request.StaysOnThread = true;
     }
 
     private ValueTask<RpcResult<T>> AskLeaderAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request)
