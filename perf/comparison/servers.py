@@ -92,6 +92,15 @@ class Nginx(Process):
         self.start("nginx", "-e", "stderr", "-c", self.folder / "nginx.conf")
 
 
+class Sender(Process):
+    """Sends every watch the same prepared answer, as long as the one with a key: what the machine asks for waking alone."""
+
+    def __init__(self):
+        super().__init__()
+        subprocess.run(["cc", "-O2", "-o", self.folder / "sender", pathlib.Path(__file__).with_name("sender.c")], check=True)
+        self.start(self.folder / "sender", self.host, "8500", "950")
+
+
 class Etcd(Process):
     def __init__(self):
         super().__init__()

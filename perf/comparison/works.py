@@ -1,11 +1,12 @@
 """What is measured. Each section takes the options and the programs, ours first, and yields the rows of its table, the head first."""
 import concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
-from .servers import Agent, Etcd, Nginx, cluster, until
+from .servers import Agent, Etcd, Nginx, Sender, cluster, until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OURS = pathlib.Path(os.environ.get("CONSUL_FAST_BINARY", ROOT / "artifacts/publish/consul-fast"))
 CPU = "ServerCpuMicrosecondsPerRequest"
 KEY = "/v1/kv/key"
+WAKE = "wake and answer one of 5 000 blocking queries"
 # For each size of the cluster: the work, the server that is asked (0 leads), and the flags of bench.
 REQUESTS = {
     1: [("read a key", 0, ["-work=get"]),
@@ -40,6 +41,16 @@ def bench(servers, seconds, *flags, asked=0):
     return json.loads(run(OURS, "bench", f"-http-addr={servers[asked].url}", f"-pid={ids}", f"-duration={seconds}s", "-format=json", *flags))
 
 
+def watch(server, changes):
+    return project("Load", "-work=watch", f"-address={server.host}:8500", "-connections=5000", f"-rounds={changes}", f"-pid={server.pid}")
+
+
+def wake(server):
+    """A result like those of bench."""
+    text = watch(server, 5)
+    return {CPU: number("# µs of them", text), "LatencyMicroseconds": {"P99": number("p99 #", text)}}
+
+
 def latency(result, share):
     return f"{result['LatencyMicroseconds'][share] / 1000:.1f} ms"
 
@@ -55,6 +66,13 @@ def middle(ordered):
 
 
 def requests(options, programs):
+    def row(work, clusters, measure):
+        rounds = in_turn(options, *[lambda each=each: measure(each) for each in clusters])
+        results = middle(rounds)
+        slow = [middle(sorted(each, key=lambda result: result["LatencyMicroseconds"]["P99"])) for each in zip(*rounds)]
+        cells = [cell for result, p99 in zip(results, slow) for cell in (f"{result[CPU]:.1f} µs", latency(p99, "P99"))]
+        return [work, *cells, *[f"{other[CPU] / results[0][CPU]:.1f}" for other in results[1:]]]
+
     yield ["work", "CPU", "p99", "Consul: CPU", "p99", "times cheaper"]
     for size, works in REQUESTS.items():
         with contextlib.ExitStack() as stack:
@@ -63,11 +81,9 @@ def requests(options, programs):
                 servers[0].call(KEY, bytes(512))
                 servers[0].fill()
             for work, asked, flags in works:
-                rounds = in_turn(options, *[lambda each=each: bench(each, options.seconds, *flags, asked=asked) for each in clusters])
-                results = middle(rounds)
-                slow = [middle(sorted(each, key=lambda result: result["LatencyMicroseconds"]["P99"])) for each in zip(*rounds)]
-                cells = [cell for result, p99 in zip(results, slow) for cell in (f"{result[CPU]:.1f} µs", latency(p99, "P99"))]
-                yield [work, *cells, *[f"{other[CPU] / results[0][CPU]:.1f}" for other in results[1:]]]
+                yield row(work, clusters, lambda servers: bench(servers, options.seconds, *flags, asked=asked))
+            if size == 1:
+                yield row(WAKE, clusters, lambda servers: wake(servers[0]))
 
 
 def grpc(etcd, seconds, method, message):
@@ -83,22 +99,26 @@ def grpc(etcd, seconds, method, message):
 def others(options, programs):
     yield ["work", "CPU", "beside", "its CPU", "ours to its"]
     with cluster(programs[0], 1) as servers:
-        def row(work, flag, name, measure):
-            ours, its = middle(in_turn(options, lambda: bench(servers, options.seconds, flag), measure))
+        def row(work, measure, name, its_measure):
+            ours, its = middle(in_turn(options, measure, its_measure))
             return [work, f"{ours[CPU]:.1f} µs", name, f"{its[CPU]:.1f} µs", f"{ours[CPU] / its[CPU]:.2f}"]
 
+        read, write = [lambda flag=flag: bench(servers, options.seconds, flag) for flag in ("-work=get", "-work=put")]
+        with Sender() as sender:
+            until("the sender", lambda: sender.call("/"))
+            yield row(WAKE, lambda: wake(servers[0]), "a C program that only sends", lambda: wake(sender))
         if shutil.which("nginx"):
             with Nginx() as nginx:
                 until("nginx", lambda: nginx.call("/"))
-                yield row("read a key", "-work=get", "nginx, a constant", lambda: bench([nginx], options.seconds, "-work=path", f"-path={KEY}"))
+                yield row("read a key", read, "nginx, a constant", lambda: bench([nginx], options.seconds, "-work=path", f"-path={KEY}"))
         if shutil.which("etcd") and shutil.which("h2load"):
             with Etcd() as etcd:
                 until("etcd", lambda: b"true" in etcd.call("/health"))
                 name = f"etcd {json.loads(etcd.call('/version'))['etcdserver']}, gRPC"
                 # Protobuf: field 1 is the key, field 2 the value.
                 key, value = b"\x0a\x03key", b"\x12\x80\x04" + os.urandom(512)
-                yield row("write a key", "-work=put", name, lambda: grpc(etcd, options.seconds, "Put", key + value))
-                yield row("read a key", "-work=get", name, lambda: grpc(etcd, options.seconds, "Range", key))
+                yield row("write a key", write, name, lambda: grpc(etcd, options.seconds, "Put", key + value))
+                yield row("read a key", read, name, lambda: grpc(etcd, options.seconds, "Range", key))
 
 
 def side_by_side(measure):
@@ -116,9 +136,8 @@ def waiting(options, program):
     with cluster(program, 1) as (server,):
         # Ours trims its heap a second after its start, which must not count for the queries.
         time.sleep(2)
-        text = project("Load", "-work=watch", f"-address={server.host}:8500", "-connections=5000", "-rounds=10", f"-pid={server.pid}")
-        yield "memory for each of 5 000 blocking queries, with its connection", f"{number('# bytes per connection', text) / 1000:.1f} KB"
-        yield "CPU to wake and answer each", f"{number('# µs of them', text):.0f} µs"
+        each = number("# bytes per connection", watch(server, 1))
+        yield "memory for each of 5 000 blocking queries, with its connection", f"{each / 1000:.1f} KB"
         starts = []
         for _ in range(5):
             with Agent(program) as client:
