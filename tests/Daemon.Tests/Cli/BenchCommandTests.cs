@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -9,6 +10,8 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 
 public sealed class BenchCommandTests
 {
+    private static readonly byte[] s_answer = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray();
+
     [Fact]
     public async Task Reads_are_measured_and_leave_nothing_behind()
     {
@@ -63,6 +66,60 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
+    public async Task Process_that_is_named_twice_counts_once()
+    {
+        using var agent = new StubAgent { Otherwise = (200, "true") };
+        using Process server = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+        // Once it answers, it has all its memory.
+        await server.StandardInput.WriteLineAsync();
+        await server.StandardOutput.ReadLineAsync();
+
+        CliRun run = await agent.Run("bench", "-duration=100ms", "-format=json", $"-pid={server.Id},{server.Id}");
+
+        using JsonDocument report = JsonDocument.Parse(run.Out);
+        Assert.Equal(ServerUse.Of([server.Id]).Memory, report.RootElement.GetProperty("ServerMemoryBytes").GetInt64());
+        server.StandardInput.Close();
+        await server.WaitForExitAsync();
+    }
+
+    [Fact]
+    public async Task Process_that_ends_does_not_cost_the_figures()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var end = new CancellationTokenSource();
+        using Process server = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true })!;
+        string[] args = ["bench", $"-http-addr={listener.LocalEndpoint}", "-duration=1h", "-connections=1", "-work=path", "-path=/v1/kv/a"];
+        Task<CliRun> running = CliRun.Of([.. args, $"-pid={server.Id}"], [], cancellation: end.Token);
+
+        using TcpClient client = await AskedAsync(listener);
+        server.StandardInput.Close();
+        await server.WaitForExitAsync();
+        await end.CancelAsync();
+        await client.GetStream().WriteAsync(s_answer);
+
+        CliRun run = await running;
+        Assert.Equal((1, $"Error: a process ended during the run: there is no process {server.Id} on this machine\n"), (run.Exit, run.Error));
+        Assert.Contains("answered  ", run.Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Answer_that_is_due_at_the_end_is_waited_for_and_counts()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var end = new CancellationTokenSource();
+        BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMinutes(1) };
+        Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(static () => { }, end.Token);
+
+        using TcpClient client = await AskedAsync(listener);
+        await end.CancelAsync();
+        await client.GetStream().WriteAsync(s_answer);
+
+        Assert.Equal(1, (await running).Latencies.Count);
+    }
+
+    [Fact]
     public async Task Run_without_any_answer_says_so()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
@@ -96,20 +153,7 @@ public sealed class BenchCommandTests
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
         Task serving = PauseOnceAsync(listener, TimeSpan.FromMilliseconds(500));
-        var plan = new BenchPlan
-        {
-            Title = "pause",
-            Connections = 1,
-            Duration = TimeSpan.FromSeconds(1.5),
-            Rate = 100,
-            Requests = static _ => ["GET / HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()],
-            Connect = async cancellation =>
-            {
-                var client = new TcpClient();
-                await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, cancellation);
-                return client.GetStream();
-            },
-        };
+        BenchPlan plan = PlanFor(listener, TimeSpan.FromSeconds(1.5)) with { Rate = 100 };
 
         BenchResult result = await new BenchRun(plan).ExecuteAsync(static () => { }, CancellationToken.None);
 
@@ -154,6 +198,29 @@ public sealed class BenchCommandTests
                 Assert.Equal(new BenchAnswer(200, (ulong)i, Closes: false), connection.ReceiveAsync(default).AsTask().GetAwaiter().GetResult());
         });
 
+    private static BenchPlan PlanFor(TcpListener listener, TimeSpan duration) => new()
+    {
+        Title = "test",
+        Connections = 1,
+        Duration = duration,
+        Requests = static _ => ["GET / HTTP/1.1\r\nHost: a\r\n\r\n"u8.ToArray()],
+        Connect = async cancellation =>
+        {
+            var client = new TcpClient();
+            await client.ConnectAsync((IPEndPoint)listener.LocalEndpoint, cancellation);
+            return client.GetStream();
+        },
+    };
+
+    /// <summary>The next connection, once it has sent a request.</summary>
+    private static async Task<TcpClient> AskedAsync(TcpListener listener)
+    {
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        TcpClient client = await listener.AcceptTcpClientAsync(deadline.Token);
+        Assert.NotEqual(0, await client.GetStream().ReadAsync(new byte[1000], deadline.Token));
+        return client;
+    }
+
     private static async Task PauseOnceAsync(TcpListener listener, TimeSpan pause)
     {
         using TcpClient client = await listener.AcceptTcpClientAsync();
@@ -162,7 +229,7 @@ public sealed class BenchCommandTests
         for (int count = 0; await stream.ReadAsync(request) > 0; count++)
         {
             if (count == 20) await Task.Delay(pause);
-            await stream.WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"u8.ToArray());
+            await stream.WriteAsync(s_answer);
         }
     }
 

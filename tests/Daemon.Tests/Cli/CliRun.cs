@@ -11,7 +11,8 @@ internal sealed record CliRun(int Exit, string Out, string Error)
 
     /// <param name="commands">Null for all of the program.</param>
     public static async Task<CliRun> Of(
-        string[] args, Dictionary<string, string> environment, byte[]? input = null, IReadOnlyList<ICommand>? commands = null)
+        string[] args, Dictionary<string, string> environment, byte[]? input = null, IReadOnlyList<ICommand>? commands = null,
+        CancellationToken cancellation = default)
     {
         using var output = new MemoryStream();
         using var writer = new StreamWriter(output, new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
@@ -25,6 +26,7 @@ internal sealed record CliRun(int Exit, string Out, string Error)
             In = standardInput,
             Environment = environment.GetValueOrDefault,
             VariableNames = () => environment.Keys,
+            Cancellation = cancellation,
         };
         int exit = await new CommandDispatcher(commands ?? CommandList.All()).RunAsync(args, context);
         return new CliRun(exit, Encoding.Latin1.GetString(output.ToArray()), error.ToString());

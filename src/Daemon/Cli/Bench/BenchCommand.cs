@@ -66,9 +66,10 @@ internal sealed class BenchCommand : ClientCommand
         if (_work.Value != "path" && await WriteFirstAsync(client, folder) is { } refusal) return context.Fail(refusal);
         try
         {
-            BenchResult result = await MeasureAsync(new BenchRun(plan), context, interrupts.Token);
+            (BenchResult result, string? lost) = await MeasureAsync(new BenchRun(plan), context, interrupts.Token);
             context.Out.WriteLine(_format.Value == "json" ? result.ToJson() : result.ToText());
             if (_chart.Value.Length > 0) await File.WriteAllTextAsync(_chart.Value, BenchChart.Draw(result), CancellationToken.None);
+            if (lost is not null) return context.Fail($"Error: a process ended during the run: {lost}");
             if (result.Failures.Count > 0) return ExitCode.Error;
             return result.Latencies.Count > 0 ? ExitCode.Success : context.Fail("Error: no request was answered before the time was over");
         }
@@ -113,7 +114,7 @@ internal sealed class BenchCommand : ClientCommand
 
     /// <summary>-1 for what is no number.</summary>
     private long[] ProcessIds() => [.. Processes.Split(',', StringSplitOptions.RemoveEmptyEntries)
-        .Select(static text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : -1)];
+        .Select(static text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : -1).Distinct()];
 
     private BenchPlan PlanOf(ConsulClient client, string folder)
     {
@@ -164,13 +165,22 @@ internal sealed class BenchCommand : ClientCommand
         return reply.TryRead(static root => root.ToString(), out _, out string error) ? null : $"Error writing the first key: {error}";
     }
 
-    private async Task<BenchResult> MeasureAsync(BenchRun run, CommandContext context, CancellationToken cancellation)
+    /// <returns>The figures, and why those of the server's processes are missing.</returns>
+    private async Task<(BenchResult, string?)> MeasureAsync(BenchRun run, CommandContext context, CancellationToken cancellation)
     {
         long[] processes = ProcessIds();
         ServerUse before = ServerUse.Of(processes);
         BenchResult result = await context.ShowAsync(
             run.ExecuteAsync(() => before = ServerUse.Of(processes), cancellation), () => $"Measuring: {run.Answered} answers");
-        ServerUse after = ServerUse.Of(processes);
-        return processes.Length == 0 ? result : result with { ServerCpu = after.Cpu - before.Cpu, ServerMemory = after.Memory };
+        if (processes.Length == 0) return (result, null);
+        try
+        {
+            ServerUse after = ServerUse.Of(processes);
+            return (result with { ServerCpu = after.Cpu - before.Cpu, ServerMemory = after.Memory }, null);
+        }
+        catch (IOException gone)
+        {
+            return (result, gone.Message);
+        }
     }
 }

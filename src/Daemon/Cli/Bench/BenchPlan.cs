@@ -10,6 +10,9 @@ internal sealed record BenchPlan
 
     public required TimeSpan Duration { get; init; }
 
+    /// <summary>For answers that are due at the end: a write that is not waited for may land after its key was deleted.</summary>
+    public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Requests a second on all connections together; 0 for as many as the server answers.</summary>
     public long Rate { get; init; }
 

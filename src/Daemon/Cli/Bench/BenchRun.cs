@@ -40,9 +40,10 @@ internal sealed class BenchRun
             TimeSpan ownCpu = Environment.CpuUsage.TotalTime;
             using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
             end.CancelAfter(_plan.Duration);
-            CancellationToken over = end.Token;
+            using var giveUp = new CancellationTokenSource();
+            using CancellationTokenRegistration ending = end.Token.Register(() => giveUp.CancelAfter(_plan.Grace));
             await Task.WhenAll(connections.Select(
-                (_, number) => Task.Run(() => WorkAsync(connections, number, over), CancellationToken.None)));
+                (_, number) => Task.Run(() => WorkAsync(connections, number, end.Token, giveUp.Token), CancellationToken.None)));
             return Sum(Stopwatch.GetElapsedTime(_begin), Environment.CpuUsage.TotalTime - ownCpu);
         }
         finally
@@ -51,7 +52,7 @@ internal sealed class BenchRun
         }
     }
 
-    private async Task WorkAsync(BenchConnection[] connections, int number, CancellationToken end)
+    private async Task WorkAsync(BenchConnection[] connections, int number, CancellationToken end, CancellationToken giveUp)
     {
         Lane lane = _lanes[number];
         byte[][] requests = _plan.Requests(number);
@@ -60,8 +61,8 @@ internal sealed class BenchRun
             try
             {
                 long start = await WaitForTurnAsync(turn, number, end);
-                await connections[number].SendAsync(requests[turn % requests.Length], end);
-                BenchAnswer answer = await connections[number].ReceiveAsync(end);
+                await connections[number].SendAsync(requests[turn % requests.Length], giveUp);
+                BenchAnswer answer = await connections[number].ReceiveAsync(giveUp);
                 lane.Latencies.Add((long)Stopwatch.GetElapsedTime(start).TotalNanoseconds);
                 if (!answer.IsGood) lane.Fail($"status {answer.Status}");
                 Volatile.Write(ref lane.Answered, lane.Answered + 1);
