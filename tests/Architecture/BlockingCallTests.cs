@@ -17,6 +17,7 @@ public sealed class BlockingCallTests
         [("src/Consensus/Node/StoringStream.cs", Waits)] = "the reader of a state is synchronous; one snapshot at a time",
         [("src/Consensus/Transport/SnapshotStateStream.cs", Waits)] = "the same, from the connection; silence ends it",
         [("src/Consensus/Transport/RaftTransport.cs::AddLink", Waits)] = "complete since the start",
+        [("src/Storage/Log/GradualDeleter.cs::Run", Waits)] = "a thread of its own",
         [("src/Daemon/Telemetry/Logging/LogPump.cs", Waits)] = "the thread that writes the log, and whoever ends it",
         [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::TakeLookUp", Waits)] = "complete, as was asked before",
         [("src/Daemon/Checks/ScriptLauncher.cs", Waits)] = "threads of its own, which start the commands, and whoever ends them",

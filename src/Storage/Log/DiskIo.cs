@@ -57,7 +57,7 @@ internal sealed partial class DiskIo : IDiskIo
         Sync(file);
     }
 
-    public void Delete(string path) => File.Delete(path);
+    public void Delete(string path) => GradualDeleter.Shared.Delete(path);
 
     public void SyncDirectory(string path)
     {
@@ -67,6 +67,10 @@ internal sealed partial class DiskIo : IDiskIo
         using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
         if (FileSync(handle) != 0) throw Failure($"fsync {path}");
     }
+
+    /// <summary>The error of the system call that this thread made last.</summary>
+    public static IOException Failure(string call) =>
+        new($"{call}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
 
     private static SafeFileHandle OpenReserved(string path, long size)
     {
@@ -83,9 +87,6 @@ internal sealed partial class DiskIo : IDiskIo
         handle.Dispose();
         throw Failure($"fsync {path}");
     }
-
-    private static IOException Failure(string call) =>
-        new($"{call}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int DataSync(SafeFileHandle file);

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using Consul.Fast.Storage.Log;
 using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Snapshots;
@@ -7,28 +6,15 @@ namespace Consul.Fast.Storage.Snapshots;
 /// <summary>Writes a state file (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
 internal sealed class BlockWriter : Stream
 {
-    /// <summary>
-    /// Written bytes are pushed to the disk in portions of this size: a sync of the Raft log on the same file system must not
-    /// wait for a whole snapshot.
-    /// </summary>
-    private const int WriteBackEvery = 1 << 20;
-
-    private readonly FileStream _file;
+    private readonly WriteBackFile _file;
     private readonly byte[] _raw = new byte[BlockStream.BlockSize];
     private readonly byte[] _stored = new byte[BlockStream.HeaderSize + LZ4Codec.MaximumOutputSize(BlockStream.BlockSize)];
     private int _filled;
-    private int _unsynced;
     private uint _crc;
 
     public BlockWriter(string path)
     {
-        _file = new FileStream(path, new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.Write,
-            BufferSize = 0,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        });
+        _file = new WriteBackFile(path, FileMode.CreateNew);
         _file.Write(BlockStream.Mark);
     }
 
@@ -86,7 +72,7 @@ internal sealed class BlockWriter : Stream
         var crc = BlockStream.Checksum(_crc, 0, 0, trailer[BlockStream.HeaderSize..]);
         BinaryPrimitives.WriteUInt32LittleEndian(trailer[8..], crc);
         _file.Write(trailer);
-        _file.Flush(flushToDisk: true);
+        _file.Sync();
     }
 
     public override void Flush()
@@ -121,11 +107,7 @@ internal sealed class BlockWriter : Stream
         BinaryPrimitives.WriteInt32LittleEndian(_stored, size);
         BinaryPrimitives.WriteInt32LittleEndian(_stored.AsSpan(4), raw.Length);
         BinaryPrimitives.WriteUInt32LittleEndian(_stored.AsSpan(8), _crc);
-        _file.Write(_stored, 0, BlockStream.HeaderSize + size);
+        _file.Write(_stored.AsSpan(0, BlockStream.HeaderSize + size));
         _filled = 0;
-        _unsynced += BlockStream.HeaderSize + size;
-        if (_unsynced < WriteBackEvery) return;
-        DiskIo.Instance.WriteBack(_file.SafeFileHandle);
-        _unsynced = 0;
     }
 }

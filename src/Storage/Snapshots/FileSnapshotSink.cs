@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Storage.Log;
 
 namespace Consul.Fast.Storage.Snapshots;
 
@@ -25,7 +26,7 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
     public ValueTask DisposeAsync()
     {
         _state.Dispose();
-        if (!_committed && Directory.Exists(_unfinished)) Directory.Delete(_unfinished, recursive: true);
+        if (!_committed && Directory.Exists(_unfinished)) GradualDeleter.Shared.DeleteDirectory(_unfinished);
         return ValueTask.CompletedTask;
     }
 

@@ -38,7 +38,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         _retained = retained;
         Directory.CreateDirectory(_directory, OwnerOnly);
         foreach (var unfinished in Directory.EnumerateDirectories(_directory, "*" + UnfinishedSuffix))
-            Directory.Delete(unfinished, recursive: true);
+            GradualDeleter.Shared.DeleteDirectory(unfinished);
     }
 
     public string Location => _directory;
@@ -97,7 +97,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
             if (!Directory.Exists(path)) return;
             Directory.Move(path, path + UnfinishedSuffix);
             DiskIo.Instance.SyncDirectory(_directory);
-            Directory.Delete(path + UnfinishedSuffix, recursive: true);
+            GradualDeleter.Shared.DeleteDirectory(path + UnfinishedSuffix);
         }
     }
 
@@ -169,7 +169,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         try
         {
             Directory.Move(path, path + UnfinishedSuffix);
-            Directory.Delete(path + UnfinishedSuffix, recursive: true);
+            GradualDeleter.Shared.DeleteDirectory(path + UnfinishedSuffix);
         }
         catch (IOException failure)
         {

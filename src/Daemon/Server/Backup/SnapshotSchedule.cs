@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Inspection;
+using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
 
@@ -174,16 +175,10 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private async Task WriteAsync(Stream archive, string path)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        await using var file = new FileStream(path, new FileStreamOptions
-        {
-            Mode = FileMode.Create,
-            Access = FileAccess.Write,
-            Options = FileOptions.Asynchronous,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        });
-        await archive.CopyToAsync(file, _stop.Token);
-        await file.FlushAsync(_stop.Token);
-        file.Flush(flushToDisk: true);
+        using var file = new WriteBackFile(path, FileMode.Create);
+        byte[] buffer = new byte[64 << 10];
+        while (await archive.ReadAsync(buffer, _stop.Token) is > 0 and int count) file.Write(buffer.AsSpan(0, count));
+        file.Sync();
     }
 
     /// <summary>Restores what was written, as a server would.</summary>
@@ -200,7 +195,8 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         try
         {
             DateTime now = _server.Time.GetUtcNow().UtcDateTime;
-            foreach (string path in BackupFiles.Outdated(files.List(), config.Retain, config.RetainTime, now)) File.Delete(path);
+            foreach (string path in BackupFiles.Outdated(files.List(), config.Retain, config.RetainTime, now))
+                GradualDeleter.Shared.Delete(path);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
@@ -212,7 +208,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     {
         try
         {
-            if (File.Exists(path)) File.Delete(path);
+            if (File.Exists(path)) GradualDeleter.Shared.Delete(path);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {

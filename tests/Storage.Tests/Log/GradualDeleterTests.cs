@@ -1,0 +1,175 @@
+using System.Diagnostics;
+using Consul.Fast.Consensus;
+using Consul.Fast.Storage.Log;
+using Consul.Fast.Storage.Snapshots;
+using Microsoft.Win32.SafeHandles;
+
+namespace Consul.Fast.Storage.Tests.Log;
+
+public sealed class GradualDeleterTests : IDisposable
+{
+    private const long Step = GradualDeleter.SmallestStep;
+    private const long Large = DeletedFile.Small + 1;
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly GradualDeleter _deleter;
+    private long _free = long.MaxValue;
+    private int _starts;
+
+    public GradualDeleterTests() => _deleter = new GradualDeleter(_ => _free, _ => _starts++);
+
+    public void Dispose() => _directory.Dispose();
+
+    [Fact]
+    public void The_name_goes_at_once_and_the_space_in_steps()
+    {
+        string path = Create("a");
+        _deleter.Delete(path);
+        Assert.False(File.Exists(path));
+
+        var lengths = new List<long>();
+        while (_deleter.Step()) lengths.Add(Assert.Single(HeldFiles.LengthsIn(_directory.Path)));
+        Assert.Equal([Large - Step, Large - (2 * Step), Large - (3 * Step), 1], lengths);
+        Assert.Empty(HeldFiles.In(_directory.Path));
+    }
+
+    [Fact]
+    public void Files_share_one_series_of_steps_which_starts_again_after_its_end()
+    {
+        _deleter.Delete(Create("a"));
+        _deleter.Delete(Create("b"));
+        Assert.Equal((1, 10), (_starts, StepsToTheEnd()));
+        _deleter.Delete(Create("c"));
+        Assert.Equal((2, 5), (_starts, StepsToTheEnd()));
+    }
+
+    [Fact]
+    public void Steps_grow_with_what_is_held()
+    {
+        _deleter.Delete(Create("a", 3 * GradualDeleter.Parts * Step));
+        _deleter.Step();
+        Assert.Equal([3 * (GradualDeleter.Parts - 1) * Step], HeldFiles.LengthsIn(_directory.Path));
+    }
+
+    [Fact]
+    public void A_small_file_and_a_missing_one_are_not_held()
+    {
+        string path = Create("a", DeletedFile.Small);
+        _deleter.Delete(path);
+        _deleter.Delete(_directory.Sub("missing"));
+        AssertGoneAtOnce(path);
+    }
+
+    [Fact]
+    public void A_disk_that_is_nearly_full_gets_its_space_at_once()
+    {
+        _free = GradualDeleter.Reserve + (2 * Large) - 1;
+        _deleter.Delete(Create("held"));
+        _deleter.Delete(Create("one too many"));
+        Assert.Equal([Large], HeldFiles.LengthsIn(_directory.Path));
+        Assert.Equal(5, StepsToTheEnd());
+    }
+
+    [Fact]
+    public void A_file_stays_whole_while_it_is_read_and_holds_no_other_up()
+    {
+        string path = Create("read");
+        using (SafeFileHandle reader = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete))
+        {
+            _deleter.Delete(path);
+            _deleter.Delete(Create("other"));
+            for (int i = 0; i < 20; i++) Assert.True(_deleter.Step());
+            Assert.Equal((Large, Large), (RandomAccess.GetLength(reader), _deleter.Held));
+        }
+        StepsToTheEnd();
+        Assert.Empty(HeldFiles.In(_directory.Path));
+    }
+
+    [Fact]
+    public async Task A_file_with_another_name_stays_whole()
+    {
+        (string path, string backup) = (Create("a"), _directory.Sub("backup"));
+        using Process link = Process.Start("ln", [path, backup]);
+        await link.WaitForExitAsync();
+        _deleter.Delete(path);
+        AssertGoneAtOnce(path);
+        Assert.Equal(Large, new FileInfo(backup).Length);
+    }
+
+    [Fact]
+    public void What_symbolic_links_lead_to_stays_whole()
+    {
+        Directory.CreateDirectory(_directory.Sub("elsewhere"));
+        string target = Create("elsewhere/a");
+        (string toFile, string toDirectory) = (_directory.Sub("file"), _directory.Sub("directory"));
+        File.CreateSymbolicLink(toFile, target);
+        Directory.CreateSymbolicLink(toDirectory, _directory.Sub("elsewhere"));
+        _deleter.Delete(toFile);
+        _deleter.DeleteDirectory(toDirectory);
+        AssertGoneAtOnce(toFile);
+        AssertGoneAtOnce(toDirectory);
+        Assert.Equal(Large, new FileInfo(target).Length);
+    }
+
+    [Fact]
+    public void A_directory_goes_with_all_that_is_in_it()
+    {
+        Directory.CreateDirectory(_directory.Sub("d/below"));
+        Create("d/large");
+        Create("d/below/small", 1);
+        _deleter.DeleteDirectory(_directory.Sub("d"));
+        Assert.Equal((false, 5), (Path.Exists(_directory.Sub("d")), StepsToTheEnd()));
+    }
+
+    [Fact]
+    public async Task Old_segments_and_snapshots_are_given_back_in_the_background()
+    {
+        const int Segment = 8 << 20;
+        using FasterRaftLog log = FasterRaftLog.Open(_directory.Path, new RaftLogOptions { SegmentSize = Segment });
+        for (ulong index = 1; index <= 3; index++) log.AppendAndSync(LogFixture.Entry(index, size: Segment / 2));
+        var store = new FileSnapshotStore(_directory.Path, TimeProvider.System, retained: 1);
+        await SaveAsync(store, 1);
+
+        // Readers keep the files from going before they are counted.
+        SafeFileHandle[] readers = [.. Directory.GetFiles(_directory.Path, "*", SearchOption.AllDirectories)
+            .Select(path => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete))];
+        log.TruncateHead(2);
+        log.Sync();
+        await SaveAsync(store, 2);
+        // Readers of a segment, a state and its description; the first two are held besides.
+        Assert.Equal(5, HeldFiles.In(_directory.Path).Length);
+
+        foreach (SafeFileHandle reader in readers) reader.Dispose();
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        while (HeldFiles.In(_directory.Path).Length > 0) await Task.Delay(20, deadline.Token);
+    }
+
+    private static async Task SaveAsync(FileSnapshotStore store, ulong index)
+    {
+        byte[] state = new byte[Large];
+        new Random(1).NextBytes(state);
+        await using ISnapshotSink sink = store.Create(index, 1, new ClusterConfiguration([]), 1);
+        await sink.Stream.WriteAsync(state);
+        await sink.CommitAsync();
+    }
+
+    private string Create(string name, long length = Large)
+    {
+        using SafeFileHandle file = File.OpenHandle(_directory.Sub(name), FileMode.CreateNew, FileAccess.Write);
+        RandomAccess.SetLength(file, length);
+        return _directory.Sub(name);
+    }
+
+    private int StepsToTheEnd()
+    {
+        int steps = 1;
+        while (_deleter.Step()) steps++;
+        return steps;
+    }
+
+    private void AssertGoneAtOnce(string path)
+    {
+        Assert.Equal((false, 0), (Path.Exists(path), _starts));
+        Assert.Empty(HeldFiles.In(_directory.Path));
+    }
+}
