@@ -73,7 +73,6 @@ public sealed class BlockingCallTests
         [("src/Daemon/Server/Acl/BootstrapReset.cs", Files)] = "an operator who has lost all tokens",
         [("src/Daemon/Server/Backup/", Files)] = "a snapshot by schedule, one at a time",
         [("src/Daemon/Server/ServerStorage.cs", Files)] = "the start",
-        [("src/Daemon/Server/SnapshotService.cs::CreateTemporaryFile", Files)] = "an operator's snapshot, one at a time",
         [("src/Daemon/Telemetry/Logging/", Files)] = "the thread that writes the log",
         [("src/Daemon/Text/GoErrors.cs", Files)] = "the text of a fault of a file",
         [("src/Consensus/Node/PeersRecovery.cs", Files)] = "the start",

@@ -7,11 +7,11 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// Saves the state to archives and restores it from them. Archives pass through temporary files, so that memory stays
-/// bounded and nothing is sent or restored before it is known to be whole. Thread safe.
+/// Saves the state to archives and restores it from them. Memory stays bounded, and nothing is sent or restored before
+/// it is known to be whole. Thread safe.
 /// </summary>
 /// <param name="snapshots">Where Raft puts the snapshots it takes.</param>
-/// <param name="temporaryDirectory">Must exist and have room for an archive.</param>
+/// <param name="temporaryDirectory">Must exist and have room for the state of an archive that is restored.</param>
 /// <param name="retakeLeadership">Runs the leader's take-over again, so that timers match a restored state; an error text or null.</param>
 /// <param name="adopt">Makes the state of another cluster that of this one; null where there is nothing to change.</param>
 internal sealed class SnapshotService(
@@ -48,7 +48,7 @@ internal sealed class SnapshotService(
         }
 
         if (snapshot is null) return RpcResult<Stream>.Fail(SaveFailed + error);
-        (FileStream? archive, string? fault) = await PackAsync(snapshot, request.Cancellation);
+        (ArchiveStream? archive, string? fault) = await PackAsync(snapshot);
         return archive is null ? RpcResult<Stream>.Fail(fault!) : RpcResult<Stream>.Ok(archive, gate.Meta(snapshot.Index));
     }
 
@@ -87,31 +87,25 @@ internal sealed class SnapshotService(
 
     public void Dispose() => _restoring.Dispose();
 
-    /// <summary>The archive of a snapshot, at its start, or what went wrong.</summary>
-    private async Task<(FileStream? Archive, string? Fault)> PackAsync(SnapshotMeta snapshot, CancellationToken cancellation)
+    /// <summary>The archive of a snapshot, or what went wrong.</summary>
+    private async Task<(ArchiveStream? Archive, string? Fault)> PackAsync(SnapshotMeta snapshot)
     {
         string step = "failed to open snapshot: ";
-        FileStream? archive = null;
-        bool done = false;
+        Stream? state = null;
         try
         {
-            await using Stream state = snapshots.Open(snapshot);
-            step = "failed to create snapshot file: ";
-            archive = CreateTemporaryFile();
-            step = "failed to write snapshot file: ";
-            await SnapshotArchive.WriteAsync(archive, snapshot, state, cancellation);
-            archive.Position = 0;
-            done = true;
-            return (archive, null);
+            state = snapshots.Open(snapshot);
+            await using Stream trial = snapshots.Open(snapshot);
+            step = ArchiveStream.Failed;
+            // Damage can be answered with an error only before the first byte is sent.
+            await Task.Run(() => trial.CopyTo(Stream.Null));
+            return (new ArchiveStream(snapshot, state, logger), null);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {
+            if (state is not null) await state.DisposeAsync();
             ServerLog.SnapshotSaveFailed(logger, fault);
             return (null, step + FileErrorText.Of(fault));
-        }
-        finally
-        {
-            if (!done && archive is not null) await archive.DisposeAsync();
         }
     }
 
@@ -138,13 +132,4 @@ internal sealed class SnapshotService(
             ? RpcResult<IReadOnlyList<string>>.Fail(fault)
             : RpcResult<IReadOnlyList<string>>.Ok(skipped);
     }
-
-    private FileStream CreateTemporaryFile() =>
-        new(Path.Combine(temporaryDirectory, $"archive-{Guid.NewGuid():N}.tmp"), new FileStreamOptions
-        {
-            Mode = FileMode.CreateNew,
-            Access = FileAccess.ReadWrite,
-            Options = FileOptions.DeleteOnClose | FileOptions.Asynchronous,
-            UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-        });
 }

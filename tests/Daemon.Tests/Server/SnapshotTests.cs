@@ -113,10 +113,16 @@ public sealed class SnapshotTests : IAsyncLifetime
         string missing = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         using var snapshots = new SnapshotService(_server, _server.Gate, _server.Snapshots, missing, static _ => default, NullLogger.Instance);
         Assert.Equal(
-            "failed to create snapshot file: no such file or directory", (await snapshots.SaveAsync(new DcSpecificRequest())).Error);
-        Assert.Equal(
             "failed to create temp snapshot file: no such file or directory",
             (await snapshots.RestoreAsync(new DcSpecificRequest(), new MemoryStream(archive))).Error);
+    }
+
+    [Fact]
+    public async Task A_damaged_snapshot_is_refused_before_anything_is_sent()
+    {
+        using var snapshots = new SnapshotService(
+            _server, _server.Gate, new DamagedAtTheEnd(), Path.GetTempPath(), static _ => default, NullLogger.Instance);
+        Assert.Equal("failed to write snapshot file: a wrong checksum", (await snapshots.SaveAsync(new DcSpecificRequest())).Error);
     }
 
     [Fact]
@@ -137,4 +143,26 @@ public sealed class SnapshotTests : IAsyncLifetime
     private async Task<byte[]> SaveAsync() => await _server.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot", UriKind.Relative));
 
     private static (int Status, string Body) Both(Reply reply) => (reply.Status, reply.Body);
+
+    private sealed class DamagedAtTheEnd : ISnapshotStore
+    {
+        public string Location => "nowhere";
+
+        public IReadOnlyList<SnapshotMeta> List() => [];
+
+        public IReadOnlyList<string> FindDamage() => [];
+
+        public ISnapshotSink Create(ulong index, ulong term, ClusterConfiguration configuration, ulong configurationIndex) =>
+            throw new NotSupportedException();
+
+        public Stream Open(SnapshotMeta snapshot) => new State();
+
+        public void Remove(SnapshotMeta snapshot) => throw new NotSupportedException();
+
+        private sealed class State() : MemoryStream(new byte[1 << 20])
+        {
+            public override int Read(byte[] buffer, int offset, int count) =>
+                Position < Length ? base.Read(buffer, offset, count) : throw new InvalidDataException("a wrong checksum");
+        }
+    }
 }

@@ -1,0 +1,63 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Server;
+using Consul.Fast.Storage.Snapshots;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Tests.Server;
+
+public sealed class ArchiveStreamTests
+{
+    private const int Size = 8 << 20;
+
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(30);
+
+    private readonly byte[] _bytes = new byte[Size];
+
+    public ArchiveStreamTests() => new Random(1).NextBytes(_bytes);
+
+    [Fact]
+    public async Task A_large_state_arrives_whole()
+    {
+        await using var state = new State(_bytes);
+        await using ArchiveStream archive = Pack(state, Size);
+        using ReadSnapshot read = await SnapshotArchive.ReadAsync(archive, Path.GetTempPath());
+        using var arrived = new MemoryStream();
+        await read.State.CopyToAsync(arrived);
+        Assert.True(_bytes.AsSpan().SequenceEqual(arrived.ToArray()));
+        Assert.Equal(Size, await state.ClosedAt.WaitAsync(s_deadline));
+    }
+
+    [Fact]
+    public async Task A_reader_that_leaves_ends_the_packing()
+    {
+        await using var state = new State(_bytes);
+        await using (ArchiveStream archive = Pack(state, Size)) await archive.ReadExactlyAsync(new byte[100]);
+        Assert.InRange(await state.ClosedAt.WaitAsync(s_deadline), 0, Size / 4);
+    }
+
+    [Fact]
+    public async Task A_fault_on_the_way_does_not_pass_for_the_end()
+    {
+        await using var state = new State(_bytes);
+        await using ArchiveStream archive = Pack(state, Size + 1);
+        IOException fault = await Assert.ThrowsAsync<IOException>(() => archive.CopyToAsync(Stream.Null));
+        Assert.Equal($"failed to write snapshot file: the state has fewer bytes than the {Size + 1} of its description", fault.Message);
+    }
+
+    private static ArchiveStream Pack(Stream state, long size) =>
+        new(new SnapshotMeta("1-2-3", 2, 1, new ClusterConfiguration([]), 1, size), state, NullLogger.Instance);
+
+    private sealed class State(byte[] bytes) : MemoryStream(bytes)
+    {
+        private readonly TaskCompletionSource<long> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>How much had been read.</summary>
+        public Task<long> ClosedAt => _closed.Task;
+
+        protected override void Dispose(bool disposing)
+        {
+            if (CanRead) _closed.TrySetResult(Position);
+            base.Dispose(disposing);
+        }
+    }
+}
