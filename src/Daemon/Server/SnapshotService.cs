@@ -48,7 +48,7 @@ internal sealed class SnapshotService(
         }
 
         if (snapshot is null) return RpcResult<Stream>.Fail(SaveFailed + error);
-        (ArchiveStream? archive, string? fault) = await PackAsync(snapshot);
+        (PackingStream? archive, string? fault) = await PackAsync(snapshot);
         return archive is null ? RpcResult<Stream>.Fail(fault!) : RpcResult<Stream>.Ok(archive, gate.Meta(snapshot.Index));
     }
 
@@ -88,7 +88,7 @@ internal sealed class SnapshotService(
     public void Dispose() => _restoring.Dispose();
 
     /// <summary>The archive of a snapshot, or what went wrong.</summary>
-    private async Task<(ArchiveStream? Archive, string? Fault)> PackAsync(SnapshotMeta snapshot)
+    private async Task<(PackingStream? Archive, string? Fault)> PackAsync(SnapshotMeta snapshot)
     {
         string step = "failed to open snapshot: ";
         Stream? state = null;
@@ -96,10 +96,10 @@ internal sealed class SnapshotService(
         {
             state = snapshots.Open(snapshot);
             await using Stream trial = snapshots.Open(snapshot);
-            step = ArchiveStream.Failed;
+            step = PackingStream.Failed;
             // Damage can be answered with an error only before the first byte is sent.
             await Task.Run(() => trial.CopyTo(Stream.Null));
-            return (new ArchiveStream(snapshot, state, logger), null);
+            return (new PackingStream(snapshot, state, logger), null);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)
         {

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-public sealed class ArchiveStreamTests
+public sealed class PackingStreamTests
 {
     private const int Size = 8 << 20;
 
@@ -13,13 +13,13 @@ public sealed class ArchiveStreamTests
 
     private readonly byte[] _bytes = new byte[Size];
 
-    public ArchiveStreamTests() => new Random(1).NextBytes(_bytes);
+    public PackingStreamTests() => new Random(1).NextBytes(_bytes);
 
     [Fact]
     public async Task A_large_state_arrives_whole()
     {
         await using var state = new State(_bytes);
-        await using ArchiveStream archive = Pack(state, Size);
+        await using PackingStream archive = Pack(state, Size);
         using ReadSnapshot read = await SnapshotArchive.ReadAsync(archive, Path.GetTempPath());
         using var arrived = new MemoryStream();
         await read.State.CopyToAsync(arrived);
@@ -31,7 +31,7 @@ public sealed class ArchiveStreamTests
     public async Task A_reader_that_leaves_ends_the_packing()
     {
         await using var state = new State(_bytes);
-        await using (ArchiveStream archive = Pack(state, Size)) await archive.ReadExactlyAsync(new byte[100]);
+        await using (PackingStream archive = Pack(state, Size)) await archive.ReadExactlyAsync(new byte[100]);
         Assert.InRange(await state.ClosedAt.WaitAsync(s_deadline), 0, Size / 4);
     }
 
@@ -39,12 +39,12 @@ public sealed class ArchiveStreamTests
     public async Task A_fault_on_the_way_does_not_pass_for_the_end()
     {
         await using var state = new State(_bytes);
-        await using ArchiveStream archive = Pack(state, Size + 1);
+        await using PackingStream archive = Pack(state, Size + 1);
         IOException fault = await Assert.ThrowsAsync<IOException>(() => archive.CopyToAsync(Stream.Null));
         Assert.Equal($"failed to write snapshot file: the state has fewer bytes than the {Size + 1} of its description", fault.Message);
     }
 
-    private static ArchiveStream Pack(Stream state, long size) =>
+    private static PackingStream Pack(Stream state, long size) =>
         new(new SnapshotMeta("1-2-3", 2, 1, new ClusterConfiguration([]), 1, size), state, NullLogger.Instance);
 
     private sealed class State(byte[] bytes) : MemoryStream(bytes)

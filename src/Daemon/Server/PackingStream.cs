@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Server;
 /// The archive of a snapshot, packed while it is read. A file in between would be written to the disk in one piece whenever the system
 /// sees fit, and the syncs of the Raft log would wait for that.
 /// </summary>
-internal sealed class ArchiveStream : ForwardStream
+internal sealed class PackingStream : ForwardStream
 {
     public const string Failed = "failed to write snapshot file: ";
 
@@ -20,7 +20,7 @@ internal sealed class ArchiveStream : ForwardStream
     private readonly Pipe _pipe = new(s_options);
 
     /// <param name="state">Is disposed when the archive is packed or no longer wanted.</param>
-    public ArchiveStream(SnapshotMeta snapshot, Stream state, ILogger logger) => _ = Task.Run(() => PackAsync(snapshot, state, logger));
+    public PackingStream(SnapshotMeta snapshot, Stream state, ILogger logger) => _ = Task.Run(() => PackAsync(snapshot, state, logger));
 
     /// <exception cref="IOException">The state cannot be read.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
