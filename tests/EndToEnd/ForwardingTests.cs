@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -41,6 +42,33 @@ public sealed class ForwardingTests : IDisposable
             TimeSpan.FromSeconds(60));
         foreach (Register register in registers) await register.StopAsync();
         Assert.Contains(await Cluster.LeaderAsync(followers[0], followers), followers);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Archive_that_is_cut_short_does_not_pass_for_whole(bool byKilling)
+    {
+        Agent server = (await _cluster.ServersAsync(1))[0];
+        Agent client = await _cluster.JoinedClientAsync("c1", server);
+        // More than the sockets on the way hold.
+        byte[] noise = RandomNumberGenerator.GetBytes(500_000);
+        for (int i = 0; i < 100; i++) (await client.Api.Put($"/v1/kv/large/{i}", noise)).Expect(200);
+        using var http = new HttpClient();
+        await using Stream archive = await http.GetStreamAsync(new Uri($"http://{client.HttpAddress}/v1/snapshot"));
+
+        if (byKilling)
+        {
+            await server.KillAsync();
+        }
+        else
+        {
+            string state = Directory.GetFiles(server.DataDir, "state.lz4", SearchOption.AllDirectories).Single();
+            await using var file = new FileStream(state, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+            file.SetLength(file.Length - 1);
+        }
+
+        await Assert.ThrowsAnyAsync<IOException>(() => archive.CopyToAsync(Stream.Null));
     }
 
     [Fact]

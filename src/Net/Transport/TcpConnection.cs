@@ -67,6 +67,9 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 
     private int BlockSize => Math.Min(_pool.MaxBufferSize, Buffers.PinnedBlockPool.LargeBlock);
 
+    /// <summary>Whether the peer sees a reset, instead of an orderly end, should this process be killed.</summary>
+    public void ResetIfKilled(bool reset) => _socket.LingerState = new LingerOption(reset, 0);
+
     /// <summary>
     /// Half close: after what was written the peer reads the end, while we go on reading. A connection that breaks here is
     /// aborted with the reason.

@@ -51,8 +51,20 @@ internal sealed class SnapshotExchange(ISnapshots snapshots)
         }
 
         await using Stream archive = saved.Value;
-        await RespondAsync(connection, RpcResult<IReadOnlyList<string>>.Ok([], saved.Meta), cancellation);
-        await archive.CopyToAsync(connection.Stream, CopyBytes, cancellation);
+        // The caller takes an orderly end of the connection for the end of the archive.
+        connection.ResetIfKilled(true);
+        try
+        {
+            await RespondAsync(connection, RpcResult<IReadOnlyList<string>>.Ok([], saved.Meta), cancellation);
+            await archive.CopyToAsync(connection.Stream, CopyBytes, cancellation);
+        }
+        catch (Exception exception)
+        {
+            connection.Abort(CloseReason.FromException(exception));
+            throw;
+        }
+
+        connection.ResetIfKilled(false);
     }
 
     private ValueTask<RpcResult<Stream>> SaveAsync(SnapshotRequest request, CancellationToken cancellation) =>
