@@ -1,3 +1,4 @@
+using System.Runtime;
 using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Agent.Memory;
@@ -20,6 +21,17 @@ internal sealed class HeapKeeper : IDisposable
 
     private static void Trim() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 
+    private static void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+
+    /// <summary>Not a mode to stay in: a heap whose values are rewritten all the time would never be compacted.</summary>
+    private static void CollectInBackground()
+    {
+        GCLatencyMode usual = GCSettings.LatencyMode;
+        GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
+        Collect();
+        GCSettings.LatencyMode = usual;
+    }
+
     private void Look()
     {
         // On a host that is short of processors the last look may not be over.
@@ -29,7 +41,10 @@ internal sealed class HeapKeeper : IDisposable
             switch (_rules.Look(HeapState.Now(), Interval))
             {
                 case HeapAction.Collect:
-                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+                    CollectInBackground();
+                    break;
+                case HeapAction.CollectOrCompact:
+                    Collect();
                     break;
                 case HeapAction.Trim:
                     Trim();

@@ -8,6 +8,9 @@ internal enum HeapAction
     /// <summary>Collect in the background.</summary>
     Collect,
 
+    /// <summary>The same, unless the collector finds so many holes that it pauses all threads to close them.</summary>
+    CollectOrCompact,
+
     /// <summary>Compact the heap and give the free memory back to the system. All threads are paused meanwhile.</summary>
     Trim,
 
@@ -28,8 +31,14 @@ internal sealed class HeapRules
     /// <summary>Waste below this is not worth a pause.</summary>
     internal const long WasteMin = 64L << 20;
 
-    /// <summary>Moving takes up to half a millisecond for each MiB in use; beyond this a leader's followers might notice.</summary>
+    /// <summary>Moving takes about a millisecond for each MiB in use; beyond this a leader's followers might notice.</summary>
     internal const long TrimLiveMax = 256L << 20;
+
+    /// <summary>An agent that uses more of a core has requests that would wait for a trim. Reads allocate too little to show.</summary>
+    internal const double BusyShare = 0.01;
+
+    /// <summary>A busy agent is paused only when it wastes so many times the bytes in use.</summary>
+    internal const int BusyWasteFactor = 2;
 
     /// <summary>For each such part in use another minute passes between collections: they cost below a hundredth of a core.</summary>
     internal const long BytesPerMinute = 512L << 20;
@@ -47,22 +56,26 @@ internal sealed class HeapRules
     private long _allocatedAtTrim;
     private int _fullCollections;
     private TimeSpan _sinceFull;
+    private TimeSpan _cpu;
 
     /// <param name="elapsed">Time since the look before.</param>
     public HeapAction Look(HeapState heap, TimeSpan elapsed)
     {
         long allocated = heap.Allocated - _allocated;
         bool isQuiet = allocated < (_allocated == 0 ? StartBytes : RestBytes);
-        _allocated = heap.Allocated;
+        bool isBusy = heap.Cpu - _cpu > elapsed * BusyShare;
+        (_allocated, _cpu) = (heap.Allocated, heap.Cpu);
         _sinceFull = heap.FullCollections == _fullCollections ? _sinceFull + elapsed : TimeSpan.Zero;
         _fullCollections = heap.FullCollections;
         if (isQuiet && heap.Live <= RestLiveMax && heap.Committed <= WasteMin) return Rest(heap.Allocated);
         long waste = heap.Committed - heap.Live;
+        bool isWorthAPause = waste > Math.Max(WasteMin, isBusy ? BusyWasteFactor * heap.Live : heap.Live);
         // Under load the free memory is needed soon.
-        if (waste > Math.Max(WasteMin, heap.Live) && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
+        if (isWorthAPause && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
         // What was deleted shows only after a collection.
         bool isDue = _sinceFull >= TimeSpan.FromMinutes(1 + (heap.Live / BytesPerMinute));
-        return isDue && heap.Committed > WasteMin ? HeapAction.Collect : HeapAction.Nothing;
+        if (!isDue || heap.Committed <= WasteMin) return HeapAction.Nothing;
+        return isWorthAPause ? HeapAction.CollectOrCompact : HeapAction.Collect;
     }
 
     private HeapAction Rest(long allocated)

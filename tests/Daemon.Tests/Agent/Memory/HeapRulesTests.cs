@@ -9,6 +9,7 @@ public sealed class HeapRulesTests
     private readonly HeapRules _rules = new();
     private long _allocated;
     private int _fullCollections;
+    private TimeSpan _cpu;
 
     [Fact]
     public void Deleted_data_goes_back_to_the_system()
@@ -52,11 +53,23 @@ public sealed class HeapRulesTests
     }
 
     [Fact]
-    public void Large_heap_is_never_moved_and_rarely_searched()
+    public void Busy_agent_is_paused_only_for_much_waste()
+    {
+        Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, allocated: 20, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, shareOfCore: 0.02));
+        Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Collect, Look(committed: 230, live: 100, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.CollectOrCompact, Look(committed: 1000, live: 300, shareOfCore: 0.3));
+        Assert.Equal(HeapAction.Trim, Look(committed: 230, live: 100, shareOfCore: 0.005));
+        Assert.Equal(HeapAction.Trim, Look(committed: 700, live: 30, shareOfCore: 0.3));
+    }
+
+    [Fact]
+    public void Large_heap_is_never_trimmed_and_rarely_searched()
     {
         HeapAction[] looks = [.. Looks(4 * 60, committed: 9000, live: 2000)];
         Assert.DoesNotContain(HeapAction.Trim, looks);
-        Assert.Equal((4 * 4) - 1, Array.IndexOf(looks, HeapAction.Collect));
+        Assert.Equal((4 * 4) - 1, Array.IndexOf(looks, HeapAction.CollectOrCompact));
     }
 
     [Fact]
@@ -75,16 +88,17 @@ public sealed class HeapRulesTests
         GC.Collect();
         HeapState heap = HeapState.Now();
         Assert.InRange(heap.Live, 1, heap.Committed);
-        Assert.True(heap.Allocated > 0 && heap.FullCollections > 0);
+        Assert.True(heap.Allocated > 0 && heap.FullCollections > 0 && heap.Cpu > TimeSpan.Zero);
     }
 
     private static Action<HeapAction> Expect(HeapAction expected) => action => Assert.Equal(expected, action);
 
     private HeapAction[] Looks(int count, long committed, long live) => [.. Enumerable.Range(0, count).Select(_ => Look(committed, live))];
 
-    private HeapAction Look(long committed, long live, double allocated = 0)
+    private HeapAction Look(long committed, long live, double allocated = 0, double shareOfCore = 0)
     {
+        _cpu += s_look * shareOfCore;
         _allocated += (long)(allocated * MiB);
-        return _rules.Look(new HeapState(committed * MiB, live * MiB, _allocated, _fullCollections), s_look);
+        return _rules.Look(new HeapState(committed * MiB, live * MiB, _allocated, _fullCollections, _cpu), s_look);
     }
 }
