@@ -17,7 +17,7 @@ public sealed class BlockingCallTests
         [("src/Consensus/Node/StoringStream.cs", Waits)] = "the reader of a state is synchronous; one snapshot at a time",
         [("src/Consensus/Transport/SnapshotStateStream.cs", Waits)] = "the same, from the connection; silence ends it",
         [("src/Consensus/Transport/RaftTransport.cs::AddLink", Waits)] = "complete since the start",
-        [("src/Storage/Log/GradualDeleter.cs::Run", Waits)] = "a thread of its own",
+        [("src/Storage/Files/GradualDeleter.cs::Run", Waits)] = "a thread of its own",
         [("src/Daemon/Telemetry/Logging/LogPump.cs", Waits)] = "the thread that writes the log, and whoever ends it",
         [("src/Daemon/Telemetry/Metrics/MetricsServer.cs::TakeLookUp", Waits)] = "complete, as was asked before",
         [("src/Daemon/Checks/ScriptLauncher.cs", Waits)] = "threads of its own, which start the commands, and whoever ends them",
@@ -79,6 +79,7 @@ public sealed class BlockingCallTests
         [("src/Gossip/Node/SnapshotFile.cs", Files)] = "a timer writes; the loop only notes",
         [("src/Net/Buffers/ProgramPages.cs::Find", Files)] = "a file that the kernel makes up",
         [("src/Net/Tls/PemFiles.cs", Files)] = "the start, a reload, and a timer that looks for new certificates",
+        [("src/Storage/Files/", Files)] = "for the writers of log and snapshots, and the thread that deletes",
         [("src/Storage/Log/", Files)] = "the thread of the log writer, and the start",
         [("src/Storage/Snapshots/", Files)] = "the snapshot writer, one at a time",
     };

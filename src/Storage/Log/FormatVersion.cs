@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Log;
 

@@ -1,3 +1,5 @@
+using Consul.Fast.Storage.Files;
+
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>Sizes of the log. The page and segment sizes are part of the format: a log is opened with those it was made with.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Consul.Fast.Storage.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Log;

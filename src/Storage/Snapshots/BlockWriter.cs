@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Consul.Fast.Storage.Files;
 using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Snapshots;

@@ -1,5 +1,5 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Storage.Log;
+using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Snapshots;
 

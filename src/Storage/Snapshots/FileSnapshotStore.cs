@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
+using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Log;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Log;
 
 namespace Consul.Fast.Storage.Tests.Log;

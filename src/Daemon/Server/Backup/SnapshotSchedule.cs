@@ -4,8 +4,8 @@ using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Net;
+using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Inspection;
-using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Consul.Fast.Storage.Log;
+namespace Consul.Fast.Storage.Files;
 
 /// <summary>A large file without a name. Its space stays taken until it is shortened or disposed.</summary>
 internal sealed partial class DeletedFile : IDisposable

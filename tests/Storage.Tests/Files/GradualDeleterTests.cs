@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
+using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Log;
 using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.Tests.Log;
 using Microsoft.Win32.SafeHandles;
 
-namespace Consul.Fast.Storage.Tests.Log;
+namespace Consul.Fast.Storage.Tests.Files;
 
 public sealed class GradualDeleterTests : IDisposable
 {

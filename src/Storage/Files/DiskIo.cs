@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
-namespace Consul.Fast.Storage.Log;
+namespace Consul.Fast.Storage.Files;
 
 /// <summary>The system calls that make data durable. Every one throws <see cref="IOException"/> when it fails.</summary>
 internal interface IDiskIo

@@ -1,6 +1,4 @@
-using Consul.Fast.Storage.Log;
-
-namespace Consul.Fast.Storage.Snapshots;
+namespace Consul.Fast.Storage.Files;
 
 /// <summary>
 /// A new file, for its owner alone, whose bytes are pushed to the disk in portions while it is written: a sync of the Raft log on the

@@ -1,4 +1,4 @@
-namespace Consul.Fast.Storage.Log;
+namespace Consul.Fast.Storage.Files;
 
 /// <summary>
 /// Deletes files at once, and gives the space of large ones back in steps on a thread of its own. A disk that discards what is freed
