@@ -46,7 +46,7 @@ public sealed class GradualDeleter
         DeletedFile? file = DeletedFile.Delete(path);
         try
         {
-            if (file is null || _freeSpace(Path.GetDirectoryName(Path.GetFullPath(path))!) < Reserve + Held + file.Length) return;
+            if (file is null || !HasRoomToHold(Path.GetDirectoryName(Path.GetFullPath(path))!, file.Length)) return;
             bool isFirst;
             lock (_gate)
             {
@@ -74,6 +74,9 @@ public sealed class GradualDeleter
         }
         directory.Delete(recursive: true);
     }
+
+    /// <summary>Whether the file system of a directory can do without so many bytes that are no longer needed.</summary>
+    internal bool HasRoomToHold(string directory, long bytes) => _freeSpace(directory) >= Reserve + Held + bytes;
 
     /// <summary>Shortens the next file in turn. False when none is left.</summary>
     internal bool Step()

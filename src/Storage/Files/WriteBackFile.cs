@@ -1,16 +1,16 @@
 namespace Consul.Fast.Storage.Files;
 
 /// <summary>
-/// A new file, for its owner alone, whose bytes are pushed to the disk in portions while it is written: a sync of the Raft log on the
-/// same disk must not wait for a whole snapshot.
+/// A file whose bytes are pushed to the disk in portions while it is written: a sync of the Raft log on the same disk must not wait
+/// for a whole snapshot. One that exists is written over in place; a new one is for its owner alone.
 /// </summary>
-public sealed class WriteBackFile(string path, FileMode mode) : IDisposable
+public sealed class WriteBackFile(string path) : IDisposable
 {
     private const int Portion = 1 << 20;
 
     private readonly FileStream _file = new(path, new FileStreamOptions
     {
-        Mode = mode,
+        Mode = FileMode.OpenOrCreate,
         Access = FileAccess.Write,
         BufferSize = 0,
         UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
@@ -27,8 +27,13 @@ public sealed class WriteBackFile(string path, FileMode mode) : IDisposable
         _unsent = 0;
     }
 
-    /// <summary>Makes all that was written durable.</summary>
-    public void Sync() => _file.Flush(flushToDisk: true);
+    /// <summary>Cuts off what is left of older contents, in steps, and makes the file durable.</summary>
+    public void Complete()
+    {
+        long end = _file.Position;
+        while (_file.Length > end) LargeFile.Shorten(_file.SafeFileHandle, Math.Max(end, _file.Length - LargeFile.Small));
+        _file.Flush(flushToDisk: true);
+    }
 
     public void Dispose() => _file.Dispose();
 }

@@ -15,7 +15,7 @@ internal sealed class BlockWriter : Stream
 
     public BlockWriter(string path)
     {
-        _file = new WriteBackFile(path, FileMode.CreateNew);
+        _file = new WriteBackFile(path);
         _file.Write(BlockStream.Mark);
     }
 
@@ -73,7 +73,7 @@ internal sealed class BlockWriter : Stream
         var crc = BlockStream.Checksum(_crc, 0, 0, trailer[BlockStream.HeaderSize..]);
         BinaryPrimitives.WriteUInt32LittleEndian(trailer[8..], crc);
         _file.Write(trailer);
-        _file.Sync();
+        _file.Complete();
     }
 
     public override void Flush()

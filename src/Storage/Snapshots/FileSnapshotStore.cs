@@ -21,6 +21,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly Lock _gate = new();
+    private readonly SpareSnapshot _spare = new(GradualDeleter.Shared);
     private readonly string _directory;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -69,6 +70,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
                 var path = PathOf(id);
                 if (Directory.Exists(path) || Directory.Exists(path + UnfinishedSuffix)) continue;
                 Directory.CreateDirectory(path + UnfinishedSuffix, OwnerOnly);
+                Tidy(() => _spare.MoveInto(path + UnfinishedSuffix));
                 return new FileSnapshotSink(this, path, new SnapshotMeta(id, index, term, configuration, configurationIndex, Size: 0));
             }
         }
@@ -117,7 +119,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
             DiskIo.Instance.SyncDirectory(path + UnfinishedSuffix);
             Directory.Move(path + UnfinishedSuffix, path);
             DiskIo.Instance.SyncDirectory(_directory);
-            foreach (var old in List().Skip(_retained)) Retire(PathOf(old.Id));
+            foreach (var old in List().Skip(_retained)) Tidy(() => Retire(PathOf(old.Id)));
         }
     }
 
@@ -167,15 +169,20 @@ public sealed class FileSnapshotStore : ISnapshotStore
 
     private void Retire(string path)
     {
+        Directory.Move(path, path + UnfinishedSuffix);
+        _spare.KeepOrDelete(path + UnfinishedSuffix);
+    }
+
+    /// <summary>A new snapshot does not fail for an old one; what is left of that is removed at the next start.</summary>
+    private void Tidy(Action old)
+    {
         try
         {
-            Directory.Move(path, path + UnfinishedSuffix);
-            GradualDeleter.Shared.DeleteDirectory(path + UnfinishedSuffix);
+            old();
         }
-        catch (IOException failure)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            // The new snapshot is complete all the same; what is left is removed at the next start.
-            StorageLog.CannotRemoveSnapshot(_logger, Path.GetFileName(path), failure);
+            StorageLog.CannotRemoveSnapshot(_logger, failure.Message);
         }
     }
 

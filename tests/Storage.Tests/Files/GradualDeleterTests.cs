@@ -11,7 +11,7 @@ namespace Consul.Fast.Storage.Tests.Files;
 public sealed class GradualDeleterTests : IDisposable
 {
     private const long Step = GradualDeleter.SmallestStep;
-    private const long Large = DeletedFile.Small + 1;
+    private const long Large = LargeFile.Small + 1;
 
     private readonly TemporaryDirectory _directory = new();
     private readonly GradualDeleter _deleter;
@@ -56,7 +56,7 @@ public sealed class GradualDeleterTests : IDisposable
     [Fact]
     public void A_small_file_and_a_missing_one_are_not_held()
     {
-        string path = Create("a", DeletedFile.Small);
+        string path = Create("a", LargeFile.Small);
         _deleter.Delete(path);
         _deleter.Delete(_directory.Sub("missing"));
         AssertGoneAtOnce(path);
@@ -138,6 +138,7 @@ public sealed class GradualDeleterTests : IDisposable
         log.TruncateHead(2);
         log.Sync();
         await SaveAsync(store, 2);
+        await SaveAsync(store, 3);
         // Readers of a segment, a state and its description; the first two are held besides.
         Assert.Equal(5, HeldFiles.In(_directory.Path).Length);
 

@@ -175,10 +175,10 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private async Task WriteAsync(Stream archive, string path)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        using var file = new WriteBackFile(path, FileMode.Create);
+        using var file = new WriteBackFile(path);
         byte[] buffer = new byte[64 << 10];
         while (await archive.ReadAsync(buffer, _stop.Token) is > 0 and int count) file.Write(buffer.AsSpan(0, count));
-        file.Sync();
+        file.Complete();
     }
 
     /// <summary>Restores what was written, as a server would.</summary>
