@@ -28,8 +28,14 @@ internal sealed class HeapKeeper : IDisposable
     {
         GCLatencyMode usual = GCSettings.LatencyMode;
         GCSettings.LatencyMode = GCLatencyMode.SustainedLowLatency;
-        Collect();
-        GCSettings.LatencyMode = usual;
+        try
+        {
+            Collect();
+        }
+        finally
+        {
+            GCSettings.LatencyMode = usual;
+        }
     }
 
     private void Look()
