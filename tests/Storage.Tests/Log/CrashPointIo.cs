@@ -1,5 +1,4 @@
 using Consul.Fast.Storage.Files;
-using Consul.Fast.Storage.Log;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Tests.Log;
