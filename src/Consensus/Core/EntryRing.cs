@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>Consecutive log entries in memory, by index: those not yet durable or not yet applied, and some recent ones.</summary>
+/// <summary>Consecutive log entries in memory, by index: those not yet durable or applied, and recent ones that a peer lacks.</summary>
 internal sealed class EntryRing
 {
     private LogEntry?[] _slots = new LogEntry?[256];

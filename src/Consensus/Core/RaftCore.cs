@@ -215,7 +215,16 @@ internal sealed partial class RaftCore
         ulong limit = Math.Min(CommitIndex, _log.DurableIndex);
         if (_handedOut < limit && _output.Committed.Count == 0) _output.FirstCommitted = _handedOut + 1;
         while (_handedOut < limit) _output.Committed.Add(_log.Cached(++_handedOut));
-        _log.Release(_handedOut, _peers.Count == 0 ? 0 : MaxCachedEntries, MaxCachedBytes);
+        ReleaseEntries();
+    }
+
+    /// <summary>What all peers have goes at once: entries that grow old leave holes in the heap which only a pause closes.</summary>
+    private void ReleaseEntries()
+    {
+        ulong everywhere = _handedOut;
+        foreach (Peer peer in _peers) everywhere = Math.Min(everywhere, peer.MatchIndex);
+        _log.Release(everywhere, maxCount: 0, maxBytes: 0);
+        _log.Release(_handedOut, MaxCachedEntries, MaxCachedBytes);
     }
 
     private void CommitUpTo(TimeSpan now, ulong index)

@@ -12,7 +12,7 @@ namespace Consul.Fast.Storage.Log;
 /// </summary>
 /// <remarks>
 /// <see cref="TruncateHead"/> and <see cref="Reset"/> belong to the batch like everything else: the space is given back by the <see
-/// cref="Sync"/> that makes them durable.
+/// cref="Sync"/> that makes them durable. Durable entries are read from the files; Raft itself holds those that it will soon need.
 /// </remarks>
 public sealed class FasterRaftLog : ILogStore
 {
@@ -30,7 +30,6 @@ public sealed class FasterRaftLog : ILogStore
     private readonly DurableMark _mark;
     private readonly BatchWriter _writer;
     private readonly EntryTable _durable;
-    private readonly EntryCache _cache;
     private readonly PendingBatch _pending;
     private readonly EntryReader _reader;
     private readonly ILogger _logger;
@@ -47,7 +46,6 @@ public sealed class FasterRaftLog : ILogStore
         _geometry = geometry;
         _durable = scanned.Entries;
         _hardState = _durableHardState = scanned.HardState;
-        _cache = new EntryCache(options.CacheEntries, options.CacheBytes);
         _pending = new PendingBatch(_durable);
         _reader = new EntryReader(files, geometry);
         _writer = new BatchWriter(files, geometry, salt, scanned.Tail, mark);
@@ -185,7 +183,7 @@ public sealed class FasterRaftLog : ILogStore
         }
         lock (_gate)
         {
-            _pending.Publish(_cache, _geometry, batch);
+            _pending.Publish(_geometry, batch);
             _durableHardState = _hardState;
         }
         if (_givesSpaceBack) GiveSpaceBack(batch);
@@ -213,8 +211,6 @@ public sealed class FasterRaftLog : ILogStore
             entry = _pending.Find(index)!;
             if (entry is not null) return true;
             if (!_pending.KeepsDurable(index)) return false;
-            entry = _cache.Find(index)!;
-            if (entry is not null) return true;
             location = _durable[index];
         }
         try
@@ -261,7 +257,7 @@ public sealed class FasterRaftLog : ILogStore
             for (; count < locations.Length; count++)
             {
                 ulong index = first + (ulong)count;
-                if (!_pending.KeepsDurable(index) || _cache.Find(index) is not null) break;
+                if (!_pending.KeepsDurable(index)) break;
                 locations[count] = _durable[index];
             }
         }

@@ -66,27 +66,23 @@ internal sealed class PendingBatch
         _keptLast = _durable.Last;
     }
 
-    /// <summary>The batch is durable: moves its changes into the table and its entries into the cache.</summary>
+    /// <summary>The batch is durable: moves its changes into the table.</summary>
     /// <param name="batch">Address of the batch.</param>
-    public void Publish(EntryCache cache, LogGeometry geometry, long batch)
+    public void Publish(LogGeometry geometry, long batch)
     {
         if (KeepsAny)
         {
             _durable.RemoveFrom(_keptLast + 1);
             _durable.RemoveTo(_keptFirst - 1);
-            cache.RemoveFrom(_keptLast + 1);
-            cache.RemoveTo(_keptFirst - 1);
         }
         else
         {
             _durable.Clear();
-            cache.Clear();
         }
         foreach (var (entry, offset, length) in _added)
         {
             var address = geometry.AddressOf(batch, offset);
             _durable.TryAdd(entry.Index, new EntryLocation(address, length, (int)(address - batch)));
-            cache.Add(entry);
         }
         Discard();
     }

@@ -11,12 +11,6 @@ internal sealed record RaftLogOptions
     /// <summary>Bytes of a FASTER page, a power of two; two are in memory.</summary>
     public int PageSize { get; init; } = 512 << 10;
 
-    /// <summary>Entries kept in memory.</summary>
-    public int CacheEntries { get; init; } = 512;
-
-    /// <summary>Payload bytes of the entries kept in memory.</summary>
-    public long CacheBytes { get; init; } = 16L << 20;
-
     /// <summary>The calls that make it durable.</summary>
     public IDiskIo Io { get; init; } = DiskIo.Instance;
 }

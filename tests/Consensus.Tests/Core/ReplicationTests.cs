@@ -64,6 +64,26 @@ public class ReplicationTests
     }
 
     [Fact]
+    public void An_applied_entry_stays_in_memory_until_the_last_peer_has_it()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Accept("b");
+        bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[7]));
+        bed.Accept("b");
+        bed.CompleteWrites();
+        Assert.Equal(3ul, bed.Core.CommitIndex);
+        bed.Accept("c");
+        Assert.Equal(7, Assert.Single(Assert.Single(Requests(bed, "c")).Entries!).Data.Length);
+        bed.Accept("c");
+
+        // A peer that has lost it again is served from the disk.
+        bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
+        bed.Answer("c", r => r.Heartbeat ? null : new AppendResponse(2, LastLog: 2, Success: false, NoRetryBackoff: true));
+        AppendRequest again = Assert.Single(Requests(bed, "c"));
+        Assert.Equal((2ul, 2, null), (again.PrevIndex, again.Count, again.Entries));
+    }
+
+    [Fact]
     public void Of_entries_that_have_to_be_read_few_requests_are_under_way()
     {
         CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), [.. Enumerable.Repeat(1ul, 100)]));

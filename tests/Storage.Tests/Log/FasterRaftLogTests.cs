@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Storage.Log;
@@ -166,6 +167,24 @@ public sealed class FasterRaftLogTests : IDisposable
         Assert.Equal(8, reopened.ReadHeads(1, read));
         Assert.All(read.AsSpan(0, 7).ToArray(), static entry => Assert.Equal((EntryType.Command, 0), (entry.Type, entry.Data.Length)));
         Assert.True(configuration.Data.Span.SequenceEqual(read[7].Data.Span));
+    }
+
+    [Fact]
+    public void Durable_entry_is_not_kept_in_memory()
+    {
+        using FasterRaftLog log = Open(_directory.Path);
+        WeakReference appended = Append(log);
+        GC.Collect();
+        Assert.False(appended.IsAlive);
+        AssertHolds(log, Entry(1));
+
+        [MethodImpl(MethodImplOptions.NoInlining)]
+        static WeakReference Append(FasterRaftLog log)
+        {
+            LogEntry entry = Entry(1);
+            log.AppendAndSync(entry);
+            return new WeakReference(entry);
+        }
     }
 
     [Fact]

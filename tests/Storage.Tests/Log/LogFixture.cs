@@ -17,8 +17,6 @@ internal static class LogFixture
     {
         PageSize = PageSize,
         SegmentSize = SegmentSize,
-        CacheEntries = 8,
-        CacheBytes = 64 << 10,
         Io = io ?? new FaultyIo(),
     };
 
