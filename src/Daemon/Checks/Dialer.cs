@@ -25,11 +25,18 @@ internal static class Dialer
     private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan SecondFamilyDelay = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Connects to a host. Throws <see cref="DialException"/>.</summary>
+    /// <summary>Connects to a host. Throws <see cref="DialException"/>, unless it is the caller who gives up.</summary>
     public static async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
         using Deadline deadline = new Deadline(TimeSpan.MaxValue, cancellation).Within(DefaultTime);
-        return await ConnectAsync(host, port, deadline).ConfigureAwait(false);
+        try
+        {
+            return await ConnectAsync(host, port, deadline).ConfigureAwait(false);
+        }
+        catch (DialException) when (cancellation.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(cancellation);
+        }
     }
 
     /// <summary>Connects to a host before the deadline. Throws <see cref="DialException"/>.</summary>

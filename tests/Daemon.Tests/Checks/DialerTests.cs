@@ -44,6 +44,14 @@ public sealed class DialerTests : IDisposable
         Assert.Equal($"dial tcp {first}: connect: connection refused", fault.Message);
     }
 
+    [Fact]
+    public async Task Caller_who_gives_up_is_not_told_of_a_timeout()
+    {
+        Task<Socket> connecting = Dialer.ConnectAsync("127.0.0.1", Dead().Port, _end.Token);
+        await _end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => connecting);
+    }
+
     [Theory]
     [InlineData("localhost:http", "localhost", 80)]
     [InlineData("[::1]:443", "::1", 443)]

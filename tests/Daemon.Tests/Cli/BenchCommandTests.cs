@@ -120,6 +120,38 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
+    public async Task Connection_that_is_renewed_at_the_end_is_no_failure()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var end = new CancellationTokenSource();
+        string[] args = ["bench", $"-http-addr={listener.LocalEndpoint}", "-duration=1h", "-connections=1", "-work=path", "-path=/v1/kv/a"];
+        Task<CliRun> running = CliRun.Of(args, [], cancellation: end.Token);
+
+        using TcpClient client = await AskedAsync(listener);
+        await end.CancelAsync();
+        await client.GetStream().WriteAsync("HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"u8.ToArray());
+
+        CliRun run = await running;
+        Assert.True(run.Exit == 0, run.Error + run.Out);
+    }
+
+    [Fact]
+    public async Task Run_that_is_over_before_its_threads_begin_still_asks_once()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var end = new CancellationTokenSource();
+        BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMinutes(1) };
+        Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(end.Cancel, end.Token);
+
+        using TcpClient client = await AskedAsync(listener);
+        await client.GetStream().WriteAsync(s_answer);
+
+        Assert.Equal(1, (await running).Latencies.Count);
+    }
+
+    [Fact]
     public async Task Run_without_any_answer_says_so()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);

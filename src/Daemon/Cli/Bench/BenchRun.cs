@@ -56,7 +56,8 @@ internal sealed class BenchRun
     {
         Lane lane = _lanes[number];
         byte[][] requests = _plan.Requests(number);
-        for (long turn = 0; !end.IsCancellationRequested; turn++)
+        // On a busy machine a short run may be over before this begins.
+        for (long turn = 0; turn == 0 || !end.IsCancellationRequested; turn++)
         {
             try
             {

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Security;
-using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Text;
@@ -47,7 +46,7 @@ internal sealed class ClientTls
             await stream.AuthenticateAsClientAsync(Options, cancellation);
             return stream;
         }
-        catch (Exception fault) when (fault is AuthenticationException or IOException)
+        catch
         {
             await stream.DisposeAsync();
             throw;
