@@ -24,6 +24,9 @@ public sealed partial class LeftoverTests
         select file.At(attribute, "a test that never runs"));
 
     [Fact]
+    public void Every_test_class_is_cleaned_up() => Offences.None(Repository.Sources.SelectMany(NeverDisposed));
+
+    [Fact]
     public void No_path_points_outside_the_repository() => Offences.None(
         from path in s_textFiles.SelectMany(Repository.Files)
         where !path.EndsWith("LeftoverTests.cs", StringComparison.Ordinal)
@@ -36,6 +39,7 @@ public sealed partial class LeftoverTests
     {
         Assert.Single(Unimplemented(SourceFile.Of("X.cs", "class C { void M() => throw new NotImplementedException(); }")));
         Assert.Single(Promises(SourceFile.Of("X.cs", "// TODO: later\nclass C { string s = \"TODO\"; }")));
+        Assert.Single(NeverDisposed(SourceFile.Of("X.cs", "class ATests : IAsyncDisposable; class Bed : IAsyncDisposable;")));
         Assert.Matches(OutsidePath(), "cd /home/me/src");
         Assert.DoesNotMatch(OutsidePath(), "Path /v1/home/one");
     }
@@ -44,6 +48,12 @@ public sealed partial class LeftoverTests
         from name in file.Tree.DescendantNodes().OfType<IdentifierNameSyntax>()
         where name.Identifier.Text == "NotImplementedException" && name.Parent is ObjectCreationExpressionSyntax
         select file.At(name, "NotImplementedException");
+
+    private static IEnumerable<string> NeverDisposed(SourceFile file) =>
+        from type in file.Tree.DescendantNodes().OfType<ClassDeclarationSyntax>()
+        where type.Identifier.Text.EndsWith("Tests", StringComparison.Ordinal)
+        where type.BaseList?.Types.Any(static name => name.ToString() == nameof(IAsyncDisposable)) == true
+        select file.At(type, $"never disposed: derive it from {nameof(AsyncDisposableTest)}");
 
     private static IEnumerable<string> Promises(SourceFile file) =>
         from trivia in file.Tree.DescendantTrivia()

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>The client of this agent against a server made of Consul's own transport libraries.</summary>
-public sealed class GoServerTests : IAsyncDisposable
+public sealed class GoServerTests : AsyncDisposableTest
 {
     private const int LargeValue = 5 * 1024 * 1024;
     private const int CallsAtOnce = 300;
@@ -38,7 +38,7 @@ public sealed class GoServerTests : IAsyncDisposable
         _services = new RpcServices(new RemoteMethods(caller), new RemoteSnapshots(new SnapshotCaller(dialer, "dc1"), _servers, limiter));
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _pool.DisposeAsync();
         _timers.Dispose();

@@ -9,7 +9,7 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>Pre-votes at peers that do not know them: such a peer closes the connection at the type byte.</summary>
-public sealed class PreVoteTests : IAsyncDisposable
+public sealed class PreVoteTests : AsyncDisposableTest
 {
     private static readonly PreVoteRequest s_question = new(5, "10.0.0.1:8300", 9, 4);
 
@@ -60,7 +60,7 @@ public sealed class PreVoteTests : IAsyncDisposable
         Assert.Equal(new PreVoteResponse(8, Granted: false), await AskAsync(3));
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _transport.DisposeAsync();
         await _port.DisposeAsync();

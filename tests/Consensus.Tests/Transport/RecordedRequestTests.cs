@@ -8,7 +8,7 @@ using Consul.Fast.Net.Timers;
 namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>Recorded requests, played over a connection, get the recorded answers byte for byte.</summary>
-public sealed class RecordedRequestTests : IAsyncDisposable
+public sealed class RecordedRequestTests : IDisposable
 {
     private readonly TimerWheel _timers = new();
 
@@ -16,11 +16,7 @@ public sealed class RecordedRequestTests : IAsyncDisposable
 
     public static TheoryData<string> Errors => Recorded.Names(Recorded.Errors);
 
-    public ValueTask DisposeAsync()
-    {
-        _timers.Dispose();
-        return ValueTask.CompletedTask;
-    }
+    public void Dispose() => _timers.Dispose();
 
     /// <summary>A server that leads in term 2 alone and has 8 entries, as the one that was recorded.</summary>
     [Theory]

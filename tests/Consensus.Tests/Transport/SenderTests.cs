@@ -11,7 +11,7 @@ using CorePeer = Consul.Fast.Consensus.Core.Peer;
 namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>One transport sends, another one receives; the tests stand in for both nodes.</summary>
-public sealed class SenderTests : IAsyncDisposable
+public sealed class SenderTests : AsyncDisposableTest
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
 
@@ -227,7 +227,7 @@ public sealed class SenderTests : IAsyncDisposable
         Assert.Empty(_sender.Failures);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _sending.DisposeAsync();
         await _receiving.DisposeAsync();

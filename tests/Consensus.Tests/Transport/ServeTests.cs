@@ -10,7 +10,7 @@ namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>Connections of peers that break the rules.</summary>
 [Collection(nameof(AllocationTests))]
-public sealed class ServeTests : IAsyncDisposable
+public sealed class ServeTests : AsyncDisposableTest
 {
     private readonly TimerWheel _timers = new();
     private readonly CollectingInbox _inbox = new();
@@ -32,7 +32,7 @@ public sealed class ServeTests : IAsyncDisposable
         "0087a7456e7472696573dcffff", "0081a45465726dff", "0081a45465726da161", "01df00ffffff", "0281a453697a65ff", "04db00200000",
     };
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _transport.DisposeAsync();
         await _port.DisposeAsync();

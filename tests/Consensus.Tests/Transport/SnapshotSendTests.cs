@@ -8,7 +8,7 @@ using Consul.Fast.Net.Timers;
 namespace Consul.Fast.Consensus.Tests.Transport;
 
 /// <summary>Snapshots on their way from one store to a peer.</summary>
-public sealed class SnapshotSendTests : IAsyncDisposable
+public sealed class SnapshotSendTests : AsyncDisposableTest
 {
     private const int Size = 8_000_001;
 
@@ -103,7 +103,7 @@ public sealed class SnapshotSendTests : IAsyncDisposable
         Assert.Empty(_receiver.Requests);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _sending.DisposeAsync();
         await _receiving.DisposeAsync();

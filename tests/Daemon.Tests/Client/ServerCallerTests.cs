@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Client;
 
 /// <summary>Which server gets a call, and when it is made again.</summary>
-public sealed class ServerCallerTests : IAsyncDisposable
+public sealed class ServerCallerTests : AsyncDisposableTest
 {
     private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(800);
 
@@ -23,7 +23,7 @@ public sealed class ServerCallerTests : IAsyncDisposable
     public ServerCallerTests() => _pool = new RpcPool(
         new RpcDialer(new TcpDialer()), new RpcPoolSettings { Datacenter = "dc1" }, _timers, NullLogger.Instance);
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _pool.DisposeAsync();
         _timers.Dispose();

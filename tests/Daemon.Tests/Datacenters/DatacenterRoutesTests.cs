@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Datacenters;
 
 /// <summary>Routes as the events of the WAN pool and the answers to pings make them.</summary>
-public sealed class DatacenterRoutesTests : IAsyncDisposable
+public sealed class DatacenterRoutesTests : AsyncDisposableTest
 {
     private readonly SteppedTime _time = new();
     private readonly HashSet<string> _dead = [];
@@ -17,7 +17,7 @@ public sealed class DatacenterRoutesTests : IAsyncDisposable
     public DatacenterRoutesTests() => _routes = new DatacenterRoutes(
         "dc1", new WanMap(null, "dc1"), PingAsync, _time, NoMetrics.Instance, NullLoggerFactory.Instance);
 
-    public ValueTask DisposeAsync() => _routes.DisposeAsync();
+    public override ValueTask DisposeAsync() => _routes.DisposeAsync();
 
     [Fact]
     public void Datacenter_is_there_while_a_server_of_it_is()

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Leader;
 
 /// <summary>Beginning and end of leadership, at every point of the leader's work.</summary>
-public sealed class LeaderLoopTests : IAsyncDisposable
+public sealed class LeaderLoopTests : AsyncDisposableTest
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
@@ -43,7 +43,7 @@ public sealed class LeaderLoopTests : IAsyncDisposable
         _loop.Start();
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _loop.DisposeAsync();
         _timers.Dispose();

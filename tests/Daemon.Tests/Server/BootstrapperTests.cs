@@ -9,7 +9,7 @@ using Consul.Fast.Gossip.Membership;
 namespace Consul.Fast.Daemon.Tests.Server;
 
 /// <summary>When servers that expect each other found a cluster, and when they must not.</summary>
-public sealed class BootstrapperTests : IAsyncDisposable
+public sealed class BootstrapperTests : AsyncDisposableTest
 {
     private readonly FakePool _pool = new() { Members = [] };
     private readonly LogLines _log = new();
@@ -19,7 +19,7 @@ public sealed class BootstrapperTests : IAsyncDisposable
     private Bootstrapper? _bootstrapper;
     private bool _hasState;
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
     }

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Tests.Rpc;
 
 /// <summary>Client and server over real sockets and multiplexed sessions.</summary>
-public sealed class RpcOverTcpTests : IAsyncDisposable
+public sealed class RpcOverTcpTests : AsyncDisposableTest
 {
     private readonly TimerWheel _timers = new();
     private readonly ListLogger _logger = new();
@@ -31,7 +31,7 @@ public sealed class RpcOverTcpTests : IAsyncDisposable
             new RpcDialer(new TcpDialer(pool: _blocks)), new RpcPoolSettings { Datacenter = "dc1" }, _timers, _logger, _blocks);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _gate.TrySetResult();
         await _pool.DisposeAsync();

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Net.Tests.Rpc;
 
 /// <summary>Calls inside TLS: pooled with the dialer's certificate, and single ones without any.</summary>
-public sealed class RpcOverTlsTests : IAsyncDisposable
+public sealed class RpcOverTlsTests : AsyncDisposableTest
 {
     private readonly TimerWheel _timers = new();
     private readonly TestAuthority _authority = new();
@@ -26,7 +26,7 @@ public sealed class RpcOverTlsTests : IAsyncDisposable
         _pool = new RpcPool(new RpcDialer(dialer), new RpcPoolSettings { Datacenter = "dc1" }, _timers, NullLogger.Instance);
     }
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _pool.DisposeAsync();
         await _server.DisposeAsync();

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-public sealed class RpcPoolTests : IAsyncDisposable
+public sealed class RpcPoolTests : AsyncDisposableTest
 {
     private static readonly RpcServerAddress s_address = MemoryConnector.Address;
 
@@ -31,7 +31,7 @@ public sealed class RpcPoolTests : IAsyncDisposable
 
     private MemorySession First => _connector.Sessions.First();
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         _gate.TrySetResult();
         await _pool.DisposeAsync();

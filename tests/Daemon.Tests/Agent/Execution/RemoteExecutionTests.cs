@@ -7,7 +7,7 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Daemon.Tests.Agent.Execution;
 
-public sealed class RemoteExecutionTests : IAsyncDisposable
+public sealed class RemoteExecutionTests : AsyncDisposableTest
 {
     private readonly ScriptLauncher _scripts = new();
     private readonly LogLines _log = new();
@@ -16,7 +16,7 @@ public sealed class RemoteExecutionTests : IAsyncDisposable
 
     public RemoteExecutionTests() => _execution = new RemoteExecution("dc1", "n1", _keys.Calls, new TokenStore(), _scripts, _log);
 
-    public async ValueTask DisposeAsync()
+    public override async ValueTask DisposeAsync()
     {
         await _execution.DisposeAsync();
         _scripts.Dispose();

@@ -1,0 +1,11 @@
+namespace Consul.Fast.Tests;
+
+/// <summary>A class of tests that cleans up asynchronously. xunit 2 does not call <see cref="IAsyncDisposable"/> by itself.</summary>
+public abstract class AsyncDisposableTest : IAsyncDisposable, IAsyncLifetime
+{
+    public abstract ValueTask DisposeAsync();
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    Task IAsyncLifetime.DisposeAsync() => DisposeAsync().AsTask();
+}
