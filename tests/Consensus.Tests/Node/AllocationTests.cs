@@ -2,7 +2,7 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>Runs alone: other tests' allocations would count, and their work would delay the heartbeats of clusters.</summary>
+/// <summary>Runs alone: the work of these tests would delay the heartbeats of clusters.</summary>
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationCollection;
 
@@ -13,7 +13,7 @@ public class AllocationTests
     private const int MaxBytesPerProposal = 160;
 
     [Fact]
-    public async Task A_proposal_allocates_its_entry_and_next_to_nothing_else()
+    public Task A_proposal_allocates_its_entry_and_next_to_nothing_else() => OwnProcess.RunAsync(static async () =>
     {
         using ForgetfulLog log = new();
         await using SingleServer server = await SingleServer.StartAsync(machine: new IdleMachine(), store: log);
@@ -30,7 +30,7 @@ public class AllocationTests
         {
             for (int i = 0; i < perCaller; i++) Assert.Null((await server.Node.ProposeAsync(command)).Error);
         }));
-    }
+    });
 
     /// <summary>Keeps nothing but its end, so that only the node's own allocations are seen.</summary>
     private sealed class ForgetfulLog : ILogStore

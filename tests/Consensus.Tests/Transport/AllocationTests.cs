@@ -15,7 +15,7 @@ public sealed class AllocationTests
     private const int BytesMax = 1600;
 
     [Fact]
-    public async Task Exchange_of_an_entry_allocates_little()
+    public Task Exchange_of_an_entry_allocates_little() => OwnProcess.RunAsync(static async () =>
     {
         using TimerWheel timers = new();
         CollectingInbox receiver = new() { Answer = static request => new AppendResponse(request.Term, 0, Success: true) };
@@ -39,7 +39,7 @@ public sealed class AllocationTests
 
         long each = (GC.GetTotalAllocatedBytes(precise: true) - before) / Exchanges;
         Assert.True(each < BytesMax, $"{each} bytes for each exchange");
-    }
+    });
 
     private sealed class CountingInbox : IRaftInbox
     {

@@ -52,21 +52,22 @@ public sealed class ServeTests : AsyncDisposableTest
 
     /// <summary>A length that is only said takes no memory, however many connections say it.</summary>
     [Fact]
-    public async Task Announced_bytes_cost_nothing()
+    public Task Announced_bytes_cost_nothing() => OwnProcess.RunAsync(static async () =>
     {
-        long before = Allocations.Held();
+        await using var served = new ServeTests();
+        long before = OwnProcess.Held();
         List<RawPeer> peers = [];
         for (int i = 0; i < 50; i++)
         {
-            RawPeer peer = await RawPeer.DialAsync(_port.Port);
+            RawPeer peer = await RawPeer.DialAsync(served._port.Port);
             await peer.SendAsync(Convert.FromHexString("0081a744617461" + "db0f000000"));
             peers.Add(peer);
         }
 
-        await Eventually.TrueAsync(() => _port.Connections.Count == 50, "the connections");
-        Assert.True(Allocations.Held() - before < 50 * 512 * 1024);
+        await Eventually.TrueAsync(() => served._port.Connections.Count == 50, "the connections");
+        Assert.InRange(OwnProcess.Held() - before, 0, 50 * 512 * 1024);
         foreach (RawPeer peer in peers) peer.Dispose();
-    }
+    });
 
     [Fact]
     public async Task Answers_before_garbage_are_sent()

@@ -8,7 +8,7 @@ using Consul.Fast.Gossip.Tests.Core.Fakes;
 
 namespace Consul.Fast.Gossip.Tests.Core;
 
-/// <summary>Runs alone: other tests' memory would count.</summary>
+/// <summary>Runs alone: its work would delay the probes of other tests.</summary>
 [CollectionDefinition(nameof(CostTests), DisableParallelization = true)]
 public sealed class CostCollection;
 
@@ -33,10 +33,10 @@ public sealed class CostTests
     }
 
     [Fact]
-    public void Table_of_ten_thousand_members_is_small()
+    public Task Table_of_ten_thousand_members_is_small() => OwnProcess.RunAsync(static () =>
     {
         const int Members = 10_000;
-        long before = Allocations.Held();
+        long before = OwnProcess.Held();
         NullOutput output = new();
         GossipCore core = Pool(Members, output);
         TimeSpan now = TimeSpan.Zero;
@@ -49,11 +49,12 @@ public sealed class CostTests
             core.OnAckResp(now, new AckResp(output.LastPing, payload), now);
         }
 
-        long used = Allocations.Held() - before;
+        long used = OwnProcess.Held() - before;
         Assert.Equal(Members, core.MemberCount);
         Assert.True(used < 15_000_000, $"{used} bytes");
         GC.KeepAlive(core);
-    }
+        return Task.CompletedTask;
+    });
 
     private static byte[] PingPayload()
     {

@@ -5,29 +5,28 @@ using Consul.Fast.Gossip.Node;
 using Consul.Fast.Gossip.Wire;
 using Consul.Fast.Gossip.Wire.Streams;
 using Microsoft.Extensions.Logging.Abstractions;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
 /// <summary>What a large pool costs a node: the table of its core and the members that readers see.</summary>
 [Collection(nameof(NodeAllocationTests))]
-public sealed class NodeMemoryTests(ITestOutputHelper output)
+public sealed class NodeMemoryTests
 {
     private const int Members = 10_000;
     private const long BytesMax = 15_000_000;
+
     [Fact]
-    public async Task Ten_thousand_members_fit_into_fifteen_megabytes()
+    public Task Ten_thousand_members_fit_into_fifteen_megabytes() => OwnProcess.RunAsync(static async () =>
     {
         // What a log keeps is not the node's.
         await using GossipNode node = await GossipNode.StartAsync(NodeBed.Options("a") with { EventsMax = 16 }, NullLogger.Instance);
-        long before = Allocations.Held();
+        long before = OwnProcess.Held();
         await SendStateAsync(node);
         await NodeBed.TrueAsync(() => node.Members.Count == Members + 1, "all members");
         Assert.Equal(Members + 1, node.Members.Select(static member => member.Name).Distinct().Count());
-        long used = Allocations.Held() - before;
-        output.WriteLine($"{used} bytes for {Members} members");
+        long used = OwnProcess.Held() - before;
         Assert.True(used < BytesMax, $"{used} bytes");
-    }
+    });
 
     /// <summary>Exchanges states as a node of the pool does.</summary>
     private static async Task SendStateAsync(GossipNode node)

@@ -7,11 +7,11 @@ namespace Consul.Fast.Net.Tests.Yamux;
 public sealed class LimitTests
 {
     [Fact]
-    public async Task Hundred_thousand_streams_cost_bounded_memory()
+    public Task Hundred_thousand_streams_cost_bounded_memory() => OwnProcess.RunAsync(static async () =>
     {
         await using var test = new SessionUnderTest();
         YamuxStream mine = await test.AcceptAsync(0x7fff_ffff);
-        long before = Allocations.Held();
+        long before = OwnProcess.Held();
         int acknowledged = 0;
         int reset = 0;
         for (uint start = 0; start < 100_000; start += 1000)
@@ -34,11 +34,11 @@ public sealed class LimitTests
 
         // Each holds a 4 KiB block for its unread bytes, counted by the receive budget, and itself.
         Assert.InRange(test.Session.UnreadBytes, 1, new YamuxSettings().SessionReceiveMax);
-        Assert.InRange(Allocations.Held() - before, 0, max * (4096L + 1500));
+        Assert.InRange(OwnProcess.Held() - before, 0, max * (4096L + 1500));
 
         await test.Peer.SendAsync(RawPeer.Data(mine.Id, "still"u8));
         Assert.Equal("still"u8.ToArray(), await mine.ReceiveAsync(5));
-    }
+    });
 
     [Fact]
     public async Task Resetting_streams_does_not_make_room_for_more_work_than_is_allowed()
@@ -55,18 +55,18 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Idle_streams_are_small()
+    public Task Idle_streams_are_small() => OwnProcess.RunAsync(static async () =>
     {
         await using var test = new SessionUnderTest();
         test.OnAccept = static stream => _ = stream.Input.ReadAsync().AsTask();
         await test.Peer.SendAsync([.. Enumerable.Range(0, 100).Select(i => RawPeer.Update((uint)i * 2, FrameFlags.Syn))]);
-        long before = Allocations.Held();
+        long before = OwnProcess.Held();
         await test.Peer.SendAsync([.. Enumerable.Range(1000, 5000).Select(i => RawPeer.Update((uint)i * 2, FrameFlags.Syn))]);
         while (!test.Peer.IsQuiet()) await test.Peer.ReadAsync();
-        long each = (Allocations.Held() - before) / 5000;
+        long each = (OwnProcess.Held() - before) / 5000;
         Assert.InRange(each, 1, 1200);
         Assert.Equal(0, test.Blocks);
-    }
+    });
 
     [Fact]
     public async Task Stream_that_leaves_too_much_unread_is_reset_and_others_go_on()
