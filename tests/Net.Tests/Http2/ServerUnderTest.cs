@@ -102,7 +102,8 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 
     async Task IHttp2Service.AnswerAsync(Http2Stream stream)
     {
-        using CancellationTokenRegistration gone = stream.Gone.UnsafeRegister(_ => Interlocked.Increment(ref _gone), null);
+        // Not taken back: the sleeper below wakes first, and might do so before its turn has come.
+        _ = stream.Gone.UnsafeRegister(_ => Interlocked.Increment(ref _gone), null);
         bool isAsleep = stream.Body.Length > 0 && stream.Body.Span[0] == '#';
         if (isAsleep) await Task.Delay(Timeout.Infinite, stream.Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         else if (stream.Body.Length > 0 && !await stream.WriteAsync(stream.Body)) return;
