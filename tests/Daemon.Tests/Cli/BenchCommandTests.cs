@@ -120,6 +120,21 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
+    public async Task Answer_that_never_comes_is_a_failure()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        using var end = new CancellationTokenSource();
+        BenchPlan plan = PlanFor(listener, TimeSpan.FromHours(1)) with { Grace = TimeSpan.FromMilliseconds(10) };
+        Task<BenchResult> running = new BenchRun(plan).ExecuteAsync(static () => { }, end.Token);
+
+        using TcpClient client = await AskedAsync(listener);
+        await end.CancelAsync();
+
+        Assert.Equal([new("still no answer after the end", 1)], (await running).Failures);
+    }
+
+    [Fact]
     public async Task Connection_that_is_renewed_at_the_end_is_no_failure()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -9,6 +9,8 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// </summary>
 internal sealed class BenchRun
 {
+    private const string Unanswered = "still no answer after the end";
+
     /// <summary>After a connection broke.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
@@ -59,11 +61,14 @@ internal sealed class BenchRun
         // On a busy machine a short run may be over before this begins.
         for (long turn = 0; turn == 0 || !end.IsCancellationRequested; turn++)
         {
+            bool isAsking = false;
             try
             {
                 long start = await WaitForTurnAsync(turn, number, end);
+                isAsking = true;
                 await connections[number].SendAsync(requests[turn % requests.Length], giveUp);
                 BenchAnswer answer = await connections[number].ReceiveAsync(giveUp);
+                isAsking = false;
                 lane.Latencies.Add((long)Stopwatch.GetElapsedTime(start).TotalNanoseconds);
                 if (!answer.IsGood) lane.Fail($"status {answer.Status}");
                 Volatile.Write(ref lane.Answered, lane.Answered + 1);
@@ -71,6 +76,7 @@ internal sealed class BenchRun
             }
             catch (OperationCanceledException)
             {
+                if (isAsking) lane.Fail(Unanswered);
                 return;
             }
             catch (Exception broken) when (broken is IOException or SocketException)
