@@ -39,6 +39,29 @@ public sealed class ClientTlsTests
         Assert.True((await serving.WaitAsync(s_limit))!.PeerVerified);
     }
 
+    [Theory]
+    [InlineData("")]
+    [InlineData("server.dc1.consul")]
+    public async Task Handshake_without_an_answer_has_an_end(string serverName)
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        var settings = new ClientSettings
+        {
+            Address = $"https://{silent.LocalEndpoint}",
+            TlsServerName = serverName,
+            SecureConnectTimeout = TimeSpan.FromMilliseconds(100),
+        };
+        Assert.True(ConsulClient.TryCreate(settings, out ConsulClient? consul, out string error), error);
+        using ConsulClient owned = consul!;
+        string expected = $"Get \"{settings.Address}/v1/a\": net/http: TLS handshake timeout";
+
+        Assert.Equal(expected, (await owned.GetAsync("/v1/a").WaitAsync(s_limit)).Error);
+        Assert.Equal(expected, (await owned.StreamAsync("/v1/a", new(), static _ => Task.CompletedTask).WaitAsync(s_limit)).Error);
+        IOException fault = await Assert.ThrowsAsync<IOException>(() => owned.OpenAsync(default).WaitAsync(s_limit));
+        Assert.Equal("net/http: TLS handshake timeout", fault.Message);
+    }
+
     private static async Task<TlsFacts?> ServeAsync(TcpListener listener, TlsContext tls)
     {
         using Socket socket = await listener.AcceptSocketAsync();

@@ -24,6 +24,9 @@ internal sealed class StubAgent : IDisposable
         _ = ServeAsync();
     }
 
+    /// <summary>A call has come that waits for ever.</summary>
+    public event Action? Hanging;
+
     public string Address { get; }
 
     /// <summary><c>PUT /v1/kv/k?flags=1 body</c>, in order.</summary>
@@ -55,7 +58,12 @@ internal sealed class StubAgent : IDisposable
                 using var reader = new StreamReader(context.Request.InputStream);
                 Requests.Add($"{call} {await reader.ReadToEndAsync()}".TrimEnd());
                 (int status, string body) = _answers.GetValueOrDefault(call, Otherwise);
-                if (status == 0) continue;
+                if (status == 0)
+                {
+                    Hanging?.Invoke();
+                    continue;
+                }
+
                 context.Response.StatusCode = status;
                 if (_indexes.GetValueOrDefault(call) is > 0 and var index) context.Response.AddHeader("X-Consul-Index", $"{index}");
                 context.Response.Close(Encoding.UTF8.GetBytes(body), willBlock: false);

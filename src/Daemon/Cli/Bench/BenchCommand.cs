@@ -50,7 +50,8 @@ internal sealed class BenchCommand : ClientCommand
           this needs are below "bench-" and some random letters, and are deleted at the
           end. Without -rate each connection sends its next request as soon as the last
           one is answered. With it requests come at fixed times, as from many clients,
-          and one that has to wait counts from when it was due.
+          and one that has to wait counts from when it was due. One that has no answer
+          two seconds after the end has failed.
         """;
 
     private string Processes => string.Join(',', _processes.Value);
@@ -61,6 +62,7 @@ internal sealed class BenchCommand : ClientCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         await using var interrupts = new Interrupts(context.Cancellation);
+        client.Interrupted = interrupts.Token;
         string folder = "bench-" + Guid.NewGuid().ToString("N")[..8];
         BenchPlan plan = PlanOf(client, folder);
         if (_work.Value != "path" && await WriteFirstAsync(client, folder) is { } refusal) return context.Fail(refusal);
@@ -70,8 +72,8 @@ internal sealed class BenchCommand : ClientCommand
             context.Out.WriteLine(_format.Value == "json" ? result.ToJson() : result.ToText());
             if (_chart.Value.Length > 0) await File.WriteAllTextAsync(_chart.Value, BenchChart.Draw(result), CancellationToken.None);
             if (lost is not null) return context.Fail($"Error: a process ended during the run: {lost}");
-            if (result.Failures.Count > 0) return ExitCode.Error;
-            return result.Latencies.Count > 0 ? ExitCode.Success : context.Fail("Error: no request was answered before the time was over");
+            if (result.Latencies.Count == 0) return context.Fail("Error: no request was answered before the time was over");
+            return result.Failures.Count > 0 ? ExitCode.Error : ExitCode.Success;
         }
         catch (Exception away) when (away is IOException or SocketException or UnauthorizedAccessException)
         {

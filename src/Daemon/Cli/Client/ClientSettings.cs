@@ -21,4 +21,6 @@ internal sealed record ClientSettings
     public string Datacenter { get; init; } = "";
     public string Partition { get; init; } = "";
     public string Namespace { get; init; } = "";
+    /// <summary>For a connection and its TLS handshake together: ten seconds more than dialling may take.</summary>
+    public TimeSpan SecureConnectTimeout { get; init; } = TimeSpan.FromSeconds(40);
 }

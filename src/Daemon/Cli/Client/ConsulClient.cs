@@ -16,6 +16,11 @@ namespace Consul.Fast.Daemon.Cli.Client;
 /// </summary>
 internal sealed class ConsulClient : IDisposable
 {
+    private const string HandshakeTimeout = "net/http: TLS handshake timeout";
+
+    /// <summary>Longer than an agent holds a call while a leader is elected.</summary>
+    private static readonly TimeSpan PatienceWhenInterrupted = TimeSpan.FromSeconds(10);
+
     private readonly HttpClient _http;
     private readonly ClientSettings _settings;
     private readonly AgentAddress _address;
@@ -30,6 +35,12 @@ internal sealed class ConsulClient : IDisposable
         _tls = tls;
         _token = token;
     }
+
+    /// <summary>
+    /// For commands that catch signals in order to tidy up. Once this fires, calls that their callers cannot cancel fail after a while:
+    /// an agent that hangs must not keep the command from ending.
+    /// </summary>
+    public CancellationToken Interrupted { get; set; }
 
     /// <summary>Prepares a client; no connection is made yet. False with the text of the fault in the settings.</summary>
     public static bool TryCreate(ClientSettings settings, out ConsulClient? client, out string error)
@@ -55,6 +66,7 @@ internal sealed class ConsulClient : IDisposable
             UseCookies = false,
             ResponseHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
             SslOptions = tls.Options,
+            ConnectTimeout = address.Scheme == "https" ? settings.SecureConnectTimeout : Timeout.InfiniteTimeSpan,
             // A handshake made here reaches no further than the proxy, and a proxy knows nothing of a socket in the file system.
             UseProxy = settings.UseProxy && !ownHandshake && address.SocketPath is null,
             Proxy = new ProxyForOthers(),
@@ -84,10 +96,13 @@ internal sealed class ConsulClient : IDisposable
         HttpMethod method, string path, QueryText? query, HttpContent? body = null, CancellationToken cancellation = default)
     {
         using HttpRequestMessage request = Request(method, path, query ?? new QueryText(), body);
+        using var patience = new CancellationTokenSource();
+        using CancellationTokenRegistration interrupt = Interrupted.Register(() => patience.CancelAfter(PatienceWhenInterrupted));
+        CancellationToken end = cancellation.CanBeCanceled ? cancellation : patience.Token;
         try
         {
-            using HttpResponseMessage response = await _http.SendAsync(request, cancellation);
-            byte[] answer = await BodyOfAsync(response, cancellation);
+            using HttpResponseMessage response = await ExchangeAsync(request, HttpCompletionOption.ResponseContentRead, end);
+            byte[] answer = await BodyOfAsync(response, end);
             _ = ulong.TryParse(HeaderOf(response, "X-Consul-Index"), out ulong index);
             return Reply.Answer(
                 (int)response.StatusCode, answer, index, HeaderOf(response, "X-Consul-ContentHash"),
@@ -95,7 +110,11 @@ internal sealed class ConsulClient : IDisposable
         }
         catch (HttpRequestException fault)
         {
-            return Reply.Unreachable(Describe(request, fault));
+            return Reply.Unreachable(Describe(request, Reason(fault)));
+        }
+        catch (OperationCanceledException) when (!cancellation.CanBeCanceled)
+        {
+            return Reply.Unreachable(Describe(request, "interrupted, and the agent does not answer"));
         }
     }
 
@@ -109,7 +128,7 @@ internal sealed class ConsulClient : IDisposable
         using HttpRequestMessage request = Request(HttpMethod.Get, path, query, null);
         try
         {
-            using HttpResponseMessage response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
+            using HttpResponseMessage response = await ExchangeAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellation);
             int status = (int)response.StatusCode;
             if (status != 200) return Reply.Answer(status, await BodyOfAsync(response, cancellation));
             await consume(response);
@@ -117,7 +136,7 @@ internal sealed class ConsulClient : IDisposable
         }
         catch (HttpRequestException fault)
         {
-            return Reply.Unreachable(Describe(request, fault));
+            return Reply.Unreachable(Describe(request, Reason(fault)));
         }
     }
 
@@ -127,6 +146,8 @@ internal sealed class ConsulClient : IDisposable
     {
         Uri uri = _address.UriOf("/");
         (string host, string port) = _address.Dialled(uri.Host, uri.Port);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(_settings.SecureConnectTimeout);
         try
         {
             Stream stream = _address.SocketPath is { } path
@@ -134,7 +155,11 @@ internal sealed class ConsulClient : IDisposable
                 : await ConnectAsync((host, port), cancellation);
             if (_address.Scheme != "https") return stream;
             if (!_tls.HasOwnName) _tls.Options.TargetHost = host;
-            return await _tls.HandshakeAsync(stream, cancellation);
+            return await _tls.HandshakeAsync(stream, limit.Token);
+        }
+        catch (OperationCanceledException late) when (!cancellation.IsCancellationRequested)
+        {
+            throw new IOException(HandshakeTimeout, late);
         }
         catch (Exception fault) when (fault is SocketException or DialException or AuthenticationException)
         {
@@ -154,6 +179,18 @@ internal sealed class ConsulClient : IDisposable
 
     public void Dispose() => _http.Dispose();
 
+    private async Task<HttpResponseMessage> ExchangeAsync(HttpRequestMessage request, HttpCompletionOption until, CancellationToken end)
+    {
+        try
+        {
+            return await _http.SendAsync(request, until, end);
+        }
+        catch (OperationCanceledException late) when (late.InnerException is TimeoutException)
+        {
+            throw new HttpRequestException(HandshakeTimeout);
+        }
+    }
+
     private HttpRequestMessage Request(HttpMethod method, string path, QueryText query, HttpContent? body)
     {
         query.AddIf(_settings.Datacenter.Length > 0, "dc", _settings.Datacenter);
@@ -172,10 +209,10 @@ internal sealed class ConsulClient : IDisposable
     private static string HeaderOf(HttpResponseMessage response, string name) =>
         response.Headers.TryGetValues(name, out IEnumerable<string>? values) ? values.First() : "";
 
-    private string Describe(HttpRequestMessage request, HttpRequestException fault)
+    private string Describe(HttpRequestMessage request, string reason)
     {
         string verb = request.Method.Method[..1] + request.Method.Method[1..].ToLowerInvariant();
-        return $"{verb} \"{_address.Show(request.RequestUri!.PathAndQuery)}\": {Reason(fault)}";
+        return $"{verb} \"{_address.Show(request.RequestUri!.PathAndQuery)}\": {reason}";
     }
 
     private string Reason(HttpRequestException fault) => (fault.HttpRequestError, fault.InnerException, fault.GetBaseException()) switch

@@ -69,6 +69,7 @@ internal sealed class ConnectProxyCommand : ClientCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         await using var interrupts = new Interrupts(context.Cancellation);
+        client.Interrupted = interrupts.Token;
         context.Out.WriteLine("==> Consul Connect proxy starting...");
         AgentLogging logging;
         try

@@ -58,6 +58,7 @@ internal sealed class ExecCommand : ClientCommand
             return context.Fail($"Error querying Consul agent: {error}");
 
         await using var interrupts = new Interrupts(context.Cancellation);
+        client.Interrupted = interrupts.Token;
         try
         {
             var progress = new Progress(context.Out, _verbose.Value);

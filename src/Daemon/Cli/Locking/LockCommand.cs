@@ -77,6 +77,7 @@ internal sealed class LockCommand : ClientCommand
             (int)_monitorRetry.Value);
         await using Holding holding = CreateHolding(client, prefix, options, progress);
         await using var interrupts = new Interrupts(context.Cancellation);
+        client.Interrupted = interrupts.Token;
         var child = new LockedCommand(arguments[1..], _shell.Value, _passStdin.Value, context, progress);
         return await RunAsync(holding, child, interrupts, progress, context);
     }

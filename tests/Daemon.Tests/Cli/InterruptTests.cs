@@ -1,0 +1,31 @@
+namespace Consul.Fast.Daemon.Tests.Cli;
+
+/// <summary>Commands that catch signals end all the same when their agent hangs.</summary>
+public sealed class InterruptTests
+{
+    private const string Reason = "interrupted, and the agent does not answer";
+
+    private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(1);
+
+    /// <summary>All at once, since each waits for some seconds.</summary>
+    [Fact]
+    public Task Agent_that_hangs_is_given_up() => Task.WhenAll(
+        GivesUpAsync("Error writing the first key: Put", "bench"),
+        GivesUpAsync("Failed to create session: Put", "exec", "true"),
+        GivesUpAsync("Lock acquisition failed: failed to create session: Put", "lock", "p", "true"),
+        GivesUpAsync("==> Error preparing configuration: Failed looking up sidecar", "connect", "proxy", "-sidecar-for=web"));
+
+    private static async Task GivesUpAsync(string beginning, params string[] args)
+    {
+        using StubAgent agent = new StubAgent { Otherwise = (0, "") }
+            .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n","Datacenter":"dc1"}}""");
+        using var interrupt = new CancellationTokenSource();
+        agent.Hanging += interrupt.Cancel;
+
+        CliRun run = await CliRun.Of(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, cancellation: interrupt.Token).WaitAsync(s_limit);
+
+        Assert.Equal(1, run.Exit);
+        Assert.StartsWith(beginning, run.Error, StringComparison.Ordinal);
+        Assert.EndsWith(Reason + "\n", run.Error, StringComparison.Ordinal);
+    }
+}
