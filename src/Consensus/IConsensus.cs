@@ -6,6 +6,9 @@ public interface IConsensus
     /// <summary>A consistent picture of role, term and indexes; cheap, allocates nothing when unchanged.</summary>
     RaftStatus Status { get; }
 
+    /// <summary>True while any proposal is queued, or appended but not yet applied. Allocates nothing.</summary>
+    bool HasPendingProposals { get; }
+
     /// <summary>
     /// Proposes a command and completes when it is applied here. The payload must stay unchanged until completion; the
     /// entry keeps a reference to it. A command that is too large for a follower is refused (<see cref="Chunking.EntryMax"/>).

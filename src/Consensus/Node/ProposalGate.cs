@@ -8,6 +8,15 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
     private int _count;
     private long _bytes;
 
+    /// <summary>True when no proposal has entered or is waiting to enter.</summary>
+    public bool IsEmpty
+    {
+        get
+        {
+            lock (_lock) return _count == 0;
+        }
+    }
+
     /// <summary>Enters when there is room; allocates nothing.</summary>
     public bool TryEnter(int bytes)
     {

@@ -100,6 +100,9 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     public RaftStatus Status => _board.Status;
 
     /// <inheritdoc/>
+    public bool HasPendingProposals => !_pool.Gate.IsEmpty;
+
+    /// <inheritdoc/>
     public (ClusterConfiguration Configuration, ulong Index) Configuration =>
         (_board.Configuration.Configuration, _board.Configuration.Index);
 

@@ -18,14 +18,14 @@ internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unc
 
     public ValueTask<ProposalResult> ProposeAsync(RegisterRequest request) =>
         unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request)
-            ? AnswerAsync(Encode(request, CommandCodec.Encode))
+            ? unchanged.ProposeAsync(Encode(request, CommandCodec.Encode))
             : ProposeAsync(request, CommandCodec.Encode);
 
     public ValueTask<ProposalResult> ProposeAsync(DeregisterRequest request) => ProposeAsync(request, CommandCodec.Encode);
 
     public ValueTask<ProposalResult> ProposeAsync(KvsRequest request) =>
         unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request)
-            ? AnswerAsync(Encode(request, CommandCodec.Encode))
+            ? unchanged.ProposeAsync(Encode(request, CommandCodec.Encode))
             : ProposeAsync(request, CommandCodec.Encode);
 
     public ValueTask<ProposalResult> ProposeAsync(SessionRequest request) => ProposeAsync(request, CommandCodec.Encode);
@@ -36,7 +36,7 @@ internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unc
 
     public ValueTask<ProposalResult> ProposeAsync(TxnRequest request) =>
         unchanged?.State is { } state && UnchangedCommands.IsLikely(state, request)
-            ? AnswerAsync(Encode(request, CommandCodec.Encode))
+            ? unchanged.ProposeAsync(Encode(request, CommandCodec.Encode))
             : ProposeAsync(request, CommandCodec.Encode);
 
     public ValueTask<ProposalResult> ProposeAsync(AutopilotRequest request) => ProposeAsync(request, CommandCodec.Encode);
@@ -48,9 +48,6 @@ internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unc
     /// <summary>Any command, with the encoder for it.</summary>
     public ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode) =>
         consensus.ProposeAsync(Encode(request, encode));
-
-    private async ValueTask<ProposalResult> AnswerAsync(byte[] command) =>
-        await unchanged!.TryAnswerAsync(command) ?? await consensus.ProposeAsync(command);
 
     private static byte[] Encode<T>(T request, Action<T, IBufferWriter<byte>> encode)
     {

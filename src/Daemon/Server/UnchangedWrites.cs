@@ -4,18 +4,31 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// Answers writes that change nothing without the log. <see cref="UnchangedCommands"/> says why no caller can tell. Thread safe.
+/// Completes no-op writes without a log entry. <see cref="UnchangedCommands"/> explains why callers cannot observe the difference.
+/// Thread safe.
 /// </summary>
+/// <remarks>
+/// Writes take effect in the order in which they arrive, even if their callers have timed out. A write is therefore evaluated on
+/// arrival, and only while no earlier write is pending. Once it is found to be a no-op, it never enters the log.
+/// </remarks>
 internal sealed class UnchangedWrites(IServerContext server, LeaderGate gate)
 {
-    /// <summary>To look whether a write is one of them; null while this server does not lead or still takes over.</summary>
-    public ClusterState? State => gate.IsCurrent ? server.Store.Current : null;
+    /// <summary>The state after all writes that have arrived; null while one is pending or this server is not a ready leader.</summary>
+    public ClusterState? State => gate.IsCurrent && !server.Consensus.HasPendingProposals ? server.Store.Current : null;
 
-    /// <returns>Null when the command has to go through the log.</returns>
-    public async ValueTask<ProposalResult?> TryAnswerAsync(ReadOnlyMemory<byte> command)
+    /// <summary>Completes the command if it is a no-op, and proposes it otherwise.</summary>
+    public ValueTask<ProposalResult> ProposeAsync(byte[] command)
     {
-        if (await gate.ConfirmAsync() is not null) return null;
-        // The state from after the confirmation: an older one may lack what has been acknowledged since.
-        return UnchangedCommands.TryAnswer(server.Store.Current, command.Span, out object? result) ? new(0, result, null) : null;
+        ulong term = server.Consensus.Status.Term;
+        return State is { } state && UnchangedCommands.TryAnswer(state, command, out object? result)
+            ? ConfirmAsync(term, result)
+            : server.Consensus.ProposeAsync(command);
+    }
+
+    /// <summary>The result is valid only if no other leader could have committed a write before it was computed.</summary>
+    private async ValueTask<ProposalResult> ConfirmAsync(ulong term, object? result)
+    {
+        string? error = await server.Consensus.VerifyLeaderAsync() ?? (server.Consensus.Status.Term == term ? null : RaftErrors.NotLeader);
+        return new ProposalResult(0, error is null ? result : null, error);
     }
 }

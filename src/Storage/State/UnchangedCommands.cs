@@ -12,9 +12,9 @@ namespace Consul.Fast.Storage.State;
 /// <remarks>
 /// The caller cannot tell. (1) The answer is made by the code that applies the log, on a state that the leader has published, and only
 /// counts when no table changed: applied at this place the command would have given the same answer, moved no index, woken nobody and
-/// left the same state. An answer that names the index of the command itself is left to the log. (2) The place is a linearizable one:
-/// whoever asks must have confirmed with a quorum, after the command came, that this server leads and has applied all that was
-/// acknowledged before; the state that is read then holds every write that ended before the command began.
+/// left the same state. An answer that names the index of the command itself is left to the log. (2) The result is linearizable and
+/// ordered: the caller must read the state after the command has arrived, while no earlier proposal is pending, and then confirm
+/// its leadership with a quorum.
 /// </remarks>
 public static class UnchangedCommands
 {

@@ -22,6 +22,8 @@ internal sealed class ClusterConsensus(StateStore store, string leader) : IConse
     /// <summary>Why changes are refused, or null.</summary>
     public string? Refusal { get; set; }
 
+    public bool HasPendingProposals => false;
+
     public RaftStatus Status
     {
         get

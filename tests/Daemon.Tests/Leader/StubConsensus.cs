@@ -19,6 +19,8 @@ internal sealed class StubConsensus : IConsensus
 
     public int Transfers { get; private set; }
 
+    public bool HasPendingProposals => false;
+
     public RaftStatus Status => new(Leads ? RaftRole.Leader : RaftRole.Follower, 1, "", "", 7, 7, 7, 1, 0, 0, null);
 
     public (ClusterConfiguration Configuration, ulong Index) Configuration { get; set; } = (ClusterConfiguration.Empty, 0);

@@ -89,6 +89,8 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
     /// <summary>Proposals that came through, to prove that refused calls do not reach the log.</summary>
     public int Proposals { get; private set; }
 
+    public bool HasPendingProposals { get; set; }
+
     /// <summary>Runs once, when the next proposal is made and before it is applied: what others did meanwhile.</summary>
     public Action? Meanwhile { get; set; }
 

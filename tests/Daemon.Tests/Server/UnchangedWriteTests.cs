@@ -33,22 +33,36 @@ public sealed class UnchangedWriteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_cannot_confirm_that_it_leads_uses_the_log()
+    public async Task No_op_fails_when_leadership_is_not_confirmed()
     {
-        _server.Raft.VerifyError = RaftErrors.LeadershipLost;
-        Assert.NotEqual(0UL, (await _commands.ProposeAsync(Write("1"))).Index);
+        _server.Raft.VerifyError = RaftErrors.NotLeader;
+        Assert.Equal(new ProposalResult(0, null, RaftErrors.NotLeader), await _commands.ProposeAsync(Write("1")));
+    }
+
+    [Theory]
+    [InlineData(KvsOp.Set, "k")]
+    [InlineData(KvsOp.Cas, "k")]
+    [InlineData(KvsOp.Unlock, "absent")]
+    [InlineData(KvsOp.Delete, "absent")]
+    [InlineData(KvsOp.DeleteTree, "absent")]
+    public async Task No_op_goes_through_the_log_while_an_earlier_write_is_pending(string op, string key)
+    {
+        KvsRequest request = Write("1", key) with { Op = op };
+        Assert.Equal(0UL, (await _commands.ProposeAsync(request)).Index);
+        _server.Raft.HasPendingProposals = true;
+        Assert.NotEqual(0UL, (await _commands.ProposeAsync(request)).Index);
     }
 
     [Fact]
-    public async Task What_others_wrote_meanwhile_counts()
+    public async Task No_op_does_not_overwrite_a_write_that_arrives_during_its_confirmation()
     {
         _server.Raft.WhileVerifying = () => Assert.True(_server.Raft.ProposeAsync(Encode(Write("2"))).AsTask().IsCompletedSuccessfully);
-        Assert.NotEqual(0UL, (await _commands.ProposeAsync(Write("1"))).Index);
-        Assert.Equal("1"u8, _server.Store.Current.KvGet("k"u8, null)!.Value!);
+        Assert.Equal(new ProposalResult(0, null, null), await _commands.ProposeAsync(Write("1")));
+        Assert.Equal("2"u8, _server.Store.Current.KvGet("k"u8, null)!.Value!);
     }
 
-    private static KvsRequest Write(string value) =>
-        new() { Op = KvsOp.Set, DirEnt = new DirEntry { Key = Encoding.ASCII.GetBytes("k"), Value = Encoding.ASCII.GetBytes(value) } };
+    private static KvsRequest Write(string value, string key = "k") =>
+        new() { Op = KvsOp.Set, DirEnt = new DirEntry { Key = Encoding.ASCII.GetBytes(key), Value = Encoding.ASCII.GetBytes(value) } };
 
     private static byte[] Encode(KvsRequest request)
     {
