@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Catalog, health, the local agent and the cluster's own endpoints, through a running agent.</summary>
+[Trait("Suite", "Smoke")]
 public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Api _api = shared.Agent.Api;

@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>What was acknowledged is never lost, whenever the process dies.</summary>
+[Trait("Suite", "Smoke")]
 public sealed class CrashTests
 {
     private const int Rounds = 20;

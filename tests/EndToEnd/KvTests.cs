@@ -4,6 +4,7 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests;
 
 /// <summary>Keys and transactions through a running agent.</summary>
+[Trait("Suite", "Smoke")]
 public sealed class KvTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Api _api = shared.Agent.Api;

@@ -5,7 +5,14 @@ public sealed class SharedAgent : IAsyncLifetime
 {
     internal Agent Agent { get; private set; } = null!;
 
-    public async Task InitializeAsync() => Agent = await Agent.StartAsync();
+    /// <summary>Waits until the leader has registered the agent's node, which sessions need.</summary>
+    public async Task InitializeAsync()
+    {
+        Agent = await Agent.StartAsync();
+        await Until.True(
+            async () => (await Agent.Api.Get($"/v1/health/node/{Agent.Name}")).Text.Contains("serfHealth", StringComparison.Ordinal),
+            "the node is registered");
+    }
 
     public Task DisposeAsync()
     {

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>An earlier version of this program, named by <c>CONSUL_FAST_PEER_EARLIER</c>.</summary>
+/// <summary>The released versions of this program: <c>COMMIT/consul-fast</c> in the folder <c>CONSUL_FAST_PEER_RELEASES</c>.</summary>
 internal static class EarlierVersion
 {
     public const string Name = "consul-fast, earlier";
-    private const string Variable = "CONSUL_FAST_PEER_EARLIER";
+    private const string Variable = "CONSUL_FAST_PEER_RELEASES";
 
-    /// <summary>Why there is none; null when there is one.</summary>
-    public static string? Missing => File.Exists(Environment.GetEnvironmentVariable(Variable)) ? null : $"{Variable} names no program";
+    /// <summary>Why there are none; null when there are.</summary>
+    public static string? Missing => Directory.Exists(Environment.GetEnvironmentVariable(Variable)) ? null : $"{Variable} names no folder";
 
-    public static string Program => Environment.GetEnvironmentVariable(Variable)!;
+    public static string ProgramOf(string commit) => Path.Combine(Environment.GetEnvironmentVariable(Variable)!, commit, "consul-fast");
 }

@@ -15,14 +15,16 @@ public sealed class UpgradeTests
 
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
-    [PeerFact(EarlierVersion.Name)]
-    public async Task Nothing_is_lost_while_one_server_after_the_other_is_upgraded()
+    [PeerTheory(EarlierVersion.Name)]
+    [InlineData("f527340")]
+    [InlineData("35de41bc")]
+    public async Task Nothing_is_lost_while_one_server_after_the_other_is_upgraded(string release)
     {
         List<Agent> servers = [];
         using var stop = new CancellationTokenSource();
         try
         {
-            for (int n = 1; n <= 3; n++) servers.Add(Launch($"s{n}", servers.FirstOrDefault()));
+            for (int n = 1; n <= 3; n++) servers.Add(Launch(release, $"s{n}", servers.FirstOrDefault()));
             await HealthyAsync(servers);
             Dictionary<string, string> ids = await IdsAsync(servers[0]);
             var written = new ConcurrentDictionary<string, string>();
@@ -57,14 +59,14 @@ public sealed class UpgradeTests
         }
     }
 
-    private static Agent Launch(string name, Agent? join)
+    private static Agent Launch(string release, string name, Agent? join)
     {
         string data = Path.Combine(Leftovers.NewFolder(name), "data");
         List<string> flags = ["-server", "-bootstrap-expect=3", $"-node={name}", "-bind=127.0.0.1", "-client=127.0.0.1", $"-data-dir={data}"];
         if (join is not null) flags.Add($"-retry-join={join.LanAddress}");
         return Agent.Launch(new AgentOptions
         {
-            Program = EarlierVersion.Program,
+            Program = EarlierVersion.ProgramOf(release),
             NodeName = name,
             Server = false,
             DataDir = data,

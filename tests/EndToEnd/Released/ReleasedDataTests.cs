@@ -1,75 +1,61 @@
-using System.Formats.Tar;
-using System.IO.Compression;
+using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests.Released;
 
-/// <summary>
-/// Data that an earlier version stored opens whole. An archive has the data directory of a lone server that was killed, and in
-/// <c>facts.json</c> what it answered at some paths.
-/// </summary>
+/// <summary>Data that a released version stored opens completely.</summary>
 public sealed class ReleasedDataTests
 {
-    /// <summary>The agent's own services and checks return to the catalog a moment after the start.</summary>
-    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
+    private const string WithAcls = "35de41bc";
 
     [Theory]
-    [InlineData("format-2.tar.gz")]
-    public async Task Data_of_an_earlier_version_gives_the_same_answers(string archive)
+    [InlineData("f527340")]
+    [InlineData(WithAcls)]
+    public async Task Data_directory_gives_the_recorded_responses(string commit)
     {
-        string folder = Leftovers.NewFolder("released");
-        await using (FileStream file = File.OpenRead(Path.Combine(AppContext.BaseDirectory, "Released", archive)))
-        await using (var plain = new GZipStream(file, CompressionMode.Decompress))
-        {
-            await TarFile.ExtractToDirectoryAsync(plain, folder, overwriteFiles: false);
-        }
-
-        JsonObject facts = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "facts.json")))!.AsObject();
-        string data = Path.Combine(folder, "data");
-        using Agent agent = Agent.Launch(new AgentOptions
-        {
-            Server = false,
-            DataDir = data,
-            Flags = ["-server", "-bootstrap-expect=1", "-node=s1", "-bind=127.0.39.1", "-client=127.0.0.1", $"-data-dir={data}"],
-        });
-        await agent.WaitForLeader();
-        Assert.NotEmpty(facts);
-        foreach ((string path, JsonNode? expected) in facts)
-        {
-            string difference = "";
-            try
-            {
-                await Until.True(async () => (difference = await DifferenceAsync(agent, path, expected)).Length == 0, path, s_deadline);
-            }
-            catch (TimeoutException)
-            {
-                Assert.Fail(difference);
-            }
-        }
+        var data = new ReleasedData(commit);
+        using Agent agent = await data.StartAsync("data");
+        await data.AssertResponsesAsync(agent, data.Read("facts.json"));
     }
 
-    private static async Task<string> DifferenceAsync(Agent agent, string path, JsonNode? expected)
+    [Fact]
+    public async Task Stored_secrets_still_work()
     {
-        JsonNode? actual = JsonNode.Parse((await agent.Api.Get(path)).Expect(200).Text);
-        // Of this long answer only the identity was kept.
-        return Difference(expected, path == "/v1/agent/self" ? actual!["Config"]!["NodeID"] : actual, path);
+        var data = new ReleasedData(WithAcls);
+        JsonObject secrets = data.Read("secrets.json");
+        using Agent agent = await data.StartAsync("data");
+        (await agent.Api.Get("/v1/kv/app/1")).Expect(200);
+        (await agent.Api.Get("/v1/kv/big")).Expect(403);
+        (await agent.Api.Get($"/v1/agent/self?token={secrets["agent_master"]}")).Expect(200);
+        (await agent.Api.Send(
+            HttpMethod.Post, "/v1/acl/login", new StringContent($$"""{"AuthMethod":"jwt-snapshot","BearerToken":"{{secrets["jwt"]}}"}"""))).Expect(200);
+        Answer query = (await agent.Api.Get($"/v1/query/web-snapshot/execute?token={data.Token}")).Expect(200);
+        Assert.Equal(7, query.Json.GetProperty("Nodes").GetArrayLength());
+
+        Answer leaf = (await agent.Api.Get($"/v1/agent/connect/ca/leaf/web?token={data.Token}")).Expect(200);
+        using var certificate = X509Certificate2.CreateFromPem(leaf.Json.GetProperty("CertPEM").GetString());
+        using var root = X509Certificate2.CreateFromPem((string)data.Read("facts.json")["/v1/connect/ca/roots"]!["Roots"]![0]!["RootCert"]!);
+        using var chain = new X509Chain();
+        chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
+        chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
+        chain.ChainPolicy.CustomTrustStore.Add(root);
+        Assert.True(chain.Build(certificate));
     }
 
-    /// <summary>Where the answer lacks something or has something else; members that were not kept may be anything.</summary>
-    private static string Difference(JsonNode? expected, JsonNode? actual, string place)
+    [Fact]
+    public async Task Snapshot_restores_into_a_new_server()
     {
-        switch (expected, actual)
-        {
-            case (JsonObject old, JsonObject now):
-                return old.Select(member => now.ContainsKey(member.Key)
-                    ? Difference(member.Value, now[member.Key], $"{place}.{member.Key}")
-                    : $"{place}.{member.Key} is gone").FirstOrDefault(static text => text.Length > 0, "");
-            case (JsonArray old, JsonArray now) when old.Count == now.Count:
-                return old.Select((item, index) => Difference(item, now[index], $"{place}[{index}]"))
-                    .FirstOrDefault(static text => text.Length > 0, "");
-            default:
-                return JsonNode.DeepEquals(expected, actual) ? "" : $"{place}: {expected?.ToJsonString()} became {actual?.ToJsonString()}";
-        }
+        var data = new ReleasedData(WithAcls);
+        using Agent agent = await data.StartAsync("new");
+        await Until.True(async () => (await agent.Api.Get($"/v1/acl/token/self?token={data.Token}")).Status == 200, "ACLs are ready");
+        Answer restore = await agent.Api.Put($"/v1/snapshot?token={data.Token}", await File.ReadAllBytesAsync(data.PathOf("snapshot.snap")));
+        Assert.Equal((200, ""), (restore.Status, restore.Text));
+        JsonObject recorded = data.Read("snapshot-facts.json");
+        // These include the server's own node, which has a new ID.
+        foreach (string path in (string[])["/v1/catalog/nodes", "/v1/catalog/service/local", "/v1/catalog/services", "/v1/health/state/any"])
+            Assert.True(recorded.Remove(path));
+        await data.AssertResponsesAsync(agent, recorded);
     }
 }
