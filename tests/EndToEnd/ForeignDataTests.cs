@@ -30,6 +30,7 @@ public sealed class ForeignDataTests
         Assert.Equal(1, await agent.WaitForExit());
         Assert.Contains(Path.Combine(data, named.Replace("/wal-meta.db", "", StringComparison.Ordinal)), agent.Output.Text);
         Assert.Contains("consul snapshot save", agent.Output.Text);
+        Assert.Contains("Do not restore a snapshot then, because that would roll back", agent.Output.Text);
         Assert.Contains("consul-fast snapshot restore", agent.Output.Text);
         Assert.Equal(before, Describe(data));
     }

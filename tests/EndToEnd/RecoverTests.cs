@@ -40,17 +40,23 @@ public sealed class RecoverTests
 
         // The lost ones are a majority of what they remember.
         foreach (Agent server in lost) group.Restart(server);
-        await Until.True(
-            async () => lost.All(static server => server.Output.Contains("part of wrong cluster"))
-                && (await lost[0].Api.Get("/v1/status/leader")).Text.Length > 2,
-            "they are back, by themselves");
+        foreach (Agent server in lost)
+        {
+            await Until.True(() => server.Output.Contains("this server is fenced"), $"{server.Name} knows that it was abandoned");
+            Assert.Contains("was abandoned", (await server.Api.Put("/v1/kv/lost", "x")).Expect(500).Text, StringComparison.Ordinal);
+            (await server.Api.Get("/v1/kv/before?stale")).Expect(500);
+        }
+
         for (int i = 0; i < 20; i++) (await left.Api.Put($"/v1/kv/on/{i}", "3")).Expect(200);
         Assert.Equal("2", (await left.Api.Get("/v1/kv/after?raw")).Text);
         Assert.Equal(["s1"], (await ServerGroup.ConfigurationAsync(left)).Keys);
         Assert.DoesNotContain("s2", (await left.Run("members")).Out, StringComparison.Ordinal);
         await Until.True(
             async () => (await lost[0].Run("doctor")).Out.Contains("CRITICAL  quorum: s2 was given up", StringComparison.Ordinal), "it knows why");
-        Assert.DoesNotContain("given up", (await left.Run("doctor")).Out, StringComparison.Ordinal);
+        await Until.True(
+            async () => (await left.Run("doctor")).Out.Contains("CRITICAL  quorum: s3 was given up", StringComparison.Ordinal),
+            "the survivor reports them");
+        Assert.DoesNotContain("s1 was given up", (await left.Run("doctor")).Out, StringComparison.Ordinal);
 
         // Without its data one of them is welcome.
         foreach (Agent server in lost) await group.KillAsync(server);

@@ -26,6 +26,7 @@ internal sealed class PeerDialer : IDisposable
     {
         if (!IPEndPoint.TryParse(address.Text, out IPEndPoint? endPoint)) return (null, $"dial tcp: no port in address {address.Text}");
         if (IsStopping) return (null, "transport shutdown");
+        if (_settings.Peers.FenceReason is not null) return (null, "this server is fenced");
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop);
         Task<DialResult> dialing = _settings.Dialer
             .DialAsync(endPoint, _settings.Datacenter, ProtocolMode.Raft, limit.Token).AsTask();
@@ -35,8 +36,9 @@ internal sealed class PeerDialer : IDisposable
         PeerConnection connection = new(dialed.Connection, address.Text, _settings.Timers);
         _open.TryAdd(connection, true);
         if (IsStopping) connection.Abort(CloseReason.Shutdown);
-        string cluster = _settings.Cluster();
+        string cluster = _settings.Peers.Cluster;
         if (cluster.Length == 0 || await GreetAsync(connection, cluster).ConfigureAwait(false) is not { } refusal) return (connection, "");
+        if (RaftWire.ReadExpectedCluster(refusal) is { } other) _settings.Peers.OnOtherCluster(other);
         await CloseAsync(connection).ConfigureAwait(false);
         return (null, refusal);
     }

@@ -18,7 +18,7 @@ internal sealed class RaftConnection
     private readonly TcpConnection _connection;
     private readonly IRaftInbox _inbox;
     private readonly TimerWheel _timers;
-    private readonly Func<string> _cluster;
+    private readonly IRaftPeerPolicy _peers;
     private readonly ILogger _logger;
     private readonly RpcMessageReader _reader;
     private readonly AnswerQueue _answers = new();
@@ -26,12 +26,15 @@ internal sealed class RaftConnection
     private bool _readerIsLent;
     private string _served = "";
 
+    /// <summary>The peer has sent this cluster's ID, or its address has passed the policy.</summary>
+    private bool _isPeerAccepted;
+
     public RaftConnection(TcpConnection connection, IRaftInbox inbox, RaftTransportSettings settings)
     {
         _connection = connection;
         _inbox = inbox;
         _timers = settings.Timers;
-        _cluster = settings.Cluster;
+        _peers = settings.Peers;
         _logger = settings.Logger;
         _reader = new RpcMessageReader(connection.Input);
     }
@@ -91,18 +94,20 @@ internal sealed class RaftConnection
             _reader.Release();
             if (!decoded) return $"{rpc} has other fields";
             if (HasClusterChanged()) return "the cluster went on without some of its servers since this connection began";
+            string? rejection = request.IsSupported ? CheckPeer(request.Request) : Greet(request.Cluster);
             if (await _answers.ReserveAsync(bytes).ConfigureAwait(false) is not { } slot) return null;
             if (rpc == RaftRpc.InstallSnapshot)
             {
-                if (!await ReceiveSnapshotAsync(request, slot).ConfigureAwait(false)) return "configuration of the snapshot is none";
+                if (!await ReceiveSnapshotAsync(request, slot, rejection).ConfigureAwait(false))
+                    return "configuration of the snapshot is none";
             }
-            else if (request.IsSupported)
+            else if (rejection is null)
             {
                 _inbox.OnRequest(request.Request, slot);
             }
             else
             {
-                _answers.Answer(slot, null, WrongCluster(request.Cluster) ?? RaftWire.UnsupportedProtocol);
+                _answers.Answer(slot, null, rejection);
             }
         }
     }
@@ -110,33 +115,46 @@ internal sealed class RaftConnection
     /// <summary>The peer named its cluster once, at the beginning: when the own one is another by now it has to do so again.</summary>
     private bool HasClusterChanged()
     {
-        string own = _cluster();
+        string own = _peers.Cluster;
         if (own == _served) return false;
         bool hadOther = _served.Length > 0;
         _served = own;
         return hadOther;
     }
 
-    /// <summary>The error for a peer that sent this cluster id; null when it is accepted.</summary>
-    private string? WrongCluster(string? named)
+    /// <summary>Null if the request may reach Raft, otherwise the error for the peer.</summary>
+    private string? CheckPeer(RaftRequest request)
     {
-        string own = _cluster();
-        if (string.IsNullOrEmpty(named) || own.Length == 0 || named == own) return null;
-        string refusal = RaftWire.WrongCluster(named, own);
-        Log.ForeignPeer(_logger, _connection.RemoteEndPoint, refusal);
-        return refusal;
+        if (_peers.FenceReason is { } fenced) return fenced;
+        if (_isPeerAccepted || RaftWire.SenderOf(request) is not { } sender) return null;
+        string? error = _peers.CheckUnidentifiedPeer(sender);
+        if (error is null) _isPeerAccepted = true;
+        else Log.ForeignPeer(_logger, _connection.RemoteEndPoint, error);
+        return error;
+    }
+
+    /// <summary>The error for a request of an unsupported version, which is how a peer sends its cluster ID.</summary>
+    private string Greet(string? named)
+    {
+        string own = _peers.Cluster;
+        if (string.IsNullOrEmpty(named) || own.Length == 0) return RaftWire.UnsupportedProtocol;
+        _isPeerAccepted = named == own;
+        if (_isPeerAccepted) return RaftWire.UnsupportedProtocol;
+        string error = RaftWire.WrongCluster(named, own);
+        Log.ForeignPeer(_logger, _connection.RemoteEndPoint, error);
+        return error;
     }
 
     /// <summary>All bytes of the state are taken before the answer, also when it is a refusal.</summary>
     /// <returns>False when nothing can be made of the request.</returns>
-    private async Task<bool> ReceiveSnapshotAsync(WireRequest wire, ReplySlot slot)
+    private async Task<bool> ReceiveSnapshotAsync(WireRequest wire, ReplySlot slot, string? rejection)
     {
         var request = (InstallSnapshotRequest)wire.Request;
         using SnapshotStateStream state = new(_connection, _reader, _timers, wire.Size);
         (RaftResponse? Response, string? Error) answer;
-        if (!wire.IsSupported)
+        if (rejection is not null)
         {
-            answer = (null, RaftWire.UnsupportedProtocol);
+            answer = (null, rejection);
         }
         else if (wire.SnapshotVersion > RaftWire.SnapshotVersion)
         {

@@ -26,11 +26,7 @@ public sealed record RaftTransportSettings
     /// </summary>
     public Func<string, string?> AddressOf { get; init; } = static _ => null;
 
-    /// <summary>
-    /// Id of the cluster that the log belongs to, empty while there is none. A peer that names another is refused and refuses us:
-    /// logs of two clusters may agree in index and term and differ in content. Must not block.
-    /// </summary>
-    public Func<string> Cluster { get; init; } = static () => "";
+    public IRaftPeerPolicy Peers { get; init; } = new OpenPeerPolicy();
 
     public required TimerWheel Timers { get; init; }
 

@@ -32,7 +32,27 @@ internal static class RaftWire
     /// <summary>The answer to a header that is not acceptable.</summary>
     public const string UnsupportedProtocol = "operation not supported with current protocol version";
 
-    public static string WrongCluster(string cluster, string expected) => $"part of wrong cluster '{cluster}' (expected '{expected}')";
+    private const string WrongClusterPrefix = "part of wrong cluster '";
+    private const string ExpectedPrefix = "' (expected '";
+    private const string ExpectedSuffix = "')";
+
+    public static string WrongCluster(string cluster, string expected) =>
+        $"{WrongClusterPrefix}{cluster}{ExpectedPrefix}{expected}{ExpectedSuffix}";
+
+    /// <summary>The peer's own cluster ID out of a <see cref="WrongCluster"/> error; null for any other error.</summary>
+    public static string? ReadExpectedCluster(string error) =>
+        error.StartsWith(WrongClusterPrefix, StringComparison.Ordinal) && error.Split(ExpectedPrefix) is [_, var rest]
+            && rest.EndsWith(ExpectedSuffix, StringComparison.Ordinal) ? rest[..^ExpectedSuffix.Length] : null;
+
+    /// <summary>The <c>ip:port</c> that a request names as its sender; null for the one type that names none.</summary>
+    public static string? SenderOf(RaftRequest request) => request switch
+    {
+        AppendRequest append => append.Leader,
+        VoteRequest vote => vote.Candidate,
+        PreVoteRequest preVote => preVote.Candidate,
+        InstallSnapshotRequest install => install.Leader,
+        _ => null,
+    };
 
     public static string UnsupportedSnapshot(long version) => $"unsupported snapshot version {version}";
 

@@ -38,6 +38,9 @@ public sealed record ServerReport
     /// <summary>Its cluster was recovered without it.</summary>
     public bool GivenUp { get; init; }
 
+    /// <summary>Why the server is fenced and rejects requests; empty when it is not.</summary>
+    public string FenceReason { get; init; } = "";
+
     /// <summary>It leads, the mesh is on, and its certificate authority cannot sign.</summary>
     public bool AuthorityDown { get; init; }
 

@@ -21,6 +21,9 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
     /// <summary>Why client agents do not send it; null when they do.</summary>
     public string? ClientError { get; init; }
 
+    /// <summary>A fenced server still serves it, because it diagnoses or recovers the cluster.</summary>
+    public bool IsServedWhileFenced { get; init; }
+
     /// <summary>Its place in tables of methods.</summary>
     public int Slot { get; } = Interlocked.Increment(ref s_count) - 1;
 

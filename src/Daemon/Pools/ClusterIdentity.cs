@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
@@ -8,82 +7,66 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// The id of the cluster that this server's Raft log belongs to. It is kept beside the log, so that a server can name its cluster
-/// before it contacts any other, and stays for as long as the log exists, whatever snapshot is restored. Thread safe.
+/// The ID of the cluster that this server's Raft log belongs to. It is stored beside the log, so that a server can announce it
+/// before contacting any peer. Restoring a snapshot does not change it; only <c>operator raft recover</c> does. Thread safe.
 /// </summary>
-/// <param name="file">Where it is kept; null for in memory.</param>
-internal sealed class ClusterIdentity(string? file, ILogger logger)
+/// <param name="file">Null to keep the ID in memory.</param>
+/// <param name="knownClustersFile">The same for <see cref="Known"/>.</param>
+internal sealed class ClusterIdentity(string? file, ILogger logger, string? knownClustersFile = null)
 {
-    private const string FileName = "cluster-id";
-
-    /// <summary>The first three groups of an id stay through recoveries, the fourth counts them, the last is random.</summary>
-    private const int LineLength = 19;
-    private const int CountLength = 4;
-
     private readonly Lock _gate = new();
     private volatile string _id = Read(file);
-    private volatile string _successor = "";
 
-    /// <summary>Empty while the cluster has none, on a server without log, and on a client.</summary>
+    /// <summary>Empty on a client, on a server without a log, and while the cluster has no ID.</summary>
     public string Id => _id;
 
-    /// <summary>This process has met a server of the cluster that went on without this one.</summary>
-    public bool IsGivenUp => Follows(_successor, _id);
+    public KnownClusters Known { get; } = new(knownClustersFile, logger);
 
-    /// <summary>Raised when the id becomes known, and when another takes its place.</summary>
-    public event Action? Learned;
+    /// <summary>The cluster was recovered without this server.</summary>
+    public bool IsAbandoned => Known.IsSuperseded(_id);
+
+    /// <summary>Raised when the ID becomes known or is replaced.</summary>
+    public event Action? Changed;
 
     public static ClusterIdentity Of(AgentConfig config, ILogger logger)
     {
-        bool isKept = config.Server.Enabled && !config.Node.DevMode && config.Node.DataDir.Length > 0;
-        return new ClusterIdentity(isKept ? Path.Combine(config.Node.DataDir, "raft", FileName) : null, logger);
+        bool hasLog = config.Server.Enabled && !config.Node.DevMode && config.Node.DataDir.Length > 0;
+        string? file = hasLog ? Path.Combine(config.Node.DataDir, "raft", "cluster-id") : null;
+        return new ClusterIdentity(file, logger, PoolOptions.FilePath(config, "known-clusters"));
     }
 
-    public static string NewId() => Guid.NewGuid().ToString("D");
+    /// <summary>Creates the ID for a recovery. It supersedes every ID of this cluster that this server has seen.</summary>
+    public string CreateSuccessorId() => ClusterId.CreateSuccessor(Known.NewestOf(_id));
 
-    /// <summary>An id for this cluster to go on with, by which those that are left behind know what has happened.</summary>
-    public string NextId()
-    {
-        string id = _id, fresh = NewId();
-        return TryCount(id, out ushort count) && count < ushort.MaxValue
-            ? $"{id[..LineLength]}{count + 1:x4}{fresh[(LineLength + CountLength)..]}" : fresh;
-    }
-
-    /// <summary>Notes the id that another server names.</summary>
-    public void Meet(string other)
-    {
-        if (Follows(other, _id)) _successor = other;
-    }
-
-    /// <summary>Takes over the id of the log; a later one is ignored.</summary>
+    /// <summary>Adopts the ID found in the log, unless one is set. A failed write is only logged: the log still has the ID.</summary>
     public void Learn(string id)
     {
         lock (_gate)
         {
             if (_id.Length > 0) return;
-            Write(id);
+            if (Write(id) is { } error) PoolLog.ClusterIdNotKept(logger, file!, error);
             _id = id;
         }
 
-        Learned?.Invoke();
+        Changed?.Invoke();
     }
 
-    /// <summary>
-    /// The cluster goes on without some of its servers: under another id, those can do no harm should they come back.
-    /// </summary>
-    public void Replace(string id)
+    /// <summary>Switches to the ID of the recovered cluster.</summary>
+    /// <returns>Null on success; otherwise the error, and the ID is unchanged.</returns>
+    public string? Replace(string id)
     {
         lock (_gate)
         {
-            if (_id == id) return;
-            Write(id);
+            if (_id == id) return null;
+            if (Write(id) is { } error) return $"failed to write {file}: {error}";
             _id = id;
         }
 
-        Learned?.Invoke();
+        Changed?.Invoke();
+        return null;
     }
 
-    /// <summary>The log is gone or was never there: the stored id is void.</summary>
+    /// <summary>Discards the stored ID because the log is empty.</summary>
     public void Forget()
     {
         lock (_gate)
@@ -94,35 +77,25 @@ internal sealed class ClusterIdentity(string? file, ILogger logger)
         }
     }
 
-    private static bool Follows(string later, string earlier) =>
-        TryCount(later, out ushort laterCount) && TryCount(earlier, out ushort earlierCount) && laterCount > earlierCount
-        && later.AsSpan().StartsWith(earlier.AsSpan(0, LineLength));
-
-    private static bool TryCount(string id, out ushort count)
-    {
-        count = 0;
-        return Guid.TryParseExact(id, "D", out _)
-            && ushort.TryParse(id.AsSpan(LineLength, CountLength), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out count);
-    }
-
-    /// <summary>A malformed id counts as none: the log has it again.</summary>
+    /// <summary>A malformed ID is ignored, and learned from the log again.</summary>
     private static string Read(string? file)
     {
         if (file is null || !File.Exists(file)) return "";
         string text = File.ReadAllText(file).Trim();
-        return Guid.TryParseExact(text, "D", out _) ? text : "";
+        return ClusterId.IsValid(text) ? text : "";
     }
 
-    private void Write(string id)
+    private string? Write(string id)
     {
-        if (file is null) return;
+        if (file is null) return null;
         try
         {
             AtomicFile.Write(file, Encoding.ASCII.GetBytes(id), durable: true);
+            return null;
         }
-        catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
-            PoolLog.ClusterIdNotKept(logger, file, GoErrors.Reason(fault, file));
+            return GoErrors.Reason(ex, file);
         }
     }
 }

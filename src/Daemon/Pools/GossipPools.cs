@@ -39,11 +39,12 @@ internal sealed class GossipPools : IAsyncDisposable
         _border = new ClusterBorder(Cluster, () => _lan!.Everybody, _logger);
         _lan = new OwnPool(self, _lanKeys?.Keys, _border);
         LanEvents = new PoolEvents(_lanLogger, _border);
-        WanEvents = new PoolEvents(_wanLogger);
+        var wanBorder = new ClusterBorder(Cluster, () => _wan!.Everybody, _logger, isWan: true);
+        WanEvents = new PoolEvents(_wanLogger, wanBorder);
         Announcements = new ConsulEvents(_logger);
         LanEvents.UserEventFired += Announcements.OnUserEvent;
         if (!config.Server.Enabled || config.Addresses.SerfWanBind is null) return;
-        _wan = new OwnPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys);
+        _wan = new OwnPool(LocalMember.CreateWan(config, self), _wanKeys?.Keys, wanBorder);
         _flooder = new WanFlooder(_lan, _wan, config.Node.Datacenter, time, _logger);
         LanEvents.MemberChanged += _flooder.OnMemberEvent;
     }
@@ -53,7 +54,7 @@ internal sealed class GossipPools : IAsyncDisposable
     /// <summary>Null on a client, and on a server without WAN port.</summary>
     public OwnPool? Wan => _wan;
 
-    /// <summary>The cluster of this server; announced in the LAN pool as soon as it is known.</summary>
+    /// <summary>The cluster of this server; announced in both pools as soon as it is known.</summary>
     public ClusterIdentity Cluster { get; }
 
     public PoolEvents LanEvents { get; }
@@ -70,20 +71,22 @@ internal sealed class GossipPools : IAsyncDisposable
     public async Task StartAsync(int rpcPort)
     {
         int wanPort = 0;
+        string cluster = Cluster.Id;
         if (_wan is not null)
         {
             Member self = LocalMember.CreateWan(_config, LocalMember.Create(_config, rpcPort));
+            self = self with { Tags = WithCluster(self.Tags, cluster) };
             GossipNodeOptions wan = PoolOptions.Wan(_config, self) with { KeyringChanged = _wanKeys?.Changed };
             wanPort = await StartAsync(_wan, wan, _wanLogger, "WAN Serf");
             WanEvents.Start(_wan.Events);
         }
 
         Member local = LocalMember.Create(_config, rpcPort, wanPort);
-        string cluster = Cluster.Id;
         GossipNodeOptions lan = PoolOptions.Lan(_config, local with { Tags = WithCluster(local.Tags, cluster) }, _border);
         lan = lan with { KeyringChanged = _lanKeys?.Changed };
         await StartAsync(_lan, lan, _lanLogger, _config.Server.Enabled ? "LAN Serf" : "lan serf");
-        Cluster.Learned += AnnounceCluster;
+        Cluster.Changed += () => AnnounceCluster(_lan);
+        if (_wan is not null) Cluster.Changed += () => AnnounceCluster(_wan);
         LanEvents.Start(_lan.Events);
         _flooder?.Start();
     }
@@ -103,11 +106,11 @@ internal sealed class GossipPools : IAsyncDisposable
         }
     }
 
-    private async void AnnounceCluster()
+    private async void AnnounceCluster(OwnPool pool)
     {
         try
         {
-            if (!await _lan.UpdateTagsAsync(WithCluster(_lan.Local.Tags, Cluster.Id))) PoolLog.ClusterNotAnnounced(_logger, Cluster.Id);
+            if (!await pool.UpdateTagsAsync(WithCluster(pool.Local.Tags, Cluster.Id))) PoolLog.ClusterNotAnnounced(_logger, Cluster.Id);
         }
         catch (OperationCanceledException)
         {
@@ -158,10 +161,14 @@ internal sealed class GossipPools : IAsyncDisposable
         await _lan.DisposeAsync();
         await LanEvents.Reading;
         if (_lanKeys is not null) await _lanKeys.DisposeAsync();
-        if (_wan is null) return;
-        await _wan.DisposeAsync();
-        await WanEvents.Reading;
-        if (_wanKeys is not null) await _wanKeys.DisposeAsync();
+        if (_wan is not null)
+        {
+            await _wan.DisposeAsync();
+            await WanEvents.Reading;
+            if (_wanKeys is not null) await _wanKeys.DisposeAsync();
+        }
+
+        await Cluster.Known.Flushed;
     }
 
     private async Task<int> StartAsync(OwnPool pool, GossipNodeOptions options, ILogger logger, string what)

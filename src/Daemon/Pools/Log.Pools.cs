@@ -76,6 +76,13 @@ internal static partial class PoolLog
         + "server={Server} datacenter={Datacenter}")]
     public static partial void Namesake(ILogger logger, string server, string datacenter);
 
+    [LoggerMessage(5722, LogLevel.Warning,
+        "ignoring a server that has the cluster ID from before \"operator raft recover\": server={Server} cluster={Cluster}")]
+    public static partial void AbandonedServer(ILogger logger, string server, string cluster);
+
+    [LoggerMessage(5723, LogLevel.Error, "failed to save the known cluster IDs: path={Path} error={Error}")]
+    public static partial void KnownClustersNotSaved(ILogger logger, string path, string error);
+
     [LoggerMessage(5750, LogLevel.Error, "Failed to check servers: error={Error}")]
     public static partial void ServersUnclear(ILogger logger, string error);
 

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// This agent's seat in a pool, which can be handed around before the node behind it starts. Until then the agent knows only
 /// itself, and calls that need others are refused. Thread safe.
 /// </summary>
-/// <param name="border">Keeps servers of other clusters out of sight; null for a pool of many clusters.</param>
+/// <param name="border">Hides foreign servers; null to hide none.</param>
 internal sealed class OwnPool(Member self, Keyring? keyring, ClusterBorder? border = null) : IGossipPool, IAsyncDisposable
 {
     private readonly Channel<PoolEvent> _none = Channel.CreateBounded<PoolEvent>(1);

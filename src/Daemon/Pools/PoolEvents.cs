@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// The one reader of a pool's events. It passes each on to all subscribers, one after the other in the order of the pool; they must
 /// be quick and queue what takes time. Subscribe before <see cref="Start"/>.
 /// </summary>
-/// <param name="border">Checks servers before they are passed on; null for a pool of many clusters.</param>
+/// <param name="border">Checks servers before they are passed on; null to pass on all.</param>
 internal sealed class PoolEvents(ILogger logger, ClusterBorder? border = null)
 {
     private Task _reading = Task.CompletedTask;

@@ -25,7 +25,7 @@ internal static class PoolOptions
         Serf = Serf(config.Gossip.ReconnectTimeoutLan, config.Node.DisableCoordinates),
         VerifyIncoming = config.Gossip.EncryptVerifyIncoming,
         VerifyOutgoing = config.Gossip.EncryptVerifyOutgoing,
-        SnapshotPath = SnapshotPath(config, "local.snapshot"),
+        SnapshotPath = FilePath(config, "local.snapshot"),
         RejoinAfterLeave = config.Join.RejoinAfterLeave,
     };
 
@@ -40,7 +40,7 @@ internal static class PoolOptions
         Serf = Serf(config.Gossip.ReconnectTimeoutWan, config.Node.DisableCoordinates),
         VerifyIncoming = config.Gossip.EncryptVerifyIncoming,
         VerifyOutgoing = config.Gossip.EncryptVerifyOutgoing,
-        SnapshotPath = SnapshotPath(config, "remote.snapshot"),
+        SnapshotPath = FilePath(config, "remote.snapshot"),
         RejoinAfterLeave = config.Join.RejoinAfterLeave,
     };
 
@@ -67,7 +67,7 @@ internal static class PoolOptions
             ? new AddressRange(address, network.PrefixLength)
             : throw new ArgumentException($"{network} is no network");
 
-    /// <summary>In development mode nothing is written.</summary>
-    private static string? SnapshotPath(AgentConfig config, string name) =>
+    /// <summary>The path of a file with gossip state; null in development mode, where nothing is written.</summary>
+    public static string? FilePath(AgentConfig config, string name) =>
         config.Node.DevMode || config.Node.DataDir.Length == 0 ? null : Path.Combine(config.Node.DataDir, SnapshotFolder, name);
 }

@@ -92,17 +92,29 @@ internal sealed class Bootstrapper(
             return false;
         }
 
-        if (Candidates() is not { } servers || servers.Count(static server => !server.ReadReplica) < settings.Expect) return false;
+        if (Candidates() is not { } servers || !HasExpectedVoters(servers)) return false;
+        List<ServerTags> empty = [];
         foreach (ServerTags server in servers)
         {
-            if (server.Cluster.Length == 0 && !await HasPeersAsync(server)) continue;
+            bool? hasPeers = server.Cluster.Length > 0 ? true : await HasPeersAsync(server);
+            if (hasPeers == false) empty.Add(server);
+            if (hasPeers != true) continue;
             BootstrapLog.PeersFound(logger, server.Name);
             return true;
         }
 
-        await BootstrapAsync(servers);
+        // A server that did not respond may have the log of another cluster, which a new cluster would overwrite.
+        if (!HasExpectedVoters(empty))
+        {
+            OnServerNews();
+            return false;
+        }
+
+        await BootstrapAsync(empty);
         return true;
     }
+
+    private bool HasExpectedVoters(List<ServerTags> servers) => servers.Count(static server => !server.ReadReplica) >= settings.Expect;
 
     /// <summary>The servers of the pool, or null when one of them does not fit.</summary>
     private List<ServerTags>? Candidates()
@@ -137,8 +149,8 @@ internal sealed class Bootstrapper(
         return servers;
     }
 
-    /// <summary>A server that does not answer, however often it is asked, has none.</summary>
-    private async ValueTask<bool> HasPeersAsync(ServerTags server)
+    /// <summary>Null if the server does not respond to any attempt.</summary>
+    private async ValueTask<bool?> HasPeersAsync(ServerTags server)
     {
         TimeSpan pause = FirstPause;
         for (int attempt = 0; attempt < Attempts; attempt++)
@@ -150,7 +162,7 @@ internal sealed class Bootstrapper(
             pause *= 2;
         }
 
-        return false;
+        return null;
     }
 
     private async ValueTask<RpcResult<IReadOnlyList<string>>> AskAsync(ServerTags server)

@@ -42,6 +42,9 @@ internal interface IServerContext
     /// <summary>True once the server has begun to leave: calls for the leader are refused at once.</summary>
     bool IsLeaving { get; }
 
+    /// <inheritdoc cref="Admission.ServerFence.Reason"/>
+    string? FenceReason => null;
+
     /// <summary>A server of the LAN pool by its Raft id, null when the pool does not know it.</summary>
     ServerIdentity? FindServer(string raftId);
 }

@@ -57,6 +57,7 @@ internal sealed class LeaderGate(IServerContext server)
     /// <returns>Null when the state may be read, otherwise the error text.</returns>
     public async ValueTask<string?> AwaitStaleAsync(CancellationToken cancellation)
     {
+        if (server.FenceReason is { } fenced) return fenced;
         var held = new HoldTimer(server.Options.RpcHoldTimeout, server.Time);
         while (!CanServeStale)
         {

@@ -10,6 +10,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Acl;
+using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Server.Backup;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.Enrollment;
@@ -62,13 +63,15 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     private static readonly TimeSpan CoordinatePeriodDev = TimeSpan.FromMilliseconds(100);
 
     private readonly AgentConfig _config;
-    private readonly IGossipPool _lan;
+    private readonly OwnPool _lan;
     private readonly IGossipPool? _wan;
     private readonly DatacenterRoutes _datacenters;
     private readonly ServerLookup _servers;
     private readonly CoordinateBatcher _coordinates;
     private readonly ILogger _logger;
     private readonly ServerStorage _storage;
+    private readonly ServerFence _fence;
+    private readonly ClusterGuard _guard;
     private readonly RaftTransport _transport;
     private readonly RaftNode _raft;
     private readonly Bootstrapper? _bootstrapper;
@@ -92,7 +95,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     /// <exception cref="IOException">The data directory is damaged, in use, unwritable, or from a newer version.</exception>
     public ServerNode(
         AgentConfig config,
-        IGossipPool lan,
+        OwnPool lan,
         IGossipPool? wan,
         Func<string> masterToken,
         ClusterIdentity cluster,
@@ -112,22 +115,24 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _storage = ServerStorage.Open(config, time, loggers);
         if (_storage.IsEmpty) NameAnew(cluster, config);
         Store = new StateStore(new WatchHub(timers), time, metrics, loggers.CreateLogger("agent.fsm"));
-        if (config.Acl.Enabled) Tokens = TokensOf(config, masterToken, loggers.CreateLogger("agent.server.acl"));
+        ILogger aclLogger = loggers.CreateLogger("agent.server.acl"), rpcLogger = loggers.CreateLogger("agent.server.rpc");
+        if (config.Acl.Enabled) Tokens = CreateTokenResolver(masterToken, timers, aclLogger);
         TcpDialer tcp = OwnDialer.CreateTcp(config, tls);
-        _transport = TransportOf(tcp, cluster, timers, loggers.CreateLogger("agent.server.raft"));
+        var dialer = new RpcDialer(tcp);
+        Pool = PoolOf(dialer, timers, loggers);
+        _fence = new ServerFence(cluster, NodeName);
+        var peers = new RaftPeerPolicy(cluster, _fence, () => Consensus, _servers, Probe, time);
+        _transport = TransportOf(tcp, peers, timers, loggers.CreateLogger("agent.server.raft"));
         _raft = RaftOf(timers, loggers.CreateLogger("agent.server.raft"));
         _leave = new LeaveSequence(_raft, _servers, config.Node.Id, time, logger);
         var gate = new LeaderGate(this);
         var commands = new CommandProposer(_raft, new UnchangedWrites(this, gate));
-        var dialer = new RpcDialer(tcp);
-        Pool = PoolOf(dialer, timers, loggers);
-        ILogger rpcLogger = loggers.CreateLogger("agent.server.rpc");
         var wanMap = new WanMap(wan, Datacenter);
         _datacenters = new DatacenterRoutes(Datacenter, wanMap, PingAsync, time, metrics, loggers);
         var others = new DatacenterCaller(_datacenters, Pool, Options.RpcHoldTimeout, IsLocalToken, time, rpcLogger);
-        _autopilot = new ServerAutopilot(config, _raft, lan, wan, Store, commands, AskStatsAsync, time, metrics, loggers);
+        (_guard, ServerAdmission admission) = CreateGuard(peers);
+        _autopilot = new ServerAutopilot(config, _raft, lan, wan, Store, commands, Probe, admission, time, metrics, loggers);
         var acl = new AclContext(this, new BlockingQuery(this, gate), commands, others);
-        ILogger aclLogger = loggers.CreateLogger("agent.server.acl");
         var sessions = new SessionTimers(Store, commands, timers, logger, metrics);
         _naming = new ClusterNaming(Store, commands, cluster, () => _raft.Status.CompleteAt is not null, logger);
         var replication = new AclReplication(acl, config.Acl.EnableTokenReplication, replicationToken, aclLogger);
@@ -141,11 +146,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _snapshots = SnapshotsOf(gate, loggers.CreateLogger("agent.server.snapshot"));
         _keyrings = new KeyringService(lan, wan, Datacenter, others);
         _coordinates = CoordinatesOf(commands, loggers);
-        MethodTable local = ServerServices.Create(
-            this, gate, commands, sessions,
-            new OperatorService(this, commands, _autopilot.Loop, loggers.CreateLogger("agent.server.operator")),
-            new EventService(lan, gate), _keyrings, _coordinates, wanMap,
-            request => others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), loggers);
+        MethodTable local = CreateServices(gate, commands, sessions, wanMap, others, loggers);
         replication.AddTo(local);
         var signing = new ConnectCaService(connect, acl.Queries, authority);
         signing.AddTo(local);
@@ -164,7 +165,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     private static void NameAnew(ClusterIdentity cluster, AgentConfig config)
     {
         cluster.Forget();
-        if (RaftSettings.Bootstrap(config) is not null) cluster.Learn(ClusterIdentity.NewId());
+        if (RaftSettings.Bootstrap(config) is not null) cluster.Learn(ClusterId.Create());
     }
 
     /// <summary>What the leader does for the mesh and its federation, once all servers know of it.</summary>
@@ -186,6 +187,23 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     private CoordinateBatcher CoordinatesOf(CommandProposer commands, ILoggerFactory loggers) => new(
         commands, _config.Node.DevMode ? CoordinatePeriodDev : CoordinatePeriod, Time, loggers.CreateLogger("agent.server.coordinate"));
 
+    private MethodTable CreateServices(
+        LeaderGate gate, CommandProposer commands, SessionTimers sessions, WanMap wanMap, DatacenterCaller others,
+        ILoggerFactory loggers) => ServerServices.Create(
+        this, gate, commands, sessions,
+        new OperatorService(this, commands, _autopilot.Loop, loggers.CreateLogger("agent.server.operator")),
+        new EventService(_lan, gate), _keyrings, _coordinates, wanMap,
+        request => others.CallAsync(PreparedQueryMethods.ExecuteRemote, request, request.Datacenter), loggers);
+
+    private (ClusterGuard, ServerAdmission) CreateGuard(RaftPeerPolicy peers)
+    {
+        var history = new MemberHistory(ServerStorage.FilePath(_config, "member-history"), _storage.IsEmpty, _logger);
+        var admission = new ServerAdmission(_raft, _lan, history, Probe, _fence, Time);
+        var guard = new ClusterGuard(
+            _raft, history, admission, peers, _fence, member => _leader.OnMemberChanged(member, isReap: false), Time, _logger);
+        return (guard, admission);
+    }
+
     /// <summary>What works without a leader.</summary>
     private void AddRecovery(MethodTable local, ClusterIdentity cluster, TlsContext tls, CertificateAuthority authority, ILogger logger)
     {
@@ -195,7 +213,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     }
 
     private Bootstrapper BootstrapperOf(int expected) => new(
-        new BootstrapSettings(expected, Datacenter), _lan, HasRaftState, AskForPeersAsync, _raft.BootstrapAsync, Time, _logger);
+        new BootstrapSettings(expected, Datacenter), _lan, HasRaftState, Probe.GetPeersAsync, _raft.BootstrapAsync, Time, _logger);
 
     private static AclPlace PlaceOf(AgentConfig config, Func<string> replicationToken) => new(
         config.Acl.Enabled, config.Node.Datacenter, config.Node.PrimaryDatacenter,
@@ -219,6 +237,18 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         EnableKeyListPolicy = config.Acl.EnableKeyListPolicy,
         AclTokenTtl = config.Acl.TokenTtl,
     };
+
+    private StartupTokenResolver CreateTokenResolver(Func<string> master, TimerWheel timers, ILogger logger)
+    {
+        return new StartupTokenResolver(
+            TokensOf(_config, master, logger), Store, _storage.Log, () => _raft.Status, CreateScratch, master, logger);
+
+        (StateStore, StoredTokens) CreateScratch()
+        {
+            var scratch = new StateStore(new WatchHub(timers), Time);
+            return (scratch, new StoredTokens(_config, scratch, master, Time, logger));
+        }
+    }
 
     private ITokenResolver TokensOf(AgentConfig config, Func<string> master, ILogger logger)
     {
@@ -263,14 +293,14 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         Metrics,
         [.. duties, .. mesh, _autopilot.Loop]);
 
-    private RaftTransport TransportOf(TcpDialer dialer, ClusterIdentity cluster, TimerWheel timers, ILogger logger) => new(new()
+    private RaftTransport TransportOf(TcpDialer dialer, RaftPeerPolicy peers, TimerWheel timers, ILogger logger) => new(new()
     {
         Log = _storage.Log,
         Snapshots = _storage.Snapshots,
         Dialer = dialer,
         Datacenter = Datacenter,
         AddressOf = _servers.AddressOf,
-        Cluster = () => cluster.Id,
+        Peers = peers,
         Timers = timers,
         Logger = logger,
         Metrics = Metrics,
@@ -321,6 +351,10 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
 
     public bool IsLeaving => _leaving;
 
+    public string? FenceReason => _fence.Reason;
+
+    private ServerProbe Probe => new(Pool);
+
     /// <summary>Version of the state when this server may answer reads from it now; else 0.</summary>
     /// <param name="allowStale">An older state will do.</param>
     public ulong VersionToRead(bool allowStale) => _routes.ServesReadNow(allowStale) ? Store.Current.Version : 0;
@@ -346,6 +380,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     /// <summary>Takes part, after <see cref="Listen"/> and once the pools are entered.</summary>
     public async Task StartAsync()
     {
+        _fence.Raised += EndOpenQueries;
         _servers.Refresh(_lan);
         if (_wan is not null) _datacenters.Start(_wan);
         _leader.Start();
@@ -354,6 +389,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _naming.Start();
         await _raft.StartAsync(RaftSettings.Bootstrap(_config));
         _bootstrapper?.Start();
+        _guard.Start();
         _schedule = new SnapshotSchedule(this, _config, _snapshots, _storage.TemporaryDirectory, _logger);
     }
 
@@ -367,6 +403,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
             else if (happened.Kind == MemberEventKind.Update) ServerLog.LanServerUpdated(_logger, server.ToString());
             else ServerLog.LanServerRemoved(_logger, server.ToString());
             if (happened.Kind is MemberEventKind.Join or MemberEventKind.Update) OnServerNews(happened.Member, server);
+            _guard.OnServerEvent();
         }
 
         _leader.OnMemberChanged(happened.Member, happened.Kind == MemberEventKind.Reap);
@@ -414,14 +451,12 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         return status.LastLogIndex != 0 || status.LastSnapshotIndex != 0;
     }
 
-    private async ValueTask<RpcResult<IReadOnlyList<string>>> AskForPeersAsync(ServerTags server, CancellationToken cancellation)
+    /// <summary>Blocking queries and subscriptions on a fenced server would never see another change. Does not wait.</summary>
+    private void EndOpenQueries() => ThreadPool.QueueUserWorkItem(_ =>
     {
-        var address = new RpcServerAddress(server.Datacenter, server.ShortName, server.Address, server.Version);
-        var request = new DcSpecificRequest { Datacenter = Datacenter };
-        RpcResponse<RpcResult<IReadOnlyList<string>>> response =
-            await Pool.CallAsync(address, StatusMethods.Peers.Call, request, cancellation);
-        return response.Error is { } error ? RpcResult<IReadOnlyList<string>>.Fail(error) : response.Value;
-    }
+        Store.Watches.TimeOutAll();
+        _port.CloseSubscriptions();
+    });
 
     public async ValueTask DisposeAsync()
     {
@@ -435,6 +470,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         await _coordinates.DisposeAsync();
         if (_bootstrapper is not null) await _bootstrapper.DisposeAsync();
         await _leader.DisposeAsync();
+        await _guard.DisposeAsync();
         await _naming.DisposeAsync();
         await _raft.DisposeAsync();
         await _transport.DisposeAsync();
@@ -454,12 +490,4 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     /// <summary>Null when a server answers, else why not.</summary>
     private async ValueTask<string?> PingAsync(RpcServerAddress server, CancellationToken cancellation) =>
         (await Pool.CallAsync(server, StatusMethods.Ping.Call, default(RpcNothing), cancellation)).Error;
-
-    /// <summary>Asks another server how far it has come.</summary>
-    private async ValueTask<RpcResult<RaftStats>> AskStatsAsync(ServerTags server, CancellationToken cancellation)
-    {
-        RpcResponse<RpcResult<RaftStats>> response =
-            await Pool.CallAsync(server.RpcAddress, StatusMethods.RaftStats.Call, default(RpcNothing), cancellation);
-        return response.Error is { } error ? RpcResult<RaftStats>.Fail(error) : response.Value;
-    }
 }

@@ -29,6 +29,9 @@ internal sealed class ServerStorage : IDisposable
     /// <summary>Where archives are unpacked: beside the data, so that they may be as large as it.</summary>
     public string TemporaryDirectory { get; }
 
+    /// <summary>The path of a file beside the log; null in development mode.</summary>
+    public static string? FilePath(AgentConfig config, string name) => IsOnDisk(config) ? Path.Combine(RaftDirectory(config), name) : null;
+
     /// <summary>Refuses the data directory of a Consul server before anything is written to it.</summary>
     /// <exception cref="ConfigException">It is one; the message explains how to migrate its state.</exception>
     public static void CheckOwner(AgentConfig config)
@@ -36,8 +39,11 @@ internal sealed class ServerStorage : IDisposable
         if (!IsOnDisk(config) || ForeignData.Find(RaftDirectory(config)) is not { } found) return;
         throw new ConfigException(
             $"data_dir \"{config.Node.DataDir}\" belongs to a Consul server: {found} holds its Raft data, which cannot be read here. "
-            + "Nothing was changed. To move over, save the state with \"consul snapshot save backup.snap\" while Consul runs there, "
-            + "start this server with an empty data_dir and run \"consul-fast snapshot restore backup.snap\"");
+            + "Nothing was changed. If the cluster has other servers, move this directory aside and start with an empty data_dir: "
+            + "the server receives the current state from the leader. Do not restore a snapshot then, because that would roll back "
+            + "the whole cluster. Only if this is the cluster's only server, start Consul again, stop all writers, "
+            + "run \"consul snapshot save backup.snap\", start this server with an empty data_dir, "
+            + "and run \"consul-fast snapshot restore backup.snap\"");
     }
 
     /// <exception cref="IOException"> The directory is damaged, in use, unwritable, or from a newer version; the message has the

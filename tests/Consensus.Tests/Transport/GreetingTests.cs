@@ -9,6 +9,8 @@ namespace Consul.Fast.Consensus.Tests.Transport;
 /// <summary>Servers that know their clusters take nothing from each other when those differ.</summary>
 public sealed class GreetingTests : IDisposable
 {
+    private const string Sender = "10.0.0.1:8300";
+
     private readonly TimerWheel _timers = new();
 
     public void Dispose() => _timers.Dispose();
@@ -18,21 +20,44 @@ public sealed class GreetingTests : IDisposable
     [InlineData("a", "", true)]
     [InlineData("", "a", true)]
     [InlineData("a", "b", false)]
-    public async Task Requests_pass_unless_both_name_a_cluster_and_not_the_same(string sender, string receiver, bool passes)
+    public Task Requests_pass_unless_both_name_a_cluster_and_not_the_same(string sender, string receiver, bool passes) =>
+        SendAsync(new TestPeerPolicy(sender), new TestPeerPolicy(receiver), passes);
+
+    [Theory]
+    [InlineData("a", true)]
+    [InlineData("", false)]
+    public Task Unknown_sender_passes_only_with_the_cluster_ID(string sender, bool passes) =>
+        SendAsync(new TestPeerPolicy(sender), new TestPeerPolicy("a") { UnknownAddress = Sender }, passes);
+
+    [Theory]
+    [InlineData("fenced", null)]
+    [InlineData(null, "fenced")]
+    public Task Fenced_server_exchanges_no_requests(string? sender, string? receiver) =>
+        SendAsync(new TestPeerPolicy("a") { FenceReason = sender }, new TestPeerPolicy("a") { FenceReason = receiver }, passes: false);
+
+    [Fact]
+    public async Task Rejected_sender_learns_the_cluster_of_the_receiver()
+    {
+        var sender = new TestPeerPolicy("a");
+        await SendAsync(sender, new TestPeerPolicy("b"), passes: false);
+        Assert.Equal(["b"], sender.OtherClusters.Distinct());
+    }
+
+    private async Task SendAsync(TestPeerPolicy sender, TestPeerPolicy receiver, bool passes)
     {
         CollectingInbox asking = new(), answering = new() { Answer = static _ => new VoteResponse(3, Granted: true) };
         await using RaftPort port = new(_timers);
-        await using RaftTransport receiving = Transports.New(_timers, cluster: receiver);
-        await using RaftTransport sending = Transports.New(_timers, cluster: sender);
+        await using RaftTransport receiving = Transports.New(_timers, peers: receiver);
+        await using RaftTransport sending = Transports.New(_timers, peers: sender);
         ((IRaftTransport)receiving).Start(answering);
         port.Serve = receiving.ServeAsync;
         ((IRaftTransport)sending).Start(asking);
         RaftServer peer = new(Suffrage.Voter, "p", port.Address);
         RaftRequest[] requests =
         [
-            new VoteRequest(3, "10.0.0.1:8300", 7, 2), new PreVoteRequest(3, "10.0.0.1:8300", 7, 2),
-            new AppendRequest(3, "10.0.0.1:8300", 0, 0, [], 0, 0, Heartbeat: true),
-            new AppendRequest(3, "10.0.0.1:8300", 1, 1, [], 0, 1, Heartbeat: false),
+            new VoteRequest(3, Sender, 7, 2), new PreVoteRequest(3, Sender, 7, 2),
+            new AppendRequest(3, Sender, 0, 0, [], 0, 0, Heartbeat: true),
+            new AppendRequest(3, Sender, 1, 1, [], 0, 1, Heartbeat: false),
         ];
         if (passes) requests = requests[..1];
         foreach (RaftRequest request in requests) ((IRaftTransport)sending).Send(new PeerRequest(peer, request));

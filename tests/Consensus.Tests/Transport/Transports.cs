@@ -13,14 +13,14 @@ internal static class Transports
     /// <summary>A transport with stores in memory.</summary>
     public static RaftTransport New(
         TimerWheel timers, ILogStore? log = null, ISnapshotStore? snapshots = null, TimeSpan? timeout = null, TimeSpan? idle = null,
-        Func<string, string?>? addressOf = null, TlsContext? tls = null, string cluster = "") => new(new RaftTransportSettings
+        Func<string, string?>? addressOf = null, TlsContext? tls = null, TestPeerPolicy? peers = null) => new(new RaftTransportSettings
         {
             Log = log ?? new MemoryRaftLog(),
             Snapshots = snapshots ?? new FakeSnapshotStore(),
             Dialer = new TcpDialer(tls) { Timeout = TimeSpan.FromMinutes(1) },
             Datacenter = "dc1",
             AddressOf = addressOf ?? (static _ => null),
-            Cluster = () => cluster,
+            Peers = peers ?? new TestPeerPolicy(""),
             Timers = timers,
             Logger = NullLogger.Instance,
             Timeout = timeout ?? TimeSpan.FromSeconds(10),

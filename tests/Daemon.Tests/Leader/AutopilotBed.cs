@@ -37,7 +37,8 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
         Pool = new PoolServers(this, Store);
         var commands = new CommandProposer(Raft);
         Policies = new AutopilotPolicies(Store, commands, AutopilotPolicies.Initial(config ?? new AutopilotConfig()), NullLogger.Instance);
-        Membership = new ServerMembership(Raft, Pool, Policies, ForceLeaveAsync, NullLogger.Instance, NullLogger.Instance);
+        Membership = new ServerMembership(
+            Raft, Pool, Policies, static _ => default, ForceLeaveAsync, NullLogger.Instance, NullLogger.Instance);
         Loop = new AutopilotLoop(
             Raft, Pool, Policies, new ServerStatsFetcher(AskAsync, TimeProvider.System, NullLogger.Instance), Membership,
             new AutopilotIntervals(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(30)), Time, Metrics, NullLogger.Instance);

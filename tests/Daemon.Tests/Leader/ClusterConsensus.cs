@@ -22,13 +22,15 @@ internal sealed class ClusterConsensus(StateStore store, string leader) : IConse
     /// <summary>Why changes are refused, or null.</summary>
     public string? Refusal { get; set; }
 
+    public string LeaderAddress { get; set; } = "10.0.0.1:8300";
+
     public bool HasPendingProposals => false;
 
     public RaftStatus Status
     {
         get
         {
-            lock (_gate) return new(RaftRole.Leader, 3, "10.0.0.1:8300", leader, _index, _index, _index, 3, 0, 0, null);
+            lock (_gate) return new(RaftRole.Leader, 3, LeaderAddress, leader, _index, _index, _index, 3, 0, 0, null);
         }
     }
 

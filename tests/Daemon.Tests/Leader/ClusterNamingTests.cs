@@ -81,7 +81,7 @@ public sealed class ClusterNamingTests : IAsyncLifetime, IDisposable
         int looks = _looks;
         while (_looks < looks + 3) await Task.Delay(5, deadline.Token);
         Assert.Equal("", _identity.Id);
-        string later = ClusterIdentity.NewId();
+        string later = ClusterId.Create();
         await StoreAsync(later);
         _isComplete = true;
         while (_identity.Id.Length == 0) await Task.Delay(5, deadline.Token);
@@ -94,7 +94,7 @@ public sealed class ClusterNamingTests : IAsyncLifetime, IDisposable
         await StoreAsync(Other);
         using var foreign = new MemoryStream();
         _store.Capture().WriteTo(foreign, default);
-        _identity.Learn(ClusterIdentity.NewId());
+        _identity.Learn(ClusterId.Create());
         foreach (bool adopted in (bool[])[true, false])
         {
             foreign.Position = 0;

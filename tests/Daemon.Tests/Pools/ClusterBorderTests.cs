@@ -91,6 +91,36 @@ public sealed class ClusterBorderTests
         Assert.Equal(["Reap s1", "Join s2", "Update me"], Tell(MemberEventKind.Update, Of("me", Ours)));
     }
 
+    [Fact]
+    public void Client_leaves_abandoned_servers_for_the_recovered_cluster_and_never_returns()
+    {
+        string recovered = ClusterId.CreateSuccessor(Ours);
+        Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Ours)));
+        Assert.Null(_border.MergeRefusal([Of("s3", recovered)]));
+        Assert.Equal(["Reap s1", "Join s3"], Tell(MemberEventKind.Join, Of("s3", recovered)));
+        Assert.Equal(["Failed s3"], Tell(MemberEventKind.Failed, Of("s3", recovered) with { Status = MemberStatus.Failed }));
+        _pool = [];
+        Assert.Equal([], Tell(MemberEventKind.Join, Of("s2", Ours)));
+        Assert.Empty(_border.Members);
+    }
+
+    [Fact]
+    public void Two_recoveries_of_one_cluster_do_not_merge()
+    {
+        _own.Learn(ClusterId.CreateSuccessor(Ours));
+        Assert.Null(_border.MergeRefusal([Of("s1", Ours)]));
+        Assert.NotNull(_border.MergeRefusal([Of("s2", ClusterId.CreateSuccessor(Ours))]));
+    }
+
+    [Fact]
+    public void WAN_pool_hides_only_abandoned_servers()
+    {
+        _own.Learn(Ours);
+        _pool = [Of("me.dc1", Ours), Of("s1.dc2", Theirs), Of("s3.dc2", ClusterId.CreateSuccessor(Theirs)), ServerMember("consul.dc3")];
+        var wan = new ClusterBorder(_own, () => _pool, _log, isWan: true);
+        Assert.Equal(["me.dc1", "s3.dc2", "consul.dc3"], wan.Members.Select(static member => member.Name));
+    }
+
     private static Member Of(string name, string cluster) => ServerMember(name, (ServerTags.ClusterTag, cluster));
 
     /// <summary>The pool changes, and the agent is told.</summary>

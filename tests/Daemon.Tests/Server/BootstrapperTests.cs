@@ -122,20 +122,32 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Silent_server_is_asked_six_times_and_then_counts_as_new()
+    public async Task Server_that_does_not_respond_is_left_out_after_six_attempts()
     {
         _answer = static server => server.Name == "s2"
             ? RpcResult<IReadOnlyList<string>>.Fail("connection refused") : RpcResult<IReadOnlyList<string>>.Ok([]);
-        _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
+        _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3"), Expecting("s4")];
         Start();
-        Assert.Equal(3, (await Founded()).Servers.Count);
-        Assert.Equal(["s1", "s2", "s2", "s2", "s2", "s2", "s2", "s3"], _asked);
+        Assert.Equal(["s1-id", "s3-id", "s4-id"], (await Founded()).Servers.Select(static server => server.Id));
+        Assert.Equal(["s1", "s2", "s2", "s2", "s2", "s2", "s2", "s3", "s4"], _asked);
         string[] pauses = ["1s", "2s", "4s", "8s", "16s", "32s"];
         Assert.Equal(
             pauses.Select(static pause =>
                 "Error: Failed to confirm peer status for server (will retry).: "
                 + $"server=s2 retry_interval={pause} error=connection refused"),
             _log.Lines.Where(static line => line.Contains("will retry")));
+    }
+
+    [Fact]
+    public async Task Server_that_responds_late_with_an_existing_cluster_is_not_overwritten()
+    {
+        _answer = server => server.Name != "s2" ? RpcResult<IReadOnlyList<string>>.Ok([])
+            : _asked.Count < 12 ? RpcResult<IReadOnlyList<string>>.Fail("connection refused")
+            : RpcResult<IReadOnlyList<string>>.Ok(["10.0.0.2:8300"]);
+        _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
+        Start();
+        await LoggedAsync("Existing Raft peers reported by server");
+        await NothingHappensAsync();
     }
 
     [Fact]

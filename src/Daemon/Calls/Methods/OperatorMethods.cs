@@ -69,6 +69,7 @@ internal static class OperatorMethods
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(ServerReportCodec.Write, ServerReportCodec.Read))
     {
         Access = ReadOperator<ServerReport>(),
+        IsServedWhileFenced = true,
     };
 
     /// <summary>All servers of the datacenter, each asked by the one that answers; also without a leader.</summary>
@@ -78,6 +79,7 @@ internal static class OperatorMethods
         ReplyForm.List("Servers", ServerConditionCodec.Write, ServerConditionCodec.Read))
     {
         Access = ReadOperator<IReadOnlyList<ServerCondition>>(),
+        IsServedWhileFenced = true,
     };
 
     /// <summary>Brings a cluster back whose majority is lost. The value is the name of the server that goes on.</summary>
@@ -87,6 +89,7 @@ internal static class OperatorMethods
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
         HasEffect = true,
+        IsServedWhileFenced = true,
     };
 
     /// <summary>From the server that recovers the cluster to each survivor.</summary>
@@ -96,6 +99,7 @@ internal static class OperatorMethods
     {
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
         HasEffect = true,
+        IsServedWhileFenced = true,
     };
 
     private static ServiceMethod<RaftRemovePeerRequest, bool> RemovePeer(string by) => new(

@@ -31,7 +31,10 @@ internal static class ServerExamination
             return;
         }
 
-        if (FindGivenUp(servers, diagnosis)) return;
+        ReportFenced(servers, diagnosis);
+        // The quorum of an abandoned cluster is meaningless, and must not be repaired.
+        if (servers.Any(static each => each is { InRaft: true, GivenUp: true })) return;
+        servers = [.. servers.Where(static each => !each.GivenUp)];
         foreach (string area in s_areas) diagnosis.Look(area);
         LookAtQuorum(servers, diagnosis);
         Server[] present = [.. servers.Where(static each => each.Error.Length == 0)];
@@ -51,20 +54,24 @@ internal static class ServerExamination
         diagnosis.Warn("versions", $"the servers run different versions: {list}. Finish the upgrade");
     }
 
-    /// <summary>What such servers say of a quorum is that of a cluster that is no more: nobody must be told to mend it.</summary>
-    private static bool FindGivenUp(Server[] servers, Diagnosis diagnosis)
+    private static void ReportFenced(Server[] servers, Diagnosis diagnosis)
     {
-        if (Array.Find(servers, static each => each.GivenUp) is not { } one) return false;
-        foreach (Server server in servers.Where(each => each.Cluster == one.Cluster))
+        const string Remedy = "mv DATA_DIR/raft DATA_DIR/raft.old && systemctl start consul-fast";
+        foreach (Server server in servers)
         {
-            diagnosis.Critical(
-                "quorum",
-                $"{server.Node} was given up by \"operator raft recover\": what it answers is old, and what it writes reaches nobody. "
-                + "If the cluster that went on is well, stop all that were given up, and then start each without its log",
-                "mv DATA_DIR/raft DATA_DIR/raft.old && systemctl start consul-fast");
+            if (server.GivenUp)
+            {
+                diagnosis.Critical(
+                    "quorum",
+                    $"{server.Node} was given up by \"operator raft recover\", but is running with its old data. "
+                    + "If the recovered cluster is healthy, stop all such servers, and then start each without its Raft log",
+                    Remedy);
+            }
+            else if (server.FenceReason.Length > 0)
+            {
+                diagnosis.Critical("quorum", server.FenceReason, Remedy);
+            }
         }
-
-        return true;
     }
 
     private static void LookAtQuorum(Server[] servers, Diagnosis diagnosis)
@@ -181,7 +188,8 @@ internal static class ServerExamination
             item.Text("ID"), item.Text("Node"), item.Text("Address"), item.Text("Status"), item.Flag("InRaft"), item.Flag("Voter"),
             item.Flag("Answers"), item.Text("Error"), Signed(item, "ClockAhead"), report.Text("Version"), report.Text("Leader"),
             Signed(report, "DiskBytes"), Signed(report, "DiskFreeBytes"), Signed(report, "CertificateEnd"), report.Number("LastIndex"),
-            report.Text("Cluster"), report.Flag("GivenUp"), report.Flag("AuthorityDown"), report.Text("BackupError"));
+            report.Flag("GivenUp"), report.Text("FenceReason"), report.Flag("AuthorityDown"),
+            report.Text("BackupError"));
     }
 
     private static long Signed(JsonElement element, string name) => (long)element.Field(name).Real();
@@ -189,5 +197,5 @@ internal static class ServerExamination
     private sealed record Server(
         string Id, string Node, string Address, string Status, bool InRaft, bool Voter, bool Answers, string Error, long ClockAheadNs,
         string Version, string Leader, long DiskBytes, long DiskFreeBytes, long CertificateEnd,
-        ulong LastIndex, string Cluster, bool GivenUp, bool AuthorityDown, string BackupError);
+        ulong LastIndex, bool GivenUp, string FenceReason, bool AuthorityDown, string BackupError);
 }

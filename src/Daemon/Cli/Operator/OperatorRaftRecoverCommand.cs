@@ -49,6 +49,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
 
         if (lost.Length == 0) return context.Fail("All servers answer: they elect a leader by themselves");
         context.Out.WriteLine(Describe(servers, lost));
+        if (DescribePartitionRisk(lost) is { } warning) context.Out.WriteLine(warning);
         string given = _giveUp.Value;
         if (given.Length == 0)
         {
@@ -106,6 +107,21 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
               Its last contact with a leader was {first.LastContact} ago.
 
             """.Replace("never ago", "before its last start", StringComparison.Ordinal);
+    }
+
+    /// <summary>A refused connection proves that the host is reachable and the server is down. Any other error proves nothing.</summary>
+    private static string? DescribePartitionRisk(Server[] lost)
+    {
+        Server[] unreachable = [.. lost.Where(static server => !server.Error.EndsWith("connection refused", StringComparison.Ordinal))];
+        return unreachable.Length == 0 ? null : $"""
+            WARNING: this may be a network partition.
+              Unreachable, but not known to be down: {Names(unreachable, ", ")}.
+              If those servers are running, they may have a leader and be accepting writes.
+              Recovering now would create a second cluster, and every write that they have
+              accepted since the partition began would be lost. Check their hosts by other
+              means, and stop or power them off before you continue.
+
+            """;
     }
 
     /// <summary>The ids of the lost servers when the text names them all and no other, else null.</summary>

@@ -20,9 +20,13 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     /// <summary>Whether a call stays in this server's datacenter.</summary>
     public bool IsOwn(string datacenter) => datacenter.Length == 0 || datacenter == server.Datacenter;
 
+    /// <inheritdoc cref="IServerContext.FenceReason"/>
+    public string? FenceReason => server.FenceReason;
+
     /// <summary>Whether a read may run here at once.</summary>
     /// <param name="allowStale">Any server will do that was up to date once since it started.</param>
-    public bool ServesReadNow(bool allowStale) => (allowStale && gate.CanServeStale) || (gate.IsCurrent && !server.IsLeaving);
+    public bool ServesReadNow(bool allowStale) =>
+        FenceReason is null && ((allowStale && gate.CanServeStale) || (gate.IsCurrent && !server.IsLeaving));
 
     /// <summary>Whether a write may run here at once.</summary>
     public bool ServesWriteNow => gate.IsLeader && !server.IsLeaving;
@@ -32,6 +36,7 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     public RouteStep Next(bool isRead)
     {
         if (server.IsLeaving) return RouteStep.Refuse(RpcErrors.NoLeader);
+        if (FenceReason is { } fenced) return RouteStep.Refuse(fenced);
         if (gate.IsLeader) return isRead && !gate.IsCurrent ? RouteStep.Wait(RpcErrors.NotReady) : RouteStep.Here;
         RaftStatus status = server.Consensus.Status;
         if (status.LeaderAddress.Length == 0) return RouteStep.Wait(RpcErrors.NoLeader);

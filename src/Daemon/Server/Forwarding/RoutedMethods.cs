@@ -20,6 +20,7 @@ internal sealed class RoutedMethods(
     {
         public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
         {
+            if (leader.Route.FenceReason is { } fenced && !method.IsServedWhileFenced) return Fail(fenced);
             if (method.Check?.Invoke(request) is { } fault) return Fail(fault);
             if (limiter is not null && !limiter.TryStart()) return Fail(RpcErrors.RateLimited);
             if (method.Place is { } place)

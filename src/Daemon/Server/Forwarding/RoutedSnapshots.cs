@@ -32,6 +32,8 @@ internal sealed class RoutedSnapshots(
     /// <summary>Gives no leader for what is done here.</summary>
     private (RpcServerAddress? Leader, string? Error) Find(DcSpecificRequest request)
     {
+        // An operator can still save a fenced server's state on that server, but no other agent must get it as a backup.
+        if (route.FenceReason is { } fenced && limiter is null) return (null, fenced);
         if (request.AllowStale && route.ServesReadNow(allowStale: true)) return default;
         RouteStep step = route.Next(isRead: false);
         // Without a leader even an old state is better than none: this is how to save what is left of a cluster.

@@ -45,7 +45,7 @@ internal sealed class ClusterNaming(
     {
         string stored = Stored(null);
         string id = identity.Id;
-        if (id.Length == 0) id = stored.Length > 0 ? stored : ClusterIdentity.NewId();
+        if (id.Length == 0) id = stored.Length > 0 ? stored : ClusterId.Create();
         if (id != stored)
         {
             ProposalResult result = await commands.ProposeAsync(new SystemMetadataRequest

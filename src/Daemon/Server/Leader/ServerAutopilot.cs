@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.State;
@@ -12,7 +13,6 @@ namespace Consul.Fast.Daemon.Server.Leader;
 internal sealed class ServerAutopilot : IDisposable
 {
     /// <param name="wan">Null where there is none.</param>
-    /// <param name="call">Asks another server for its Raft progress.</param>
     public ServerAutopilot(
         AgentConfig config,
         IConsensus consensus,
@@ -20,7 +20,8 @@ internal sealed class ServerAutopilot : IDisposable
         IGossipPool? wan,
         StateStore store,
         CommandProposer commands,
-        ServerStatsCall call,
+        IServerProbe probe,
+        ServerAdmission admission,
         TimeProvider time,
         IMetrics metrics,
         ILoggerFactory loggers)
@@ -30,11 +31,11 @@ internal sealed class ServerAutopilot : IDisposable
         var pool = new PoolServers(lan, store);
         var policies = new AutopilotPolicies(store, commands, AutopilotPolicies.Initial(config.Autopilot), autopilot);
         Membership = new ServerMembership(
-            consensus, pool, policies,
+            consensus, pool, policies, candidate => admission.AdmitAsync(candidate),
             name => ForceLeave.AnnounceAsync(lan, wan, config.Node.Datacenter, name, prune: false), server, autopilot);
         Loop = new AutopilotLoop(
-            consensus, pool, policies, new ServerStatsFetcher(call, time, server), Membership, AutopilotIntervals.Of(config), time,
-            metrics, autopilot);
+            consensus, pool, policies, new ServerStatsFetcher(probe.GetStatsAsync, time, server), Membership, AutopilotIntervals.Of(config),
+            time, metrics, autopilot);
         Loop.ReportUnknown();
     }
 

@@ -15,9 +15,10 @@ internal delegate Task<string?> ForceLeaveCall(string name);
 /// Every change that this leader makes to the servers of the Raft cluster, one after the other, each decided on what the one
 /// before has left. Thread safe.
 /// </summary>
+/// <param name="admit">Returns null if a server may be added, otherwise why not.</param>
 internal sealed class ServerMembership(
-    IConsensus consensus, PoolServers pool, AutopilotPolicies policies, ForceLeaveCall forceLeave, ILogger logger, ILogger autopilotLogger)
-    : IServerMembership, IDisposable
+    IConsensus consensus, PoolServers pool, AutopilotPolicies policies, Func<ServerTags, ValueTask<string?>> admit,
+    ForceLeaveCall forceLeave, ILogger logger, ILogger autopilotLogger) : IServerMembership, IDisposable
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
     private readonly Channel<bool> _pruneRequests =
@@ -32,6 +33,7 @@ internal sealed class ServerMembership(
 
     public async ValueTask<string?> AddAsync(Member member, ServerTags server)
     {
+        if (await admit(server) is { } rejection) return rejection;
         if (server.Bootstrap && pool.OtherBootstrapServer(member.Name) is { } other)
         {
             AutopilotLog.TwoBootstrapServers(logger, member.Name, other);

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Consul.Fast.Consensus.Transport;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
@@ -29,6 +30,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
     private readonly IMetrics _metrics;
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stopping = new();
+    private readonly ConcurrentDictionary<TcpConnection, bool> _subscribers = new();
     private TcpAcceptor? _acceptor;
 
     /// <param name="methods">What it answers to calls.</param>
@@ -85,6 +87,12 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _switch.HandshakeTimeout = config.Limits.RpcHandshakeTimeout;
     }
 
+    /// <summary>Closes the streaming connections, so that their clients subscribe again elsewhere.</summary>
+    public void CloseSubscriptions()
+    {
+        foreach (TcpConnection connection in _subscribers.Keys) connection.Abort(CloseReason.LocalClose);
+    }
+
     /// <summary>Takes no new connections and streams, and lets calls that run end until the limit.</summary>
     public async Task DrainAsync(TimeSpan limit)
     {
@@ -119,7 +127,18 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         return _insecure.ServeConnectionAsync(connection);
     }
 
-    Task IProtocolHandlers.OnGrpcAsync(TcpConnection connection) => _grpc.ServeAsync(connection);
+    async Task IProtocolHandlers.OnGrpcAsync(TcpConnection connection)
+    {
+        _subscribers[connection] = true;
+        try
+        {
+            await _grpc.ServeAsync(connection);
+        }
+        finally
+        {
+            _subscribers.TryRemove(connection, out _);
+        }
+    }
 
     Task IProtocolHandlers.OnSnapshotAsync(TcpConnection connection) => _snapshots.ServeAsync(connection, _stopping.Token);
 

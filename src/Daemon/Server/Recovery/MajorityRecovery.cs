@@ -21,6 +21,8 @@ internal sealed class MajorityRecovery(
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
 
+    private bool HasLeader => server.Consensus.Status.LeaderAddress.Length > 0;
+
     public void AddTo(MethodTable table) => table
         .Serve(OperatorMethods.RaftRecover, RecoverAsync)
         .Serve(OperatorMethods.RaftGoOn, GoOnAsync);
@@ -32,7 +34,9 @@ internal sealed class MajorityRecovery(
     {
         if (members.FirstOrDefault(static each => each.Report.Leader.Length > 0) is { } following)
             return $"nothing is to be recovered: {NameOf(following)} knows a leader at {following.Report.Leader}";
-        int voters = members.Count(static each => each.Voter), present = members.Count(static each => each.Voter && each.Answers);
+        // A server with a superseded cluster ID is fenced and does not vote. An interrupted recovery can leave survivors like that.
+        int voters = members.Count(static each => each.Voter);
+        int present = members.Count(static each => each is { Voter: true, Answers: true, Report.GivenUp: false });
         if (present > voters / 2) return $"{present} of {voters} servers answer: they elect a leader by themselves";
         if (members.FirstOrDefault(static each => each.Answers && each.Error.Length > 0) is { } strange)
             return $"{NameOf(strange)} answers but cannot take part: {strange.Error}";
@@ -59,9 +63,11 @@ internal sealed class MajorityRecovery(
         IReadOnlyList<ServerCondition> all = await survey.AskAsync(request.Token, CancellationToken.None);
         ServerCondition[] members = [.. all.Where(static each => each.InRaft)];
         if (Refusal(members, request.GivenUp) is { } refusal) return RpcResult<string>.Fail(refusal);
+        if (FindSuccessor(members) is { } successor)
+            return RpcResult<string>.Fail($"the cluster has already been recovered, and its server {successor.Name} is alive");
         RecoveryLog.Recovering(logger, string.Join(", ", members.Where(static each => !each.Answers).Select(NameOf)));
         ServerCondition first = Newest(members);
-        var goOn = new RaftGoOnRequest { Cluster = cluster.NextId(), Token = request.Token };
+        var goOn = new RaftGoOnRequest { Cluster = cluster.CreateSuccessorId(), Token = request.Token };
         foreach (ServerCondition other in all.Where(each => each.Answers && each.Error.Length == 0 && each.Id != first.Id))
         {
             if (await TellAsync(other, goOn) is { } fault) return RpcResult<string>.Fail($"{NameOf(other)} cannot go on: {fault}");
@@ -70,6 +76,10 @@ internal sealed class MajorityRecovery(
         return await TellAsync(first, goOn with { Lead = true }) is { } error
             ? RpcResult<string>.Fail($"{NameOf(first)} cannot go on: {error}") : RpcResult<string>.Ok(NameOf(first));
     }
+
+    /// <summary>A live server that joined after an earlier recovery, and that this recovery would abandon unnoticed.</summary>
+    private ServerTags? FindSuccessor(ServerCondition[] members) => survey.LiveServers()
+        .FirstOrDefault(other => ClusterId.Supersedes(other.Cluster, cluster.Id) && members.All(member => member.Id != other.Id));
 
     private async Task<string?> TellAsync(ServerCondition target, RaftGoOnRequest request)
     {
@@ -80,18 +90,13 @@ internal sealed class MajorityRecovery(
 
     private async ValueTask<RpcResult<bool>> GoOnAsync(RaftGoOnRequest request)
     {
-        if (server.Consensus.Status.LeaderAddress.Length > 0) return RpcResult<bool>.Fail(RaftErrors.HasLeader);
-        if (!Guid.TryParseExact(request.Cluster, "D", out _)) return RpcResult<bool>.Fail("the id of the cluster is no UUID");
-        string before = cluster.Id;
-        if (request.Lead) await UntilAsync(() => !SeesOtherServers());
-        cluster.Replace(request.Cluster);
+        if (!ClusterId.IsValid(request.Cluster)) return RpcResult<bool>.Fail("the id of the cluster is no UUID");
+        if (request.Lead) await UntilAsync(() => HasLeader || !SeesOtherServers());
+        if (HasLeader) return RpcResult<bool>.Fail(RaftErrors.HasLeader);
+        // The new ID cannot be rolled back, because other agents persist it as soon as they see it.
+        if (cluster.Replace(request.Cluster) is { } writeError) return RpcResult<bool>.Fail(writeError);
         if (!request.Lead) return RpcResult<bool>.Ok(true);
-        if (await goOnAlone() is { } refusal)
-        {
-            if (before.Length > 0) cluster.Replace(before);
-            return RpcResult<bool>.Fail(refusal);
-        }
-
+        if (await goOnAlone() is { } error) return RpcResult<bool>.Fail($"{error}; run the recovery again");
         if (!await UntilAsync(() => server.ConsistentReadReady)) return RpcResult<bool>.Fail("it does not lead yet, its log says why");
         RecoveryLog.Recovered(logger, server.NodeName);
         return RpcResult<bool>.Ok(true);

@@ -7,7 +7,6 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Server.Recovery;
@@ -17,7 +16,7 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 /// leader. Thread safe.
 /// </summary>
 internal sealed class ServerSurvey(
-    IServerContext server, AgentConfig config, IGossipPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
+    IServerContext server, AgentConfig config, OwnPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
     CertificateAuthority authority, Func<string> backupError)
 {
     /// <summary>Who is silent for longer counts as gone: somebody waits for the answer.</summary>
@@ -31,18 +30,30 @@ internal sealed class ServerSurvey(
         .Serve(OperatorMethods.Servers, async request =>
             RpcResult<IReadOnlyList<ServerCondition>>.Ok(await AskAsync(request.Token, request.Cancellation)));
 
-    /// <summary>All servers in the order of their names.</summary>
+    /// <summary>All servers in the order of their names, including the live ones that a recovery abandoned.</summary>
     public async Task<IReadOnlyList<ServerCondition>> AskAsync(string token, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(s_patience);
         (ServerCondition Known, RpcServerAddress? Address)[] servers = Find();
         ServerCondition[] found = await Task.WhenAll(servers.Select(each => AskAsync(each.Known, each.Address, token, deadline.Token)));
-        // The answers may have told this server what it did not know when it made its own report.
-        foreach (ServerCondition each in found) cluster.Meet(each.Report.Cluster);
-        int own = Array.FindIndex(found, each => each.Id == config.Node.Id);
-        if (own >= 0) found[own] = found[own] with { Report = found[own].Report with { GivenUp = cluster.IsGivenUp } };
-        return [.. found.OrderBy(static each => each.Node, StringComparer.Ordinal).ThenBy(static each => each.Id, StringComparer.Ordinal)];
+        // The responses may reveal a recovery that their servers, or this one, did not know of.
+        foreach (ServerCondition each in found) cluster.Known.Observe(each.Report.Cluster);
+        return
+        [
+            .. found.Select(each => each with { Report = each.Report with { GivenUp = IsAbandoned(each.Report) } })
+                .Concat(FindAbandoned().ExceptBy(found.Select(static each => each.Id), static each => each.Id))
+                .OrderBy(static each => each.Node, StringComparer.Ordinal).ThenBy(static each => each.Id, StringComparer.Ordinal),
+        ];
+    }
+
+    /// <summary>The live servers of the LAN pool, including those that are hidden as foreign.</summary>
+    public IEnumerable<ServerTags> LiveServers()
+    {
+        foreach (Member member in lan.Everybody)
+        {
+            if (member.Status == MemberStatus.Alive && ServerTags.TryRead(member, out ServerTags tags)) yield return tags;
+        }
     }
 
     /// <summary>Calls one of them; an error of the call or of the server comes back as text.</summary>
@@ -53,6 +64,21 @@ internal sealed class ServerSurvey(
         RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(address, method.Call, request, cancellation);
         return response.Error ?? response.Value.Error;
     }
+
+    private bool IsAbandoned(ServerReport report) => report.GivenUp || cluster.Known.IsSuperseded(report.Cluster);
+
+    /// <summary>These servers are not queried, because their ACLs are outdated.</summary>
+    private IEnumerable<ServerCondition> FindAbandoned() => LiveServers()
+        .Where(tags => ClusterId.Supersedes(cluster.Id, tags.Cluster))
+        .Select(static tags => new ServerCondition
+        {
+            Id = tags.Id,
+            Node = tags.ShortName,
+            Address = tags.Address.ToString(),
+            Status = StatusOf(MemberStatus.Alive),
+            Error = "abandoned by \"operator raft recover\"",
+            Report = new ServerReport { Cluster = tags.Cluster, GivenUp = true },
+        });
 
     private (ServerCondition Known, RpcServerAddress? Address)[] Find()
     {
@@ -138,7 +164,8 @@ internal sealed class ServerSurvey(
             LastIndex = status.LastLogIndex,
             LastTerm = status.LastLogTerm,
             Cluster = cluster.Id,
-            GivenUp = cluster.IsGivenUp,
+            GivenUp = cluster.IsAbandoned,
+            FenceReason = server.FenceReason ?? "",
             AuthorityDown = isAuthorityDown,
             BackupError = backupError(),
         };

@@ -13,4 +13,8 @@ internal static partial class RightsLog
 
     [LoggerMessage(5498, LogLevel.Error, "Error resolving token: accessorID={Accessor} error={Error}")]
     public static partial void Unresolved(ILogger logger, string accessor, string error);
+
+    [LoggerMessage(5499, LogLevel.Error,
+        "failed to read ACL changes from the Raft log; only the agent master token works until the log is applied: error={Error}")]
+    public static partial void ReplayFailed(ILogger logger, string error);
 }

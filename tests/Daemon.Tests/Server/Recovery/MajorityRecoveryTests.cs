@@ -29,6 +29,13 @@ public sealed class MajorityRecoveryTests
     }
 
     [Fact]
+    public void Interrupted_recovery_can_be_repeated()
+    {
+        ServerCondition fenced = Present("b") with { Report = new ServerReport { GivenUp = true } };
+        Assert.Null(MajorityRecovery.Refusal([Present("a"), fenced, Lost("c")], ["c"]));
+    }
+
+    [Fact]
     public void The_newest_log_goes_on()
     {
         ServerCondition[] members = [Present("a", term: 3, index: 90), Present("b", term: 4, index: 80), Present("c", term: 4, index: 81), Lost("d")];

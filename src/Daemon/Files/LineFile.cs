@@ -1,0 +1,39 @@
+using System.Text;
+
+namespace Consul.Fast.Daemon.Files;
+
+/// <summary>A small text file that is read at startup and then replaced in the background, in the order of the calls. Thread safe.</summary>
+/// <param name="path">Null to persist nothing.</param>
+/// <param name="onError">Reports a failed write, with the path.</param>
+internal sealed class LineFile(string? path, Action<string, Exception> onError)
+{
+    private readonly Lock _gate = new();
+    private Task _writing = Task.CompletedTask;
+
+    /// <summary>Completes when all writes requested so far have ended.</summary>
+    public Task Flushed => Volatile.Read(ref _writing);
+
+    /// <summary>Returns no lines if the file does not exist.</summary>
+    public string[] Read() => path is not null && File.Exists(path) ? File.ReadAllLines(path) : [];
+
+    /// <summary>Replaces the content durably. Does not wait.</summary>
+    public void Save(IEnumerable<string> lines)
+    {
+        if (path is null) return;
+        byte[] content = Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => line + "\n")));
+        lock (_gate) _writing = WriteAfterAsync(_writing, path, content);
+    }
+
+    private async Task WriteAfterAsync(Task previous, string target, byte[] content)
+    {
+        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+        try
+        {
+            AtomicFile.Write(target, content, durable: true);
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            onError(target, ex);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+using System.Threading.Channels;
+using Consul.Fast.Consensus;
+using Consul.Fast.Gossip.Membership;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Admission;
+
+/// <summary>
+/// The background work that keeps clusters apart: it records members, confirms unknown Raft peers, retries rejected servers and
+/// reports the fence in the log. Started once, disposed once.
+/// </summary>
+/// <param name="reconcile">Makes the leader add a member.</param>
+internal sealed class ClusterGuard(
+    IConsensus consensus, MemberHistory history, ServerAdmission admission, RaftPeerPolicy peers, ServerFence fence,
+    Action<Member> reconcile, TimeProvider time, ILogger logger) : IAsyncDisposable
+{
+    private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(5);
+
+    private readonly Channel<bool> _wake =
+        Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
+    private readonly CancellationTokenSource _stop = new();
+    private Task _loop = Task.CompletedTask;
+    private ITimer? _timer;
+    private string? _previousReason;
+    private string? _loggedReason;
+
+    public void Start()
+    {
+        peers.UnknownPeerSeen += Wake;
+        _timer = time.CreateTimer(_ => OnTick(), null, s_interval, s_interval);
+        _loop = Task.Run(RunAsync);
+    }
+
+    /// <summary>A server joined, changed or failed. Does not wait.</summary>
+    public void OnServerEvent()
+    {
+        // Synchronously, because the leader may remove a failed server from the configuration within milliseconds.
+        history.Record(consensus.Configuration.Configuration);
+        Wake();
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_timer is not null) await _timer.DisposeAsync();
+        await _stop.CancelAsync();
+        await _loop;
+        await history.Flushed;
+        _stop.Dispose();
+    }
+
+    private void Wake() => _wake.Writer.TryWrite(true);
+
+    /// <summary>Logs a fence that has lasted for an interval. A recovery briefly fences the survivor that changes its ID last.</summary>
+    private void OnTick()
+    {
+        string? reason = fence.Reason;
+        if (reason == _previousReason && reason != _loggedReason)
+        {
+            if (reason is null) AdmissionLog.Unfenced(logger);
+            else AdmissionLog.Fenced(logger, reason);
+            _loggedReason = reason;
+        }
+
+        _previousReason = reason;
+        OnServerEvent();
+    }
+
+    private async Task RunAsync()
+    {
+        while (!_stop.IsCancellationRequested)
+        {
+            try
+            {
+                await _wake.Reader.ReadAsync(_stop.Token);
+                await peers.ConfirmPeersAsync(_stop.Token);
+                foreach (Member member in await admission.RetryRejectedAsync(_stop.Token)) reconcile(member);
+            }
+            catch (OperationCanceledException) when (_stop.IsCancellationRequested)
+            {
+                // The server is stopping.
+            }
+            catch (Exception ex)
+            {
+                AdmissionLog.CheckFailed(logger, ex);
+            }
+        }
+    }
+}

@@ -1,0 +1,19 @@
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Admission;
+
+/// <summary>Messages about keeping the servers of different clusters apart.</summary>
+internal static partial class AdmissionLog
+{
+    [LoggerMessage(5330, LogLevel.Error, "this server is fenced: error=\"{Error}\"")]
+    public static partial void Fenced(ILogger logger, string error);
+
+    [LoggerMessage(5331, LogLevel.Information, "this server is no longer fenced, and serves requests again")]
+    public static partial void Unfenced(ILogger logger);
+
+    [LoggerMessage(5332, LogLevel.Error, "failed to save the history of Raft members: path={Path} error={Error}")]
+    public static partial void HistoryNotSaved(ILogger logger, string path, string error);
+
+    [LoggerMessage(5333, LogLevel.Error, "failed to check the servers outside the Raft configuration, will retry")]
+    public static partial void CheckFailed(ILogger logger, Exception error);
+}

@@ -1,0 +1,54 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Consensus.Transport;
+using Consul.Fast.Daemon.Pools;
+
+namespace Consul.Fast.Daemon.Server.Admission;
+
+/// <summary>
+/// Decides whose Raft requests this server accepts, so that the leader of another cluster cannot overwrite its log. Consul's servers
+/// send no cluster ID. Once this server has one, it accepts such a peer only if the peer is in its own configuration or in that of
+/// another member, which covers a leader that was added while this server was down. Thread safe.
+/// </summary>
+/// <param name="consensus">A function, because the Raft node is created after its transport.</param>
+internal sealed class RaftPeerPolicy(
+    ClusterIdentity cluster, ServerFence fence, Func<IConsensus> consensus, ServerLookup servers, IServerProbe probe, TimeProvider time)
+    : IRaftPeerPolicy
+{
+    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(3);
+
+    /// <summary>The addresses that other members last reported as their peers.</summary>
+    private volatile string[] _confirmed = [];
+    private int _hasUnknownPeer;
+
+    /// <summary>Raised when <see cref="ConfirmPeersAsync"/> has work to do.</summary>
+    public event Action? UnknownPeerSeen;
+
+    public string Cluster => cluster.Id;
+
+    public string? FenceReason => fence.Reason;
+
+    public string? CheckUnidentifiedPeer(string address)
+    {
+        if (cluster.Id.Length == 0 || _confirmed.Contains(address)) return null;
+        string? id = servers.ByAddress(address)?.Id;
+        if (consensus().Configuration.Configuration.Servers.Any(member => member.Address == address || member.Id == id)) return null;
+        // While this server has a leader, its configuration is current.
+        if (consensus().Status.LeaderAddress.Length == 0 && Interlocked.Exchange(ref _hasUnknownPeer, 1) == 0) UnknownPeerSeen?.Invoke();
+        return $"{address} is not a known member of this cluster";
+    }
+
+    public void OnOtherCluster(string id) => cluster.Known.Observe(id);
+
+    /// <summary>Queries the other members for their configurations, if an unknown peer was rejected since the last call.</summary>
+    public async Task ConfirmPeersAsync(CancellationToken cancellation)
+    {
+        if (Interlocked.Exchange(ref _hasUnknownPeer, 0) == 0) return;
+        using var timeout = new CancellationTokenSource(s_probeTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        RpcResult<IReadOnlyList<string>>[] replies = await Task.WhenAll(consensus().Configuration.Configuration.Servers
+            .Select(member => servers.ById(member.Id)).OfType<ServerTags>()
+            .Select(member => probe.GetPeersAsync(member, linked.Token).AsTask()));
+        // A member that does not respond confirms nothing. The peer's next attempt is rejected, logged and checked again.
+        _confirmed = [.. replies.Where(static reply => reply.Error is null).SelectMany(static reply => reply.Value).Distinct()];
+    }
+}

@@ -1,0 +1,101 @@
+using System.Collections.Concurrent;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Gossip.Membership;
+
+namespace Consul.Fast.Daemon.Server.Admission;
+
+/// <summary>
+/// Decides on the leader whether a server may be added to Raft. Adding a server of another cluster would overwrite its log.
+/// <see cref="ClusterBorder"/> has already hidden servers that announce another cluster ID. A server that announces none is admitted
+/// only if its log is empty, or if it is a former member that has not joined another cluster. Thread safe.
+/// </summary>
+internal sealed class ServerAdmission(
+    IConsensus consensus, IMembership lan, MemberHistory history, IServerProbe probe, ServerFence fence, TimeProvider time)
+{
+    /// <summary>Entry 1 is the initial configuration. A server that has only this entry lost the race to bootstrap, and has no data.</summary>
+    private const ulong BootstrapIndex = 1;
+
+    private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(3);
+
+    private readonly Lock _gate = new();
+
+    /// <summary>The servers that were not admitted, by name.</summary>
+    private readonly ConcurrentDictionary<string, Rejection> _rejected = new(StringComparer.Ordinal);
+
+    private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
+
+    /// <returns>Null if the server may be added, otherwise why not.</returns>
+    public async ValueTask<string?> AdmitAsync(ServerTags server, CancellationToken cancellation = default)
+    {
+        history.Record(Configuration);
+        Rejection? rejection = await InspectAsync(server, cancellation);
+        if (rejection is null)
+        {
+            _rejected.TryRemove(server.Name, out _);
+        }
+        else
+        {
+            // An established cluster remains one while it elects a leader or is briefly unreachable.
+            _rejected.AddOrUpdate(server.Name, rejection, (_, earlier) => earlier.IsEstablished ? earlier : rejection);
+        }
+
+        UpdateFence();
+        return rejection?.Error;
+    }
+
+    /// <summary>Inspects the rejected servers again, and forgets those that are no longer alive.</summary>
+    /// <returns>The members that may be added now.</returns>
+    public async Task<IReadOnlyList<Member>> RetryRejectedAsync(CancellationToken cancellation)
+    {
+        List<Member> admitted = [];
+        foreach (string name in _rejected.Keys)
+        {
+            Member? member = lan.Members.FirstOrDefault(each => each.Name == name && each.Status == MemberStatus.Alive);
+            if (member is null || !ServerTags.TryRead(member, out ServerTags server)) _rejected.TryRemove(name, out _);
+            else if (await AdmitAsync(server, cancellation) is null) admitted.Add(member);
+        }
+
+        UpdateFence();
+        return admitted;
+    }
+
+    private async ValueTask<Rejection?> InspectAsync(ServerTags server, CancellationToken cancellation)
+    {
+        if (server.Cluster.Length > 0 || Configuration.Servers.Any(member => member.Id == server.Id)) return null;
+        using var timeout = new CancellationTokenSource(s_probeTimeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellation);
+        RpcResult<RaftStats> stats = await probe.GetStatsAsync(server, linked.Token);
+        if (stats.Error is { } statsError) return Rejection.Unverified(statsError);
+        if (stats.Value.LastIndex <= BootstrapIndex) return null;
+        RpcResult<string> leader = await probe.GetLeaderAsync(server, linked.Token);
+        if (leader.Error is { } leaderError) return Rejection.Unverified(leaderError);
+        bool hasOtherLeader = leader.Value.Length > 0 && Configuration.Servers.All(member => member.Address != leader.Value);
+        if (!hasOtherLeader && history.Contains(server.Id)) return null;
+        return new Rejection(
+            "not adding the server to Raft, because it has Raft state of another cluster, which would be overwritten; "
+            + "if it is meant to join this cluster, restart it with an empty data directory",
+            IsEstablished: hasOtherLeader && stats.Value.LastIndex > consensus.Status.LastLogIndex);
+    }
+
+    /// <summary>
+    /// Consul's clients cannot distinguish two clusters in one pool, and send requests to both. A server that bootstrapped alone
+    /// therefore yields to a working cluster with a longer log.
+    /// </summary>
+    private void UpdateFence()
+    {
+        lock (_gate)
+        {
+            bool isAlone = Configuration.Servers.Count == 1;
+            fence.YieldTo(isAlone ? _rejected.Where(static each => each.Value.IsEstablished).Min(static each => each.Key) : null);
+        }
+    }
+
+    /// <param name="IsEstablished">The server's cluster has a leader and a longer log than this one.</param>
+    private sealed record Rejection(string Error, bool IsEstablished)
+    {
+        public static Rejection Unverified(string error) =>
+            new($"not adding the server to Raft yet, because its Raft state could not be checked: {error}", IsEstablished: false);
+    }
+}

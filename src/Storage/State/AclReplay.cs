@@ -1,0 +1,36 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Storage.Commands;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Computes the ACL objects that a server will have once the rest of its log is applied.</summary>
+public static class AclReplay
+{
+    private const int BatchSize = 256;
+
+    /// <summary>Loads <paramref name="state"/> into a scratch store, and applies the ACL commands in a range of the log to it.</summary>
+    /// <exception cref="InvalidDataException">An entry cannot be read.</exception>
+    /// <exception cref="FatalApplyException">A command cannot be decoded.</exception>
+    public static void Run(StateStore scratch, ClusterState state, ILogStore log, ulong first, ulong last)
+    {
+        ArgumentNullException.ThrowIfNull(scratch);
+        ArgumentNullException.ThrowIfNull(state);
+        ArgumentNullException.ThrowIfNull(log);
+        scratch.Revert(new StateCapture(state.Tables, []));
+        var batch = new LogEntry[BatchSize];
+        while (first <= last)
+        {
+            int count = log.Read(first, batch.AsSpan(0, (int)Math.Min(BatchSize, last - first + 1)));
+            if (count == 0) throw new InvalidDataException($"log entry {first} is missing");
+            LogEntry[] commands = [.. batch.Take(count).Where(MayChangeAcls)];
+            if (commands.Length > 0) scratch.Apply(commands, new object?[commands.Length]);
+            first += (ulong)count;
+        }
+    }
+
+    /// <summary>A chunk does not show which command it belongs to.</summary>
+    private static bool MayChangeAcls(LogEntry entry) => entry is { Type: EntryType.Command, Data.IsEmpty: false }
+        && (!entry.Extensions.IsEmpty || RaftCommands.TypeOf(entry.Data.Span) is CommandType.AclLegacy or CommandType.AclBootstrap
+            or CommandType.AclTokenSet or CommandType.AclTokenDelete or CommandType.AclPolicySet or CommandType.AclPolicyDelete
+            or CommandType.AclRoleSet or CommandType.AclRoleDelete or CommandType.AclAuthMethodSet or CommandType.AclAuthMethodDelete);
+}

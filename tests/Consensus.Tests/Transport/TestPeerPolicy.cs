@@ -1,0 +1,20 @@
+using System.Collections.Concurrent;
+using Consul.Fast.Consensus.Transport;
+
+namespace Consul.Fast.Consensus.Tests.Transport;
+
+internal sealed class TestPeerPolicy(string cluster) : IRaftPeerPolicy
+{
+    public string Cluster => cluster;
+
+    public string? FenceReason { get; init; }
+
+    /// <summary>The address that is rejected unless it sends a cluster ID.</summary>
+    public string? UnknownAddress { get; init; }
+
+    public ConcurrentQueue<string> OtherClusters { get; } = new();
+
+    public string? CheckUnidentifiedPeer(string address) => address == UnknownAddress ? "unknown" : null;
+
+    public void OnOtherCluster(string id) => OtherClusters.Enqueue(id);
+}

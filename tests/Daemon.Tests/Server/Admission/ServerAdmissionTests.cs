@@ -1,0 +1,138 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Admission;
+using Consul.Fast.Daemon.Tests.Leader;
+using Consul.Fast.Gossip.Membership;
+using Microsoft.Extensions.Logging.Abstractions;
+using static Consul.Fast.Daemon.Tests.Leader.AutopilotBed;
+
+namespace Consul.Fast.Daemon.Tests.Server.Admission;
+
+/// <summary>Which servers without a cluster ID a leader adds, and whose Raft requests a server accepts. Server 1 is the local one.</summary>
+public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
+{
+    private const string Foreign = "because it has Raft state of another cluster";
+
+    private readonly AutopilotBed _fixture = new();
+    private readonly ClusterIdentity _cluster = new(null, NullLogger.Instance);
+    private readonly MemberHistory _history = new(null, isLogEmpty: true, NullLogger.Instance);
+    private readonly ServerFence _fence;
+    private readonly ServerAdmission _admission;
+    private RpcResult<RaftStats> _stats = new RaftStats("never", 0, 0);
+    private string _leader = "";
+    private string[] _peers = [];
+
+    public ServerAdmissionTests()
+    {
+        _fence = new ServerFence(_cluster, "s1");
+        _admission = new ServerAdmission(_fixture.Raft, _fixture, _history, this, _fence, TimeProvider.System);
+    }
+
+    public override ValueTask DisposeAsync() => _fixture.DisposeAsync();
+
+    [Theory]
+    [InlineData(0, true)]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public async Task Unknown_server_is_admitted_only_without_data(ulong lastIndex, bool isAdmitted)
+    {
+        _stats = new RaftStats("never", lastIndex, 1);
+        string? error = await AdmitAsync(2);
+        if (isAdmitted) Assert.Null(error);
+        else Assert.Contains(Foreign, error, StringComparison.Ordinal);
+        // A cluster without a leader serves nothing, so it is no reason to stop serving.
+        Assert.Null(_fence.Reason);
+    }
+
+    [Fact]
+    public async Task Former_member_returns_with_its_log_unless_it_follows_another_leader()
+    {
+        _fixture.AddVoters(2, 3);
+        Assert.Null(await AdmitAsync(3));
+        await _fixture.Membership.RemoveServerAsync(IdOf(2));
+        _stats = new RaftStats("never", 500, 2);
+        Assert.Null(await AdmitAsync(2));
+        _leader = AddressOf(9);
+        Assert.Contains(Foreign, await AdmitAsync(2), StringComparison.Ordinal);
+        // Only a server that is alone yields.
+        Assert.Null(_fence.Reason);
+    }
+
+    [Fact]
+    public async Task Unreachable_server_is_admitted_once_it_responds()
+    {
+        _stats = RpcResult<RaftStats>.Fail("connection refused");
+        Assert.EndsWith("could not be checked: connection refused", await AdmitAsync(2), StringComparison.Ordinal);
+        Assert.Empty(await _admission.RetryRejectedAsync(CancellationToken.None));
+        _stats = new RaftStats("never", 0, 0);
+        Assert.Equal("s2", Assert.Single(await _admission.RetryRejectedAsync(CancellationToken.None)).Name);
+        Assert.Empty(await _admission.RetryRejectedAsync(CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task Lone_server_is_fenced_while_an_established_cluster_is_in_its_pool()
+    {
+        (_stats, _leader) = (new RaftStats("0", 500, 2), AddressOf(2));
+        Assert.Contains(Foreign, await AdmitAsync(2), StringComparison.Ordinal);
+        Assert.StartsWith("No cluster leader: server s1 bootstrapped its own cluster", _fence.Reason, StringComparison.Ordinal);
+        _leader = "";
+        await _admission.RetryRejectedAsync(CancellationToken.None);
+        Assert.NotNull(_fence.Reason);
+        _fixture.Join(2, MemberStatus.Failed);
+        await _admission.RetryRejectedAsync(CancellationToken.None);
+        Assert.Null(_fence.Reason);
+    }
+
+    [Fact]
+    public async Task Raft_peer_without_a_cluster_ID_must_be_known_to_a_member()
+    {
+        _fixture.AddVoters(2);
+        var servers = new ServerLookup("dc1");
+        servers.Refresh(_fixture);
+        _fixture.Raft.LeaderAddress = "";
+        var policy = new RaftPeerPolicy(_cluster, _fence, () => _fixture.Raft, servers, this, TimeProvider.System);
+        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(9)));
+        _cluster.Learn(ClusterId.Create());
+        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(2)));
+        Assert.NotNull(policy.CheckUnidentifiedPeer(AddressOf(4)));
+        _peers = [AddressOf(2), AddressOf(4)];
+        await policy.ConfirmPeersAsync(CancellationToken.None);
+        Assert.Null(policy.CheckUnidentifiedPeer(AddressOf(4)));
+        Assert.Equal("10.0.0.9:8300 is not a known member of this cluster", policy.CheckUnidentifiedPeer(AddressOf(9)));
+    }
+
+    [Fact]
+    public async Task Member_history_lasts_as_long_as_the_log()
+    {
+        string path = Path.GetTempFileName();
+        try
+        {
+            var history = new MemberHistory(path, isLogEmpty: true, NullLogger.Instance);
+            history.Record(new ClusterConfiguration([new RaftServer(Suffrage.Voter, IdOf(2), AddressOf(2))]));
+            await history.Flushed;
+            Assert.True(new MemberHistory(path, isLogEmpty: false, NullLogger.Instance).Contains(IdOf(2)));
+            await new MemberHistory(path, isLogEmpty: true, NullLogger.Instance).Flushed;
+            Assert.False(new MemberHistory(path, isLogEmpty: false, NullLogger.Instance).Contains(IdOf(2)));
+        }
+        finally
+        {
+            File.Delete(path);
+        }
+    }
+
+    ValueTask<RpcResult<RaftStats>> IServerProbe.GetStatsAsync(ServerTags server, CancellationToken cancellation) => new(_stats);
+
+    ValueTask<RpcResult<string>> IServerProbe.GetLeaderAsync(ServerTags server, CancellationToken cancellation) =>
+        new(RpcResult<string>.Ok(_leader));
+
+    ValueTask<RpcResult<IReadOnlyList<string>>> IServerProbe.GetPeersAsync(ServerTags server, CancellationToken cancellation) =>
+        new(RpcResult<IReadOnlyList<string>>.Ok(_peers));
+
+    private ValueTask<string?> AdmitAsync(int number)
+    {
+        Assert.True(ServerTags.TryRead(_fixture.Join(number), out ServerTags tags));
+        return _admission.AdmitAsync(tags);
+    }
+}
