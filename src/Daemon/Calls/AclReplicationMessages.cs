@@ -26,4 +26,8 @@ public sealed record AclReplicationStatus
     public GoTime LastSuccess { get; init; }
 
     public GoTime LastError { get; init; }
+
+    /// <summary>Lists the replicators that are failing, with the reason for each; empty if none is. Consul 1.10 lacks this field.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public string LastErrorMessage { get; init; } = "";
 }

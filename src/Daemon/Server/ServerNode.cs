@@ -141,7 +141,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _entries = new ConfigEntryBootstrap(this, commands) { Entries = config.BootstrapEntries };
         _leader = LeaderOf(
             commands, sessions, [_naming, new AclDuty(acl, config.Acl.Tokens.Master, logger), replication, authority],
-            MeshDuties(acl, commands, others, replicationToken, loggers));
+            MeshDuties(acl, commands, others, replicationToken, replication.Failures, loggers));
         _gauges = new ServerGauges(this, sessions, lan, _storage.Log, metrics);
         _snapshots = SnapshotsOf(gate, loggers.CreateLogger("agent.server.snapshot"));
         _keyrings = new KeyringService(lan, wan, Datacenter, others);
@@ -170,14 +170,16 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
 
     /// <summary>What the leader does for the mesh and its federation, once all servers know of it.</summary>
     private IEnumerable<ILeaderDuty> MeshDuties(
-        AclContext acl, CommandProposer commands, DatacenterCaller others, Func<string> replicationToken, ILoggerFactory loggers) =>
+        AclContext acl, CommandProposer commands, DatacenterCaller others, Func<string> replicationToken, ReplicationFailures failures,
+        ILoggerFactory loggers) =>
     [
         new FederationUpkeep(
             this, acl.Queries, commands, others, () => _servers.All.All(static server => server.KnowsFederationStates), replicationToken,
-            _logger),
+            failures, _logger),
         new IntentionMigration(
             this, commands, others, () => _servers.All.All(static server => server.KnowsIntentionEntries), replicationToken, _logger),
-        CopiesOf(commands, others, replicationToken, loggers),
+        new ConfigEntryReplication(
+            this, commands, others, replicationToken, failures, loggers.CreateLogger("agent.server.replication.config_entry")),
         _entries,
     ];
 
@@ -267,17 +269,6 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         new RpcPoolSettings { Datacenter = Datacenter, IdleStreamsMax = PoolIdleStreams, IdleTime = PoolIdleTime, Yamux = PoolYamux },
         timers,
         loggers.CreateLogger("agent.server.rpc"));
-
-    private ConfigEntryReplication CopiesOf(
-        CommandProposer commands, DatacenterCaller others, Func<string> token, ILoggerFactory loggers)
-    {
-        ILogger logger = loggers.CreateLogger("agent.server.replication.config_entry");
-        return new ConfigEntryReplication(
-            this,
-            new ConfigEntryReplicator(
-                this, commands, request => others.CallAsync(ConfigEntryMethods.ListAll, request, request.Datacenter), token, logger),
-            logger);
-    }
 
     private SnapshotService SnapshotsOf(LeaderGate gate, ILogger logger) => new(
         this, gate, _storage.Snapshots, _storage.TemporaryDirectory, _leader.RetakeAsync, logger, _naming.Adopt);

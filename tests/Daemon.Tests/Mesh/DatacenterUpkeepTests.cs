@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Intentions;
+using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Leader;
 using Consul.Fast.Daemon.Tests.Server;
@@ -119,7 +120,8 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
     }
 
     private static FederationUpkeep Telling(TestServer server) => new(
-        server, server.Queries, server.Commands, server.OtherDatacenters, static () => true, static () => "", NullLogger.Instance);
+        server, server.Queries, server.Commands, server.OtherDatacenters, static () => true, static () => "",
+        new ReplicationFailures(server.Time), NullLogger.Instance);
 
     private static IntentionMigration Migrating(TestServer server) => new(
         server, server.Commands, server.OtherDatacenters, static () => true, static () => "", NullLogger.Instance);

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
@@ -18,10 +19,11 @@ internal sealed partial class CertificateAuthority
     private async Task FollowPrimaryAsync(AuthorityTerm term, CancellationToken leading)
     {
         TimeSpan pause = s_pauseMin;
-        ulong index = 0;
+        // Reading the roots needs no token.
+        var primary = new PrimaryReader(context.Server, context.Others, static () => "", logger);
         while (!leading.IsCancellationRequested)
         {
-            RpcResult<IndexedCARoots> roots = await AskPrimaryAsync(index, leading);
+            RpcResult<IndexedCARoots> roots = await WatchRootsAsync(primary, leading);
             if (leading.IsCancellationRequested) return;
             string? error = roots.Error;
             if (error is null)
@@ -33,7 +35,6 @@ internal sealed partial class CertificateAuthority
             if (error is null)
             {
                 pause = s_pauseMin;
-                index = roots.Meta.Index < index ? 0 : roots.Meta.Index;
                 await WaitAsync(s_followStep, leading);
                 continue;
             }
@@ -41,23 +42,16 @@ internal sealed partial class CertificateAuthority
             if (leading.IsCancellationRequested) return;
             if (term.Active is null) ConnectLog.NotInitialized(logger, error);
             else ConnectLog.RootsNotCopied(logger, error);
-            index = 0;
+            primary.SkipNextWait();
             await WaitAsync(pause, leading);
             pause = Longer(pause);
         }
     }
 
-    private async ValueTask<RpcResult<IndexedCARoots>> AskPrimaryAsync(ulong index, CancellationToken leading)
+    private async ValueTask<RpcResult<IndexedCARoots>> WatchRootsAsync(PrimaryReader primary, CancellationToken leading)
     {
-        string primary = context.PrimaryDatacenter;
-        var request = new DcSpecificRequest
-        {
-            Datacenter = primary,
-            MinQueryIndex = index,
-            MaxQueryTime = context.Server.Options.MaxQueryTime,
-            Cancellation = leading,
-        };
-        RpcResult<IndexedCARoots> roots = await context.Others.CallAsync(ConnectCaMethods.Roots, request, primary);
+        var request = new DcSpecificRequest { MaxQueryTime = context.Server.Options.MaxQueryTime, Cancellation = leading };
+        RpcResult<IndexedCARoots> roots = await primary.WatchAsync(ConnectCaMethods.Roots, request);
         if (roots.Error is not { } error) return roots;
         return RpcResult<IndexedCARoots>.Fail(error.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal)
             ? "initialization will be deferred: primary datacenter is unreachable" : "failed to get CA roots from primary DC: " + error);

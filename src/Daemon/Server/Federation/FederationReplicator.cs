@@ -1,15 +1,16 @@
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Federation;
 
-/// <summary>Copies what all datacenters tell of their mesh gateways from the primary one.</summary>
-internal sealed class FederationReplicator(
-    IServerContext server, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll, Func<string> token) : IReplicator
+/// <summary>
+/// Replicates federation states from the primary datacenter. The primary denies the list to a token without <c>operator:read</c> and
+/// never filters it, so a state that is missing from the list was deleted.
+/// </summary>
+internal sealed class FederationReplicator(IServerContext server, CommandProposer commands, Func<bool> isKnownToAll) : IReplicator
 {
     /// <inheritdoc/>
     public string Name => "federation-state";
@@ -18,36 +19,30 @@ internal sealed class FederationReplicator(
     public bool IsWanted => isKnownToAll();
 
     /// <inheritdoc/>
-    public async ValueTask<RpcResult<ulong>> CopyAsync(ulong since, CancellationToken leading)
+    public async ValueTask<ReplicationError?> ReplicateAsync(PrimaryReader primary, CancellationToken leading)
     {
-        var request = new DcSpecificRequest
-        {
-            Datacenter = server.Acl.Primary,
-            Token = token(),
-            AllowStale = true,
-            MinQueryIndex = since,
-            Cancellation = leading,
-        };
-        RpcResult<IReadOnlyList<FederationState>> there = await others.CallAsync(FederationMethods.List, request, request.Datacenter);
-        if (there.Error is { } error) return RpcResult<ulong>.Fail($"failed to retrieve federation states: {error}");
-        if (leading.IsCancellationRequested) return since;
-        Dictionary<string, FederationState> here = server.Store.Current.FederationStates(watches: null).Value
+        RpcResult<IReadOnlyList<FederationState>> remote =
+            await primary.WatchAsync(FederationMethods.List, new DcSpecificRequest { AllowStale = true, Cancellation = leading });
+        if (remote.Error is { } error) return ReplicationError.FromRpc("failed to retrieve federation states", "operator:read", error);
+        if (leading.IsCancellationRequested) return null;
+        Dictionary<string, FederationState> local = server.Store.Current.FederationStates(watches: null).Value
             .ToDictionary(static state => state.Datacenter, StringComparer.OrdinalIgnoreCase);
-        foreach (FederationState state in there.Value)
+        foreach (FederationState state in remote.Value)
         {
-            // A copy keeps the index of the original.
-            bool isCopied = here.Remove(state.Datacenter, out FederationState? copy) && copy.PrimaryModifyIndex == state.ModifyIndex;
-            if (isCopied) continue;
-            if (await ApplyAsync(FederationStateRequest.Upsert, state with { PrimaryModifyIndex = state.ModifyIndex }) is { } refused)
-                return RpcResult<ulong>.Fail(refused);
+            // After a snapshot restore, the same index can belong to different content.
+            bool isCurrent = local.Remove(state.Datacenter, out FederationState? replica)
+                && replica.PrimaryModifyIndex == state.ModifyIndex && FederationGateways.AreSame(replica, state);
+            if (isCurrent) continue;
+            if (await ApplyAsync(FederationStateRequest.Upsert, state with { PrimaryModifyIndex = state.ModifyIndex }) is { } rejected)
+                return new ReplicationError(rejected);
         }
 
-        foreach (FederationState gone in here.Values)
+        foreach (FederationState deleted in local.Values)
         {
-            if (await ApplyAsync(FederationStateRequest.Delete, gone) is { } refused) return RpcResult<ulong>.Fail(refused);
+            if (await ApplyAsync(FederationStateRequest.Delete, deleted) is { } rejected) return new ReplicationError(rejected);
         }
 
-        return there.Meta.Index;
+        return null;
     }
 
     private async ValueTask<string?> ApplyAsync(string op, FederationState state) => ProposalError.Of(await commands.ProposeAsync(

@@ -1,11 +1,9 @@
-using System.Buffers;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Replication;
-using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -22,7 +20,7 @@ namespace Consul.Fast.Daemon.Server.Federation;
 /// <param name="token">By which the primary datacenter is asked and told.</param>
 internal sealed class FederationUpkeep(
     IServerContext server, BlockingQuery queries, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll,
-    Func<string> token, ILogger logger) : ILeaderDuty
+    Func<string> token, ReplicationFailures failures, ILogger logger) : ILeaderDuty
 {
     private const int Burst = 5;
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(5);
@@ -38,11 +36,7 @@ internal sealed class FederationUpkeep(
     {
         _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
         CancellationToken leading = _leading.Token;
-        Task shared = server.Acl.IsPrimary
-            ? PruneAsync(leading)
-            : new ReplicationLoop(new FederationReplicator(server, commands, others, isKnownToAll, token), server, static _ => { }, logger)
-                .RunAsync(leading);
-        _work = Task.WhenAll(TellAsync(leading), shared);
+        _work = Task.WhenAll(TellAsync(leading), server.Acl.IsPrimary ? PruneAsync(leading) : ReplicateAsync(leading));
         return default;
     }
 
@@ -54,6 +48,13 @@ internal sealed class FederationUpkeep(
         await _work;
         _leading.Dispose();
         _leading = null;
+    }
+
+    private Task ReplicateAsync(CancellationToken leading)
+    {
+        var replicator = new FederationReplicator(server, commands, isKnownToAll);
+        var primary = new PrimaryReader(server, others, token, logger);
+        return new ReplicationLoop(replicator, primary, server, failures, logger).RunAsync(leading);
     }
 
     private async Task TellAsync(CancellationToken leading)
@@ -115,10 +116,15 @@ internal sealed class FederationUpkeep(
         };
         string? error = server.Acl.IsPrimary
             ? ProposalError.Of(await commands.ProposeAsync(request, CommandCodec.Encode))
-            : (await others.CallAsync(FederationMethods.Apply, request with { Token = token() }, server.Acl.Primary)).Error;
+            : await SendToPrimaryAsync(request);
         if (error is null) FederationLog.Told(logger, state.MeshGateways?.Count ?? 0);
         return error;
     }
+
+    private async ValueTask<string?> SendToPrimaryAsync(FederationStateRequest request) =>
+        (await others.CallAsync(FederationMethods.Apply, request with { Token = token() }, server.Acl.Primary)).Error is { } error
+            ? ReplicationError.FromRpc("failed to update the primary datacenter", "operator:write", error).Message
+            : null;
 
     private async Task PruneAsync(CancellationToken leading)
     {
@@ -144,14 +150,5 @@ internal sealed class FederationUpkeep(
     private async Task WaitAsync(TimeSpan time, CancellationToken leading) =>
         await Task.Delay(time, server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <summary>Rows of the catalog that have not changed have the same bytes.</summary>
-    private static bool IsSame(FederationState? told, FederationState now) =>
-        told is not null && BytesOf(told).AsSpan().SequenceEqual(BytesOf(now));
-
-    private static byte[] BytesOf(FederationState state)
-    {
-        var output = new ArrayBufferWriter<byte>();
-        FederationStateCodec.Write(new MsgPackWriter(output), new FederationState { MeshGateways = state.MeshGateways });
-        return output.WrittenSpan.ToArray();
-    }
+    private static bool IsSame(FederationState? told, FederationState now) => told is not null && FederationGateways.AreSame(told, now);
 }

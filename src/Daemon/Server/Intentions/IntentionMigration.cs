@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
@@ -82,23 +83,27 @@ internal sealed class IntentionMigration(
         return await FinishAsync() is { } unfinished ? (false, unfinished) : (true, null);
     }
 
-    /// <summary>Whatever the primary datacenter shows has to be here before the old table goes.</summary>
+    /// <summary>Drops the legacy table only after every entry that replaces a legacy intention has been replicated.</summary>
     private async ValueTask<(bool IsDone, string? Error)> FollowAsync(CancellationToken leading)
     {
-        var request = new IntentionListRequest
-        {
-            Datacenter = server.Acl.Primary,
-            Token = token(),
-            AllowStale = true,
-            Cancellation = leading,
-        };
-        RpcResult<IndexedIntentions> there = await others.CallAsync(IntentionMethods.List, request, request.Datacenter);
-        if (there.Error is { } error) return (false, error);
-        if (there.Value.DataOrigin != IndexedIntentions.FromEntries) return (false, null);
-        HashSet<string> here = new(
+        var primary = new PrimaryReader(server, others, token, logger);
+        RpcResult<IndexedIntentions> remote =
+            await primary.ReadAsync(IntentionMethods.List, new IntentionListRequest { AllowStale = true, Cancellation = leading });
+        if (remote.Error is { } error) return (false, error);
+        if (remote.Value.DataOrigin != IndexedIntentions.FromEntries) return (false, null);
+        HashSet<string> replicated = new(
             State.ConfigEntries(ConfigEntryKinds.ServiceIntentions, watches: null).Value.Select(static entry => entry.Name),
             StringComparer.OrdinalIgnoreCase);
-        if (!(there.Value.Intentions ?? []).All(intention => here.Contains(intention.DestinationName))) return (false, null);
+        if (!(remote.Value.Intentions ?? []).All(intention => replicated.Contains(intention.DestinationName))) return (false, null);
+        // The list omits the intentions that the token cannot read.
+        IEnumerable<string> destinations = State.OldIntentions(watches: null).Value.Select(static intention => intention.DestinationName);
+        foreach (string destination in destinations.Except(replicated, StringComparer.OrdinalIgnoreCase))
+        {
+            (IConfigEntry? entry, ReplicationError? unverified) =
+                await ConfigEntryLookup.FindAsync(primary, ConfigEntryKinds.ServiceIntentions, destination, leading);
+            if (entry is not null || unverified is not null) return (false, unverified?.Message);
+        }
+
         return await FinishAsync() is { } unfinished ? (false, unfinished) : (true, null);
     }
 

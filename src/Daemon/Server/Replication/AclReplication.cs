@@ -20,6 +20,9 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
     private CancellationTokenSource? _leading;
     private Task _work = Task.CompletedTask;
 
+    /// <summary>Shared with the other replicators, so that the status reports their failures too.</summary>
+    public ReplicationFailures Failures { get; } = new(acl.Server.Time);
+
     public void AddTo(MethodTable table) => table.Serve(AclReplicationMethods.Status, _ => new(RpcResult<AclReplicationStatus>.Ok(Status)));
 
     /// <summary>Empty in the primary, and on a server that does not lead.</summary>
@@ -27,7 +30,8 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
     {
         get
         {
-            lock (_gate) return _status;
+            (GoTime lastFailure, string message) = Failures.Describe();
+            lock (_gate) return _status.Running ? _status with { LastError = lastFailure, LastErrorMessage = message } : _status;
         }
     }
 
@@ -36,6 +40,7 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
     {
         AclPlace place = acl.Place;
         if (!place.IsEnabled || place.IsPrimary) return default;
+        Failures.Clear();
         string type = copiesTokens ? "tokens" : "policies";
         Change(_ => new AclReplicationStatus
         {
@@ -70,13 +75,12 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
     private Task Run<TListed, T>(ReplicatedKind<TListed, T> kind, Func<AclReplicationStatus, ulong, AclReplicationStatus> reached)
     {
         var replicator = new AclReplicator<TListed, T>(kind, acl, token, logger);
-        return new ReplicationLoop(replicator, acl.Server, index => Note(index, reached), logger).RunAsync(_leading!.Token);
-    }
-
-    private void Note(ulong? index, Func<AclReplicationStatus, ulong, AclReplicationStatus> reached)
-    {
-        GoTime now = acl.Now.RoundToSecond();
-        Change(status => index is { } known ? reached(status, known) with { LastSuccess = now } : status with { LastError = now });
+        var primary = new PrimaryReader(acl.Server, acl.Others, token, logger);
+        var loop = new ReplicationLoop(replicator, primary, acl.Server, Failures, logger)
+        {
+            Succeeded = index => Change(status => reached(status, index) with { LastSuccess = acl.Now.RoundToSecond() }),
+        };
+        return loop.RunAsync(_leading!.Token);
     }
 
     private void Change(Func<AclReplicationStatus, AclReplicationStatus> change)

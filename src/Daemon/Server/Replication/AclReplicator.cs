@@ -1,12 +1,14 @@
 using System.Diagnostics;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Server.Acl;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
 
-/// <summary>Copies one kind of objects of access control from the primary datacenter.</summary>
-/// <param name="token">The secret by which the primary is asked; empty while nothing is to be copied.</param>
+/// <summary>
+/// Replicates one kind of ACL object from the primary datacenter. The primary denies these lists to a token without <c>acl:read</c> and
+/// never filters them, so an object that is missing from a list was deleted.
+/// </summary>
+/// <param name="token">Returns the replication token. Replication does not run while it is empty.</param>
 internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind, AclContext acl, Func<string> token, ILogger logger)
     : IReplicator
 {
@@ -24,68 +26,64 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
     public bool IsWanted => token().Length > 0;
 
     /// <inheritdoc/>
-    public async ValueTask<RpcResult<ulong>> CopyAsync(ulong since, CancellationToken leading)
+    public async ValueTask<ReplicationError?> ReplicateAsync(PrimaryReader primary, CancellationToken leading)
     {
-        RpcResult<IReadOnlyList<TListed>> list = await kind.ListAsync(acl, request => Prepare(request, since, leading));
-        if (list.Error is { } unlisted) return RpcResult<ulong>.Fail($"failed to retrieve remote ACL {kind.Plural}: {unlisted}");
-        if (leading.IsCancellationRequested) return since;
-        ulong reached = list.Meta.Index;
-        if (reached < since)
-        {
-            ReplicationLog.MovedBackwards(logger, kind.Plural, since, reached);
-            since = 0;
-        }
-
+        RpcResult<IReadOnlyList<TListed>> list = await kind.WatchAsync(primary, leading);
+        if (list.Error is { } unlisted)
+            return ReplicationError.FromRpc($"failed to retrieve remote ACL {kind.Plural}", kind.Permission, unlisted);
+        if (leading.IsCancellationRequested) return null;
         long start = Stopwatch.GetTimestamp();
-        var comparison = ListComparison.Of(kind.Here(acl), list.Value.Select(kind.Describe), since);
-        if (await DeleteAsync(comparison.Deleted, leading) is { } undeleted)
-            return RpcResult<ulong>.Fail($"failed to delete local ACL {kind.Plural}: {undeleted}");
-        if (await UpdateAsync(list.Value, comparison.Changed, leading) is { } failed) return RpcResult<ulong>.Fail(failed);
+        var comparison = ListComparison.Of(kind.Here(acl), list.Value.Select(kind.Describe));
+        if (await DeleteAsync(comparison.Deleted, leading) is { } undeleted) return undeleted;
+        RpcResult<List<T>> changed = await FetchAsync(primary, list.Value, comparison.Changed, leading);
+        if (changed.Error is { } unfetched)
+            return ReplicationError.FromRpc($"failed to retrieve ACL {kind.Singular} updates", kind.Permission, unfetched);
+        if ((await DeleteAsync(comparison.Recreated, leading) ?? await StoreAsync(changed.Value, leading)) is { } error) return error;
         acl.Server.Metrics.MeasureSince($"leader.replication.acl.{kind.Singular}.apply", start);
-        ReplicationLog.Copied(logger, kind.Plural, comparison.Deleted.Count, comparison.Changed.Count, reached);
-        return reached;
+        ReplicationLog.Copied(logger, kind.Plural, comparison.Deleted.Count, comparison.Changed.Count, primary.Index);
+        return null;
     }
 
-    private void Prepare(QueryRequest request, ulong since, CancellationToken leading)
-    {
-        request.Datacenter = acl.Place.Primary;
-        request.Token = token();
-        request.AllowStale = true;
-        request.MinQueryIndex = since;
-        request.Cancellation = leading;
-    }
-
-    private async ValueTask<string?> DeleteAsync(IReadOnlyList<string> ids, CancellationToken leading)
+    private async ValueTask<ReplicationError?> DeleteAsync(IReadOnlyList<string> ids, CancellationToken leading)
     {
         foreach (string[] batch in ids.Chunk(DeletionsMax))
         {
             if (leading.IsCancellationRequested) return null;
-            if (await kind.DeleteAsync(acl, batch) is { } error) return error;
+            if (await kind.DeleteAsync(acl, batch) is { } error)
+                return new ReplicationError($"failed to delete local ACL {kind.Plural}: {error}");
             await PauseAsync(leading);
         }
 
         return null;
     }
 
-    private async ValueTask<string?> UpdateAsync(IReadOnlyList<TListed> listed, IReadOnlyList<string> ids, CancellationToken leading)
+    /// <summary>An object that the primary omits still differs in the next round, which fetches it again.</summary>
+    private async ValueTask<RpcResult<List<T>>> FetchAsync(
+        PrimaryReader primary, IReadOnlyList<TListed> listed, IReadOnlyList<string> ids, CancellationToken leading)
     {
         var wanted = new HashSet<string>(ids, StringComparer.OrdinalIgnoreCase);
         var changed = new List<T>(wanted.Count);
         foreach (TListed[] part in listed.Where(item => wanted.Contains(kind.Describe(item).Id)).Chunk(FetchedMax))
         {
             long start = Stopwatch.GetTimestamp();
-            RpcResult<IReadOnlyList<T>> fetched = await kind.FetchAsync(acl, part, request => Prepare(request, 0, leading));
-            if (fetched.Error is { } error) return error;
+            RpcResult<IReadOnlyList<T>> fetched = await kind.FetchAsync(primary, part, leading);
+            if (fetched.Error is { } error) return RpcResult<List<T>>.Fail(error);
             acl.Server.Metrics.MeasureSince($"leader.replication.acl.{kind.Singular}.fetch", start);
             changed.AddRange(fetched.Value);
         }
 
-        if (kind.Aside(acl, changed) is { Count: > 0 } aside && await kind.StoreAsync(acl, aside) is { } unmoved)
-            return $"failed to update local ACL {kind.Plural}: {unmoved}";
-        foreach (IReadOnlyList<T> batch in Batches(changed))
+        return changed;
+    }
+
+    private async ValueTask<ReplicationError?> StoreAsync(List<T> changed, CancellationToken leading)
+    {
+        IEnumerable<IReadOnlyList<T>> batches = Batches(changed);
+        if (kind.Aside(acl, changed) is { Count: > 0 } aside) batches = batches.Prepend(aside);
+        foreach (IReadOnlyList<T> batch in batches)
         {
             if (leading.IsCancellationRequested) return null;
-            if (await kind.StoreAsync(acl, batch) is { } error) return $"failed to update local ACL {kind.Plural}: {error}";
+            if (await kind.StoreAsync(acl, batch) is { } error)
+                return new ReplicationError($"failed to update local ACL {kind.Plural}: {error}");
             await PauseAsync(leading);
         }
 

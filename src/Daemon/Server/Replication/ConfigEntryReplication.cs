@@ -1,10 +1,14 @@
+using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
 
-/// <summary>Copies the configuration entries of the primary datacenter while this server leads another one.</summary>
-internal sealed class ConfigEntryReplication(IServerContext server, ConfigEntryReplicator replicator, ILogger logger) : ILeaderDuty
+/// <summary>Replicates config entries while this server is the leader of a secondary datacenter.</summary>
+/// <param name="token">Returns the replication token.</param>
+internal sealed class ConfigEntryReplication(
+    IServerContext server, CommandProposer commands, DatacenterCaller others, Func<string> token, ReplicationFailures failures,
+    ILogger logger) : ILeaderDuty
 {
     private CancellationTokenSource? _leading;
     private Task _work = Task.CompletedTask;
@@ -14,7 +18,9 @@ internal sealed class ConfigEntryReplication(IServerContext server, ConfigEntryR
     {
         if (server.Acl.IsPrimary) return default;
         _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
-        _work = new ReplicationLoop(replicator, server, static _ => { }, logger).RunAsync(_leading.Token);
+        var replicator = new ConfigEntryReplicator(server, commands, logger);
+        var primary = new PrimaryReader(server, others, token, logger);
+        _work = new ReplicationLoop(replicator, primary, server, failures, logger).RunAsync(_leading.Token);
         return default;
     }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging;
@@ -8,18 +9,19 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Replication;
 
 /// <summary>
-/// Copies configuration entries from the primary datacenter. Entries may need each other, and the state takes only what fits together,
-/// so that what is refused is tried again as long as something else could be written.
+/// Replicates config entries from the primary datacenter. Entries can depend on each other, so a rejected write is retried as long as
+/// other writes succeed.
 /// </summary>
-/// <param name="list">Asks the primary.</param>
-/// <param name="token">The secret for it. What that may not read there is removed here.</param>
-internal sealed class ConfigEntryReplicator(
-    IServerContext server, CommandProposer commands,
-    Func<ConfigEntryListAllRequest, ValueTask<RpcResult<IReadOnlyList<IConfigEntry>>>> list, Func<string> token, ILogger logger)
-    : IReplicator
+internal sealed class ConfigEntryReplicator(IServerContext server, CommandProposer commands, ILogger logger) : IReplicator
 {
     /// <summary>Others want to write too.</summary>
     private static readonly TimeSpan s_betweenWrites = TimeSpan.FromMilliseconds(10);
+
+    /// <summary>The wait time while the token lacks permissions. Granting them does not wake a blocking query.</summary>
+    private static readonly TimeSpan s_restrictedWait = TimeSpan.FromSeconds(30);
+
+    /// <summary>The last round found that the token cannot read every entry.</summary>
+    private bool _isRestricted;
 
     /// <inheritdoc/>
     public string Name => "config-entries";
@@ -28,35 +30,44 @@ internal sealed class ConfigEntryReplicator(
     public bool IsWanted => true;
 
     /// <inheritdoc/>
-    public async ValueTask<RpcResult<ulong>> CopyAsync(ulong since, CancellationToken leading)
+    public async ValueTask<ReplicationError?> ReplicateAsync(PrimaryReader primary, CancellationToken leading)
     {
-        var request = new ConfigEntryListAllRequest
+        var request = new ConfigEntryListAllRequest { Kinds = ConfigEntryKinds.All, AllowStale = true, Cancellation = leading };
+        if (_isRestricted) request.MaxQueryTime = s_restrictedWait;
+        RpcResult<IReadOnlyList<IConfigEntry>> listed = await primary.WatchAsync(ConfigEntryMethods.ListAll, request);
+        if (listed.Error is { } unlisted)
+            return ReplicationError.FromRpc("failed to retrieve remote config entries", "service:read", unlisted);
+        if (leading.IsCancellationRequested) return null;
+        IReadOnlyList<IConfigEntry> local = server.Store.Current.ConfigEntries(ConfigEntryKinds.All, watches: null).Value;
+        List<IConfigEntry> remote = [.. listed.Value];
+        foreach (IConfigEntry missing in local.ExceptBy(listed.Value.Select(KeyOf), KeyOf))
         {
-            Kinds = ConfigEntryKinds.All,
-            Datacenter = server.Acl.Primary,
-            Token = token(),
-            AllowStale = true,
-            MinQueryIndex = since,
-            Cancellation = leading,
-        };
-        RpcResult<IReadOnlyList<IConfigEntry>> there = await list(request);
-        if (there.Error is { } unlisted) return RpcResult<ulong>.Fail($"failed to retrieve remote config entries: {unlisted}");
-        if (leading.IsCancellationRequested) return since;
-        ulong reached = there.Meta.Index;
-        if (reached < since) ReplicationLog.MovedBackwards(logger, Name, since, reached);
+            (IConfigEntry? found, ReplicationError? error) =
+                await ConfigEntryLookup.FindAsync(primary, missing.EntryKind, missing.Name, leading);
+            if (error is not null) return error;
+            if (found is not null) remote.Add(found);
+        }
+
         long start = Stopwatch.GetTimestamp();
-        IReadOnlyList<IConfigEntry> here = server.Store.Current.ConfigEntries(ConfigEntryKinds.All, watches: null).Value;
-        List<ConfigEntryRequest> changes = Changes(here, there.Value);
-        int count = changes.Count;
-        string? refusal = await ApplyAsync(changes, leading);
+        List<ConfigEntryRequest> changes = Changes(local, remote);
+        string? rejection = await ApplyAsync(changes, leading);
         server.Metrics.MeasureSince("leader.replication.config-entries.apply", start);
-        if (refusal is not null) return RpcResult<ulong>.Fail(refusal);
-        ReplicationLog.CopiedAll(logger, Name, count, reached);
-        return reached;
+        if (rejection is not null) return new ReplicationError(rejection);
+        ReplicationLog.CopiedAll(logger, Name, changes.Count, primary.Index);
+        return await CheckPermissionsAsync(primary, leading);
+    }
+
+    private async ValueTask<ReplicationError?> CheckPermissionsAsync(PrimaryReader primary, CancellationToken leading)
+    {
+        ReplicationError? error = await ConfigEntryLookup.CheckPermissionsAsync(primary, leading);
+        // The list of this round may have been filtered with the earlier token or permissions.
+        if (_isRestricted && error is null) primary.SkipNextWait();
+        _isRestricted = error is not null;
+        return error is null ? null : error with { IsPartialSuccess = true };
     }
 
     /// <summary>What makes the entries here those of the primary: what is gone there first, then what others need.</summary>
-    internal static List<ConfigEntryRequest> Changes(IReadOnlyList<IConfigEntry> here, IReadOnlyList<IConfigEntry> there)
+    private static List<ConfigEntryRequest> Changes(IReadOnlyList<IConfigEntry> here, IReadOnlyList<IConfigEntry> there)
     {
         Dictionary<(string, string), IConfigEntry> known = here.ToDictionary(KeyOf);
         HashSet<(string, string)> kept = [.. there.Select(KeyOf)];

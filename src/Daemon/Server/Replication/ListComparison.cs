@@ -1,31 +1,32 @@
 namespace Consul.Fast.Daemon.Server.Replication;
 
-/// <summary>One object of a list that is copied: its name, and by what a change shows.</summary>
-/// <param name="Hash">Of its content.</param>
-internal readonly record struct ListedObject(string Id, ulong ModifyIndex, byte[]? Hash);
+/// <summary>One object in a replicated list.</summary>
+/// <param name="Hash">The hash of the object's content.</param>
+/// <param name="Secret">A token's secret ID, which the hash does not cover; empty for other objects and for redacted tokens.</param>
+internal readonly record struct ListedObject(string Id, byte[]? Hash, string Secret = "");
 
-/// <summary>What has to happen here so that a list is like that of the primary datacenter. Ids are in order.</summary>
-internal sealed record ListComparison(IReadOnlyList<string> Deleted, IReadOnlyList<string> Changed)
+/// <summary>The changes that make a local list match the primary datacenter's list. IDs are sorted.</summary>
+/// <param name="Changed">The objects to fetch and store.</param>
+/// <param name="Recreated">The changed tokens that have a new secret. Storing such a token would leave the old secret valid.</param>
+internal sealed record ListComparison(IReadOnlyList<string> Deleted, IReadOnlyList<string> Changed, IReadOnlyList<string> Recreated)
 {
-    /// <param name="since">
-    /// What has not changed since this index of the primary has been copied before. 0 compares the content of everything.
-    /// </param>
-    public static ListComparison Of(IEnumerable<ListedObject> here, IEnumerable<ListedObject> there, ulong since)
+    /// <summary>Compares content and ignores indexes, because a snapshot restore changes objects without raising their indexes.</summary>
+    public static ListComparison Of(IEnumerable<ListedObject> local, IEnumerable<ListedObject> remote)
     {
-        // What the old system left without an id is not copied.
-        Dictionary<string, ListedObject> missing = here.Where(static item => item.Id.Length > 0)
+        // Legacy tokens without an accessor ID are not replicated.
+        Dictionary<string, ListedObject> unmatched = local.Where(static item => item.Id.Length > 0)
             .ToDictionary(static item => item.Id, StringComparer.OrdinalIgnoreCase);
-        var changed = new List<string>();
-        foreach (ListedObject item in there)
+        List<string> changed = [], recreated = [];
+        foreach (ListedObject item in remote.Where(static item => item.Id.Length > 0))
         {
-            if (item.Id.Length == 0) continue;
-            if (!missing.Remove(item.Id, out ListedObject copy) || (item.ModifyIndex > since && !IsSame(copy.Hash, item.Hash)))
-                changed.Add(item.Id);
+            bool exists = unmatched.Remove(item.Id, out ListedObject replica);
+            bool hasNewSecret = exists && item.Secret.Length > 0 && item.Secret != replica.Secret;
+            if (hasNewSecret) recreated.Add(item.Id);
+            if (!exists || hasNewSecret || !replica.Hash.AsSpan().SequenceEqual(item.Hash)) changed.Add(item.Id);
         }
 
         changed.Sort(StringComparer.Ordinal);
-        return new ListComparison([.. missing.Keys.Order(StringComparer.Ordinal)], changed);
+        recreated.Sort(StringComparer.Ordinal);
+        return new ListComparison([.. unmatched.Keys.Order(StringComparer.Ordinal)], changed, recreated);
     }
-
-    private static bool IsSame(byte[]? left, byte[]? right) => left.AsSpan().SequenceEqual(right);
 }

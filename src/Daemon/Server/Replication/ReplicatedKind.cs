@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Server.Acl;
 
 namespace Consul.Fast.Daemon.Server.Replication;
@@ -14,17 +13,19 @@ internal abstract class ReplicatedKind<TListed, T>
     /// <summary><c>policies</c></summary>
     public abstract string Plural { get; }
 
+    /// <summary>The permission that replication needs in the primary datacenter.</summary>
+    public virtual string Permission => "acl:read";
+
     public abstract ListedObject Describe(TListed listed);
 
     public abstract IEnumerable<ListedObject> Here(AclContext acl);
 
-    /// <summary>Asks the primary for the list.</summary>
-    /// <param name="request">Prepares the request: datacenter, token, what to wait for.</param>
-    public abstract ValueTask<RpcResult<IReadOnlyList<TListed>>> ListAsync(AclContext acl, Action<QueryRequest> request);
+    /// <summary>Waits for the primary datacenter's next list.</summary>
+    public abstract ValueTask<RpcResult<IReadOnlyList<TListed>>> WatchAsync(PrimaryReader primary, CancellationToken cancellation);
 
-    /// <summary>Gets some of what was listed as a whole.</summary>
+    /// <summary>Fetches the complete objects for part of a list.</summary>
     public abstract ValueTask<RpcResult<IReadOnlyList<T>>> FetchAsync(
-        AclContext acl, IReadOnlyList<TListed> listed, Action<QueryRequest> request);
+        PrimaryReader primary, IReadOnlyList<TListed> listed, CancellationToken cancellation);
 
     /// <summary>About how many bytes it takes in the log.</summary>
     public abstract int SizeOf(T item);

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Server.Acl;
@@ -12,26 +13,20 @@ internal sealed class ReplicatedPolicies : ReplicatedKind<PolicyStub, AclPolicy>
 
     public override string Plural => "policies";
 
-    public override ListedObject Describe(PolicyStub listed) => new(listed.Id, listed.ModifyIndex, listed.Hash);
+    public override ListedObject Describe(PolicyStub listed) => new(listed.Id, listed.Hash);
 
     public override IEnumerable<ListedObject> Here(AclContext acl) =>
-        acl.State.AclPolicies(null).Value.Select(static policy => new ListedObject(policy.Id, policy.ModifyIndex, policy.Hash));
+        acl.State.AclPolicies(null).Value.Select(static policy => new ListedObject(policy.Id, policy.Hash));
 
-    public override ValueTask<RpcResult<IReadOnlyList<PolicyStub>>> ListAsync(AclContext acl, Action<QueryRequest> request)
-    {
-        var list = new PolicyListRequest();
-        request(list);
-        return acl.Others.CallAsync(AclPolicyMethods.List, list, list.Datacenter);
-    }
+    public override ValueTask<RpcResult<IReadOnlyList<PolicyStub>>> WatchAsync(PrimaryReader primary, CancellationToken cancellation) =>
+        primary.WatchAsync(AclPolicyMethods.List, new PolicyListRequest { AllowStale = true, Cancellation = cancellation });
 
-    public override async ValueTask<RpcResult<IReadOnlyList<AclPolicy>>> FetchAsync(
-        AclContext acl, IReadOnlyList<PolicyStub> listed, Action<QueryRequest> request)
+    public override ValueTask<RpcResult<IReadOnlyList<AclPolicy>>> FetchAsync(
+        PrimaryReader primary, IReadOnlyList<PolicyStub> listed, CancellationToken cancellation)
     {
-        var batch = new PolicyBatchGetRequest { PolicyIds = [.. listed.Select(static policy => policy.Id)] };
-        request(batch);
-        RpcResult<IReadOnlyList<AclPolicy>> fetched = await acl.Others.CallAsync(AclPolicyMethods.BatchRead, batch, batch.Datacenter);
-        return fetched.Error is { } error
-            ? RpcResult<IReadOnlyList<AclPolicy>>.Fail($"failed to retrieve ACL policy updates: {error}") : fetched;
+        string[] ids = [.. listed.Select(static policy => policy.Id)];
+        return primary.ReadAsync(
+            AclPolicyMethods.BatchRead, new PolicyBatchGetRequest { PolicyIds = ids, AllowStale = true, Cancellation = cancellation });
     }
 
     public override int SizeOf(AclPolicy item) =>
@@ -43,7 +38,8 @@ internal sealed class ReplicatedPolicies : ReplicatedKind<PolicyStub, AclPolicy>
         .. from policy in changed
            let holder = acl.State.AclPolicyByName(policy.Name, null).Value
            where holder is not null && holder.Id != policy.Id
-           select holder with { Name = holder.Id },
+           let renamed = holder with { Name = holder.Id }
+           select renamed with { Hash = AclHash.Of(renamed) },
     ];
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclPolicy> items) =>
@@ -60,19 +56,16 @@ internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
 
     public override string Plural => "roles";
 
-    public override ListedObject Describe(AclRole listed) => new(listed.Id, listed.ModifyIndex, listed.Hash);
+    public override ListedObject Describe(AclRole listed) => new(listed.Id, listed.Hash);
 
     public override IEnumerable<ListedObject> Here(AclContext acl) => acl.State.AclRoles(null).Value.Select(Describe);
 
-    public override ValueTask<RpcResult<IReadOnlyList<AclRole>>> ListAsync(AclContext acl, Action<QueryRequest> request)
-    {
-        var list = new RoleListRequest();
-        request(list);
-        return acl.Others.CallAsync(AclRoleMethods.List, list, list.Datacenter);
-    }
+    public override ValueTask<RpcResult<IReadOnlyList<AclRole>>> WatchAsync(PrimaryReader primary, CancellationToken cancellation) =>
+        primary.WatchAsync(AclRoleMethods.List, new RoleListRequest { AllowStale = true, Cancellation = cancellation });
 
     public override ValueTask<RpcResult<IReadOnlyList<AclRole>>> FetchAsync(
-        AclContext acl, IReadOnlyList<AclRole> listed, Action<QueryRequest> request) => new(RpcResult<IReadOnlyList<AclRole>>.Ok(listed));
+        PrimaryReader primary, IReadOnlyList<AclRole> listed, CancellationToken cancellation) =>
+        new(RpcResult<IReadOnlyList<AclRole>>.Ok(listed));
 
     public override int SizeOf(AclRole item) => 60 + item.Id.Length + item.Name.Length + item.Description.Length
         + AclSizes.Of(item.Policies) + AclSizes.Of(item.ServiceIdentities, item.NodeIdentities);
@@ -82,7 +75,8 @@ internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
         .. from role in changed
            let holder = acl.State.AclRoleByName(role.Name, null).Value
            where holder is not null && holder.Id != role.Id
-           select holder with { Name = holder.Id },
+           let renamed = holder with { Name = holder.Id }
+           select renamed with { Hash = AclHash.Of(renamed) },
     ];
 
     public override ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<AclRole> items) =>
@@ -99,28 +93,28 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
 
     public override string Plural => "tokens";
 
-    public override ListedObject Describe(TokenStub listed) => new(listed.AccessorId, listed.ModifyIndex, listed.Hash);
+    /// <summary>The primary datacenter redacts secrets for a token that has only <c>acl:read</c>.</summary>
+    public override string Permission => "acl:write";
+
+    public override ListedObject Describe(TokenStub listed) =>
+        new(listed.AccessorId, listed.Hash, listed.SecretId == AclRights.Hidden ? "" : listed.SecretId);
 
     public override IEnumerable<ListedObject> Here(AclContext acl) => acl.State.AclTokens(null).Value.Where(static token => !token.Local)
-        .Select(static token => new ListedObject(token.AccessorId, token.ModifyIndex, token.Hash));
+        .Select(static token => new ListedObject(token.AccessorId, token.Hash, token.SecretId));
 
-    public override ValueTask<RpcResult<IReadOnlyList<TokenStub>>> ListAsync(AclContext acl, Action<QueryRequest> request)
-    {
-        var list = new TokenListRequest { IncludeGlobal = true };
-        request(list);
-        return acl.Others.CallAsync(AclTokenMethods.List, list, list.Datacenter);
-    }
+    public override ValueTask<RpcResult<IReadOnlyList<TokenStub>>> WatchAsync(PrimaryReader primary, CancellationToken cancellation) =>
+        primary.WatchAsync(
+            AclTokenMethods.List, new TokenListRequest { IncludeGlobal = true, AllowStale = true, Cancellation = cancellation });
 
     public override async ValueTask<RpcResult<IReadOnlyList<AclToken>>> FetchAsync(
-        AclContext acl, IReadOnlyList<TokenStub> listed, Action<QueryRequest> request)
+        PrimaryReader primary, IReadOnlyList<TokenStub> listed, CancellationToken cancellation)
     {
-        var batch = new TokenBatchGetRequest { AccessorIds = [.. listed.Select(static token => token.AccessorId)] };
-        request(batch);
-        RpcResult<TokenBatchResponse> fetched = await acl.Others.CallAsync(AclTokenMethods.BatchRead, batch, batch.Datacenter);
-        if (fetched.Error is { } error) return RpcResult<IReadOnlyList<AclToken>>.Fail($"failed to retrieve ACL token updates: {error}");
-        return fetched.Value.Redacted
-            ? RpcResult<IReadOnlyList<AclToken>>.Fail(
-                "failed to retrieve unredacted tokens - replication token in use does not grant acl:write")
+        string[] ids = [.. listed.Select(static token => token.AccessorId)];
+        RpcResult<TokenBatchResponse> fetched = await primary.ReadAsync(
+            AclTokenMethods.BatchRead, new TokenBatchGetRequest { AccessorIds = ids, AllowStale = true, Cancellation = cancellation });
+        if (fetched.Error is { } error) return RpcResult<IReadOnlyList<AclToken>>.Fail(error);
+        return fetched.Value.Redacted || fetched.Value.Removed
+            ? RpcResult<IReadOnlyList<AclToken>>.Fail($"{AccessErrors.PermissionDenied}: failed to retrieve unredacted tokens")
             : RpcResult<IReadOnlyList<AclToken>>.Ok(fetched.Value.Tokens ?? []);
     }
 

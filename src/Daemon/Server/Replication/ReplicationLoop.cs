@@ -2,38 +2,39 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
 
-/// <summary>Copies one kind of objects from the primary datacenter.</summary>
+/// <summary>Replicates one kind of object from the primary datacenter.</summary>
 internal interface IReplicator
 {
     /// <summary>For logs and metrics: <c>acl-policies</c>.</summary>
     string Name { get; }
 
-    /// <summary>False while it is not to copy anything.</summary>
+    /// <summary>False while replication must not run.</summary>
     bool IsWanted { get; }
 
-    /// <summary>Waits until the primary is beyond an index, and makes the state here like the state there.</summary>
-    /// <param name="since">Where the last round ended; 0 to compare everything at once.</param>
-    /// <returns>The index of the primary that is reached, or why it is not.</returns>
-    ValueTask<RpcResult<ulong>> CopyAsync(ulong since, CancellationToken leading);
+    /// <summary>Runs one round: waits for a change in the primary datacenter, and makes the local state match.</summary>
+    /// <returns>Null on success.</returns>
+    ValueTask<ReplicationError?> ReplicateAsync(PrimaryReader primary, CancellationToken leading);
 }
 
 /// <summary>
-/// Runs the rounds of a replicator while this server leads: one a second at most, after a few at once. After a failure everything is
-/// compared again, after a pause that grows.
+/// Runs the rounds of a replicator while this server is the leader: at most one per second after an initial burst, and with exponential
+/// backoff after a failure.
 /// </summary>
-/// <param name="ended">Gets the index of the primary after each round, or null for one that failed.</param>
-internal sealed class ReplicationLoop(IReplicator replicator, IServerContext server, Action<ulong?> ended, ILogger logger)
+internal sealed class ReplicationLoop(
+    IReplicator replicator, PrimaryReader primary, IServerContext server, ReplicationFailures failures, ILogger logger)
 {
     private const int Burst = 5;
     private static readonly TimeSpan s_step = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan s_pauseMax = TimeSpan.FromSeconds(64);
+    private static readonly TimeSpan s_backoffMax = TimeSpan.FromSeconds(64);
+
+    /// <summary>Receives the primary datacenter's index after each successful round.</summary>
+    public Action<ulong>? Succeeded { get; init; }
 
     /// <summary>Runs until it is cancelled.</summary>
     public async Task RunAsync(CancellationToken leading)
     {
         var pace = new RateLimiter(1 / s_step.TotalSeconds, Burst, server.Time);
-        TimeSpan pause = s_step;
-        ulong reached = 0;
+        TimeSpan backoff = s_step;
         while (!leading.IsCancellationRequested)
         {
             if (!replicator.IsWanted || !pace.TryTake())
@@ -42,25 +43,35 @@ internal sealed class ReplicationLoop(IReplicator replicator, IServerContext ser
                 continue;
             }
 
-            RpcResult<ulong> round = await replicator.CopyAsync(reached, leading);
+            ReplicationError? error = await replicator.ReplicateAsync(primary, leading);
             if (leading.IsCancellationRequested) return;
-            server.Metrics.SetGauge($"leader.replication.{replicator.Name}.status", round.Error is null ? 1 : 0);
-            if (round.Error is { } error)
+            Report(error);
+            if (error is null or { IsPartialSuccess: true })
             {
-                ended(null);
-                ReplicationLog.Failed(logger, replicator.Name, error);
-                reached = 0;
-                // Whether there is a way now costs nobody anything, and at the start there is none yet.
-                bool isLost = error.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal);
-                pause = isLost ? s_step : pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
-                await WaitAsync(pause, leading);
+                backoff = s_step;
                 continue;
             }
 
-            (reached, pause) = (round.Value, s_step);
-            ended(reached);
-            server.Metrics.SetGauge($"leader.replication.{replicator.Name}.index", reached);
+            primary.SkipNextWait();
+            // Don't back off on "No path to datacenter": the check is local, and the error is expected at startup.
+            bool hasNoRoute = error.Message.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal);
+            backoff = hasNoRoute ? s_step : backoff * 2 < s_backoffMax ? backoff * 2 : s_backoffMax;
+            await WaitAsync(backoff, leading);
         }
+    }
+
+    private void Report(ReplicationError? error)
+    {
+        failures.Record(replicator.Name, error);
+        server.Metrics.SetGauge($"leader.replication.{replicator.Name}.status", error is null ? 1 : 0);
+        if (error is not null)
+        {
+            ReplicationLog.Failed(logger, replicator.Name, error.Message);
+            return;
+        }
+
+        Succeeded?.Invoke(primary.Index);
+        server.Metrics.SetGauge($"leader.replication.{replicator.Name}.index", primary.Index);
     }
 
     private async Task WaitAsync(TimeSpan time, CancellationToken leading) =>

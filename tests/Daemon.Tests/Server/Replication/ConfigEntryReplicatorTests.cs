@@ -1,5 +1,9 @@
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Daemon.Tests.Server.Forwarding;
+using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -13,27 +17,44 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
 
     private readonly List<IConfigEntry> _there = [];
     private TestServer _server = null!;
+    private TestPort _primary = null!;
+    private string? _listError;
 
-    public async Task InitializeAsync() => _server = await TestServer.StartAsync(datacenter: "dc2");
+    /// <summary>An entry that the primary has but leaves out of its list.</summary>
+    private IConfigEntry? _unlisted;
 
-    public async Task DisposeAsync() => await _server.DisposeAsync();
+    public async Task InitializeAsync()
+    {
+        _server = await TestServer.StartAsync(datacenter: "dc2", place: new AclPlace(isEnabled: false, "dc2", "dc1", static () => false));
+        _primary = TestPort.Open(new MethodTable()
+            .Serve(ConfigEntryMethods.ListAll, _ => new(_listError is null
+                ? RpcResult<IReadOnlyList<IConfigEntry>>.Ok([.. _there], new QueryMeta(7, 0, KnownLeader: true))
+                : RpcResult<IReadOnlyList<IConfigEntry>>.Fail(_listError)))
+            .Serve(ConfigEntryMethods.Get, request => new(RpcResult<IConfigEntry?>.Ok(request.Name == _unlisted?.Name ? _unlisted : null))));
+        _server.Datacenters.Add("dc1", "n1", _primary.Address);
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _server.DisposeAsync();
+        await _primary.DisposeAsync();
+    }
 
     [Fact]
     public async Task Entries_become_those_of_the_primary()
     {
-        await _server.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"own"}""");
+        await StoreAsync(s_ownOnly);
         // The primary lists by kind and name: routers before the defaults that they need.
         _there.AddRange([s_router, s_defaults]);
-        RpcResult<ulong> copied = await Replicator().CopyAsync(0, default);
-        Assert.Equal((null, 7UL), (copied.Error, copied.Value));
+        Assert.Null(await ReplicateAsync());
         Assert.Equal(["service-defaults/web", "service-router/web"], Names());
 
         ulong written = _server.Raft.LastIndex;
-        Assert.Null((await Replicator().CopyAsync(7, default)).Error);
+        Assert.Null(await ReplicateAsync());
         Assert.Equal(written, _server.Raft.LastIndex);
 
         _there.Clear();
-        Assert.Null((await Replicator().CopyAsync(7, default)).Error);
+        Assert.Null(await ReplicateAsync());
         Assert.Empty(Names());
     }
 
@@ -41,45 +62,33 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     public async Task What_is_refused_keeps_nothing_else_away_and_is_said()
     {
         _there.AddRange([s_router, s_ownOnly]);
-        RpcResult<ulong> copied = await Replicator().CopyAsync(0, default);
-        Assert.StartsWith("Failed to apply config entry upsert: ", copied.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Failed to apply config entry upsert: ", (await ReplicateAsync())?.Message, StringComparison.Ordinal);
         Assert.Equal(["service-defaults/own"], Names());
     }
 
     [Fact]
     public async Task Failure_of_the_primary_changes_nothing()
     {
-        await _server.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"own"}""");
-        var replicator = new ConfigEntryReplicator(
-            _server, _server.Commands, static _ => new(RpcResult<IReadOnlyList<IConfigEntry>>.Fail("no path")), static () => "", NullLogger.Instance);
-        Assert.Equal("failed to retrieve remote config entries: no path", (await replicator.CopyAsync(0, default)).Error);
+        await StoreAsync(s_ownOnly);
+        _listError = "no path";
+        Assert.Equal("failed to retrieve remote config entries: rpc error making call: no path", (await ReplicateAsync())?.Message);
         Assert.Equal(["service-defaults/own"], Names());
     }
 
     [Fact]
-    public async Task Entries_of_the_configuration_are_written_once()
+    public async Task Entry_that_is_missing_from_the_list_but_exists_is_not_deleted()
     {
-        await _server.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"web","Protocol":"grpc"}""");
-        var bootstrap = new ConfigEntryBootstrap(_server, _server.Commands) { Entries = [s_defaults, s_ownOnly] };
-        Assert.Null(await bootstrap.StartAsync(default));
-        Assert.Equal(["service-defaults/own", "service-defaults/web"], Names());
-        Assert.Equal("grpc", ((ServiceConfigEntry)_server.Store.Current.ConfigEntry("service-defaults", "web", watches: null).Value!).Protocol);
-        ulong written = _server.Raft.LastIndex;
-        Assert.Null(await bootstrap.StartAsync(default));
-        Assert.Equal(written, _server.Raft.LastIndex);
-        bootstrap.Entries = [new ServiceSplitterConfigEntry { Name = "tcp" }];
-        Assert.StartsWith(
-            "Failed to apply configuration entry \"service-splitter\" / \"tcp\": ", await bootstrap.StartAsync(default), StringComparison.Ordinal);
+        await StoreAsync(s_ownOnly);
+        _unlisted = s_ownOnly;
+        Assert.Null(await ReplicateAsync());
+        Assert.Equal(["service-defaults/own"], Names());
     }
 
-    private ConfigEntryReplicator Replicator() => new(
-        _server, _server.Commands,
-        request =>
-        {
-            Assert.Equal("secret", request.Token);
-            return new(RpcResult<IReadOnlyList<IConfigEntry>>.Ok([.. _there], new QueryMeta(7, 0, KnownLeader: true)));
-        },
-        static () => "secret", NullLogger.Instance);
+    private ValueTask<ReplicationError?> ReplicateAsync() => new ConfigEntryReplicator(_server, _server.Commands, NullLogger.Instance)
+        .ReplicateAsync(new PrimaryReader(_server, _server.OtherDatacenters, static () => "", NullLogger.Instance), default);
+
+    private async Task StoreAsync(IConfigEntry entry) => Assert.Null(ProposalError.Of(
+        await _server.Commands.ProposeAsync(new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry }, CommandCodec.Encode)));
 
     private IEnumerable<string> Names() => _server.Store.Current.ConfigEntries(ConfigEntryKinds.All, watches: null).Value
         .Select(static entry => $"{entry.EntryKind}/{entry.Name}").Order(StringComparer.Ordinal);
