@@ -77,19 +77,21 @@ internal sealed class AgentCache(
         CacheDemand demand = DemandOf(request);
         CacheKey key = type.KeyOf(request, datacenter);
         TimeSpan limit = request.MaxQueryTime > TimeSpan.Zero ? request.MaxQueryTime : DefaultWait;
-        TimeSpan deadline = Now + (limit > LongestWait ? LongestWait : limit);
+        if (limit > LongestWait) limit = LongestWait;
+        TimeSpan start = Now;
         ulong? known = null;
         while (true)
         {
             KeptReply<TRequest, TReply> entry;
             Task<KeptReply<TRequest, TReply>.FetchEnd> fetched;
-            TimeSpan left = deadline - Now;
+            TimeSpan left;
             lock (Gate)
             {
                 entry = Open(key, type, request);
                 // Another fetch may have ended in between.
                 if (entry.Satisfies(demand, Now)) return new CacheAnswer<TReply>(entry.Reply, IsHit: false, default);
                 known ??= entry.Index;
+                left = start + IndexRollback.LimitWait(limit, demand.MinIndex, entry.Index, entry.RolledBackFrom) - Now;
                 if (left <= TimeSpan.Zero || request.Cancellation.IsCancellationRequested) return OutOfTime(entry, limit);
                 fetched = entry.FetchAsync(Now);
             }

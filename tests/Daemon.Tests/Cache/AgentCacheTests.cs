@@ -65,6 +65,20 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
+    public async Task Request_that_missed_a_restore_returns_early()
+    {
+        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        (await _catalog.NextAsync()).Answer(50, "web");
+        await first.WaitAsync(Patience);
+        (await _catalog.NextAsync()).Answer(20, "old");
+        await _catalog.NextAsync();
+        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> late = GetAsync(Request(index: 50)), current = GetAsync(Request(index: 20));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(20UL, (await late.WaitAsync(Patience)).Result.Meta.Index);
+        Assert.False(current.IsCompleted);
+    }
+
+    [Fact]
     public async Task Wait_without_a_change_ends_with_the_last_answer()
     {
         Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());

@@ -2,6 +2,7 @@ using System.Threading.Channels;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Cache;
@@ -84,9 +85,51 @@ public sealed class ServiceViewTests : IDisposable
         Assert.Null(view.State);
         Task<RpcResult<ServiceState>> late = AskAsync(index: 50);
         second.View.Replace(20, []);
+        _feed.ReplyAsLeader(20);
         // A restored state has a smaller index, and is news all the same.
         Assert.Equal(20UL, (await waiting.WaitAsync(s_patience)).Value.Index);
         Assert.Equal(20UL, (await late.WaitAsync(s_patience)).Value.Index);
+    }
+
+    [Fact]
+    public async Task Lagging_server_does_not_move_the_index_backwards()
+    {
+        Task<RpcResult<ServiceState>> waiting = await LoadedAsync(50);
+        (await _feed.NextAsync()).End(FeedEnd.Moved);
+        ServiceView view = (await _feed.NextAsync()).View;
+        view.Replace(20, []);
+        Assert.Equal(50UL, view.State!.Index);
+        _feed.FailAsLeader(RpcErrors.NoLeader);
+        _feed.ReplyAsLeader(51);
+        Assert.Equal(51UL, (await waiting.WaitAsync(s_patience)).Value.Index);
+        view.Replace(30, []);
+        Assert.Equal(51UL, view.State.Index);
+        view.Replace(52, []);
+        Assert.Equal(52UL, view.State.Index);
+    }
+
+    [Fact]
+    public async Task Restore_during_a_reconnect_reaches_waiting_and_later_requests()
+    {
+        Task<RpcResult<ServiceState>> waiting = await LoadedAsync(50);
+        (await _feed.NextAsync()).End(FeedEnd.Lost("gone"));
+        (await _feed.NextAsync()).View.Replace(20, []);
+        _feed.ReplyAsLeader(20);
+        Assert.Equal(20UL, (await waiting.WaitAsync(s_patience)).Value.Index);
+        Task<RpcResult<ServiceState>> late = AskAsync(index: 50), current = AskAsync(index: 20);
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.Equal(20UL, (await late.WaitAsync(s_patience)).Value.Index);
+        Assert.False(current.IsCompleted);
+    }
+
+    [Fact]
+    public async Task Reset_view_accepts_an_older_state_while_there_is_no_leader()
+    {
+        Task<RpcResult<ServiceState>> waiting = await LoadedAsync(50);
+        (await _feed.NextAsync()).End(new FeedEnd(FeedEndKind.Reset, "reset"));
+        (await _feed.NextAsync()).View.Replace(20, []);
+        _feed.FailAsLeader(RpcErrors.NoLeader);
+        Assert.Equal(20UL, (await waiting.WaitAsync(s_patience)).Value.Index);
     }
 
     [Fact]
@@ -179,6 +222,8 @@ public sealed class ServiceViewTests : IDisposable
     private sealed class ScriptedFeed : IViewFeed
     {
         private readonly Channel<Subscription> _begun = Channel.CreateUnbounded<Subscription>();
+        private readonly Channel<RpcResult<IReadOnlyList<CheckServiceNode>>> _leaderReplies =
+            Channel.CreateUnbounded<RpcResult<IReadOnlyList<CheckServiceNode>>>();
 
         /// <summary>Subscriptions that the test has not taken.</summary>
         public int Waiting => _begun.Reader.Count;
@@ -186,6 +231,14 @@ public sealed class ServiceViewTests : IDisposable
         public Task<Subscription> NextAsync() => _begun.Reader.ReadAsync().AsTask().WaitAsync(s_patience);
 
         public void Return(Subscription subscription) => _begun.Writer.TryWrite(subscription);
+
+        public void ReplyAsLeader(ulong index) =>
+            _leaderReplies.Writer.TryWrite(RpcResult<IReadOnlyList<CheckServiceNode>>.Ok([], new QueryMeta(index, 0, KnownLeader: true)));
+
+        public void FailAsLeader(string error) => _leaderReplies.Writer.TryWrite(RpcResult<IReadOnlyList<CheckServiceNode>>.Fail(error));
+
+        public ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation) =>
+            _leaderReplies.Reader.ReadAsync(CancellationToken.None);
 
         public async Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation)
         {

@@ -65,8 +65,9 @@ public sealed class SubscriptionFeedTests : IDisposable
         Assert.Equal(recorded[0][^1], Convert.ToHexStringLower(again));
         await server.SendAsync(FrameConnection.Headers, FrameConnection.EndHeaders, next, recorded[1][^1]);
         await server.SendAsync(FrameConnection.Data, 0, next, "000000000408021001");
+        // The new subscription starts at a lower index, so the view shows the leader's result.
         state = (await waiting.WaitAsync(s_patience)).Value;
-        Assert.Equal((2UL, 0), (state.Index, state.Instances.Count));
+        Assert.Equal((77UL, 0), (state.Index, state.Instances.Count));
     }
 
     [Fact]

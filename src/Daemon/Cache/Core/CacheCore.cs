@@ -91,7 +91,9 @@ internal sealed class CacheCore(CacheLimits limits)
         if (value is not null)
         {
             entry.Value = value;
-            entry.Index = Math.Max(index, 1);
+            ulong next = Math.Max(index, 1);
+            if (next < entry.Index) entry.RolledBackFrom = Math.Max(entry.RolledBackFrom, entry.Index);
+            entry.Index = next;
             SetBytes(entry, bytes);
         }
 

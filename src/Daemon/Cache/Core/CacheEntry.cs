@@ -18,6 +18,9 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
     /// <summary>Of <see cref="Value"/>.</summary>
     public ulong Index { get; internal set; }
 
+    /// <summary>The highest index that was replaced by a lower one; 0 if the index never moved backwards.</summary>
+    public ulong RolledBackFrom { get; internal set; }
+
     public FetchPhase Phase { get; internal set; }
 
     /// <summary>It is in the cache no more, so that nothing is fetched for it.</summary>

@@ -1,3 +1,5 @@
+using Consul.Fast.Storage.Records;
+
 namespace Consul.Fast.Daemon.Cache.Views;
 
 /// <summary>Where the views learn what changes. Thread safe.</summary>
@@ -5,6 +7,9 @@ internal interface IViewFeed
 {
     /// <summary>Keeps a view up to date until something ends that. Does not throw.</summary>
     Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation);
+
+    /// <summary>Reads a view's instances from the leader, without blocking. Does not throw.</summary>
+    ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation);
 }
 
 /// <summary>Why a view is not kept up to date any more.</summary>

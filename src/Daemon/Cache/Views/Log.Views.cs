@@ -11,6 +11,11 @@ internal static partial class ViewLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
+        Message = "server is behind this agent's view and the leader cannot be read; keeping the newer result: err={Error} key={Key}")]
+    public static partial void LeaderReadFailed(ILogger logger, string error, string key);
+
+    [LoggerMessage(
+        Level = LogLevel.Warning,
         Message = "Server ended an unused streaming connection; without streaming health is followed by blocking queries: server={Server}")]
     public static partial void NotOffered(ILogger logger, string server);
 }

@@ -27,12 +27,19 @@ internal sealed class QueryFeed(RpcServices services) : IViewFeed
             if (found.Error is { } error) return FeedEnd.Of(error);
             // A server answers a cancelled wait at once, and without an error.
             if (cancellation.IsCancellationRequested) break;
-            // An unchanged index is the end of a wait. A smaller one comes from a restored state.
-            if (found.Meta.Index != index || index == 0) view.Replace(found.Meta.Index, found.Value);
+            // A snapshot restore can change the instances without changing the index.
+            view.Replace(found.Meta.Index, found.Value);
             index = found.Meta.Index;
         }
         while (!IsOver());
         return FeedEnd.Moved;
+    }
+
+    public ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation)
+    {
+        ServiceSpecificRequest request = RequestFor(key, index: 0, cancellation);
+        request.AllowStale = false;
+        return services.CallAsync(HealthMethods.ServiceNodes, request);
     }
 
     private static ServiceSpecificRequest RequestFor(in ViewKey key, ulong index, CancellationToken cancellation) => new()

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Cache.Views.Core;
+using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Storage.Records;
 
@@ -36,6 +37,16 @@ internal sealed class ServiceView
 
     /// <summary>Of the last state that anybody saw.</summary>
     private ulong _shownIndex;
+
+    /// <summary>The highest shown index that was replaced by a lower one; 0 if the index never moved backwards.</summary>
+    private ulong _rolledBackFrom;
+
+    /// <summary>The feed's last state that <see cref="Publish"/> has handled.</summary>
+    private ServiceState? _received;
+
+    /// <summary>The feed's state while it is older than the shown state and the leader has not been read for it.</summary>
+    private ServiceState? _withheld;
+    private bool _isReadingLeader;
 
     public ServiceView(ServiceViews views, in ViewKey key)
     {
@@ -83,7 +94,7 @@ internal sealed class ServiceView
     /// <summary>Waits for a state after an index, and gives the last one when the time is over.</summary>
     public async ValueTask<RpcResult<ServiceState>> WaitAsync(ulong index, TimeSpan limit, CancellationToken cancellation)
     {
-        TimeSpan deadline = _views.Now + limit;
+        TimeSpan start = _views.Now;
         ulong known = Volatile.Read(ref _shownIndex);
         Interlocked.Increment(ref _waiting);
         try
@@ -91,15 +102,16 @@ internal sealed class ServiceView
             while (true)
             {
                 Task<string?> news;
+                TimeSpan left;
                 lock (_gate)
                 {
                     // An index that went back is news too: the servers have another state, restored from a snapshot.
                     if (_state is { } state && (state.Index > index || state.Index < known)) return state;
+                    left = start + IndexRollback.LimitWait(limit, index, _shownIndex, _state is null ? 0 : _rolledBackFrom) - _views.Now;
                     news = _news.Task;
                     _wanted.TrySetResult();
                 }
 
-                TimeSpan left = deadline - _views.Now;
                 if (left > TimeSpan.Zero)
                 {
                     await ((Task)news.WaitAsync(left, _views.Time, cancellation)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -195,7 +207,7 @@ internal sealed class ServiceView
             if (end.Kind is FeedEndKind.Reset or FeedEndKind.Refused)
             {
                 _events.Reset();
-                _state = null;
+                _state = _received = _withheld = null;
             }
 
             _wanted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -218,9 +230,62 @@ internal sealed class ServiceView
     {
         _failures = 0;
         _lostAt = null;
-        if (ReferenceEquals(_state, _events.State)) return;
-        _state = _events.State;
-        Volatile.Write(ref _shownIndex, _state?.Index ?? 0);
+        if (_events.State is not { } next || ReferenceEquals(_received, next)) return;
+        _received = next;
+        if (next.Index >= _shownIndex)
+        {
+            Show(next);
+            return;
+        }
+
+        _withheld = next;
+        if (_isReadingLeader) return;
+        _isReadingLeader = true;
+        _ = Task.Run(ResolveWithheldAsync);
+    }
+
+    /// <summary>
+    /// A lower index comes from a lagging server or from a snapshot restore. The leader's result is correct in both cases, so the view
+    /// shows that result instead. The index therefore moves backwards only if the leader's index did.
+    /// </summary>
+    private async Task ResolveWithheldAsync()
+    {
+        int failures = 0;
+        while (NextWithheld() is { } withheld)
+        {
+            RpcResult<IReadOnlyList<CheckServiceNode>> found = await _views.Feed.ReadFromLeaderAsync(Key, _stopping);
+            lock (_gate)
+            {
+                // A reset or a newer state makes the result obsolete.
+                if (!ReferenceEquals(_withheld, withheld)) continue;
+                if (found.Error is null) Show(ServiceState.Create(found.Meta.Index, found.Value));
+                // After a reset there is no newer state to keep, and an older result is better than none.
+                else if (_state is null) Show(withheld);
+                if (_withheld is null || _stopping.IsCancellationRequested) continue;
+            }
+
+            ViewLog.LeaderReadFailed(_views.Logger, found.Error!, Key.Service);
+            TimeSpan backoff = Pause(++failures, Random.Shared.NextDouble());
+            await Task.Delay(backoff, _views.Time, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>Returns the state to resolve next, or null to end <see cref="ResolveWithheldAsync"/>.</summary>
+    private ServiceState? NextWithheld()
+    {
+        lock (_gate)
+        {
+            _isReadingLeader = _withheld is not null && !_stopping.IsCancellationRequested;
+            return _isReadingLeader ? _withheld : null;
+        }
+    }
+
+    /// <summary>Makes a state visible to requests. The caller holds the lock.</summary>
+    private void Show(ServiceState state)
+    {
+        if (state.Index < _shownIndex) _rolledBackFrom = Math.Max(_rolledBackFrom, _shownIndex);
+        (_state, _withheld) = (state, null);
+        Volatile.Write(ref _shownIndex, state.Index);
         Tell(null);
     }
 

@@ -39,7 +39,7 @@ internal sealed class ServiceEvents
     public void Replace(ulong index, IReadOnlyList<CheckServiceNode> instances)
     {
         _snapshot = null;
-        State = new ServiceState(index, [.. instances.OrderBy(InstanceKey.Of)]);
+        State = ServiceState.Create(index, instances);
     }
 
     /// <summary>Takes the next event. The state is another object after a change.</summary>

@@ -13,6 +13,10 @@ internal sealed class ServiceState(ulong index, CheckServiceNode[] instances)
 
     public IReadOnlyList<CheckServiceNode> Instances => instances;
 
+    /// <summary>Creates a state from instances in any order.</summary>
+    public static ServiceState Create(ulong index, IReadOnlyList<CheckServiceNode> instances) =>
+        new(index, [.. instances.OrderBy(InstanceKey.Of)]);
+
     /// <summary>The next state.</summary>
     /// <param name="changes">Each instance once, in order. Null for one that is gone.</param>
     public ServiceState With(ulong next, IReadOnlyCollection<KeyValuePair<InstanceKey, CheckServiceNode?>> changes)

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Consul.Fast.Daemon.Streaming;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views.Subscriptions;
 
@@ -35,6 +36,9 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
             return FeedEnd.Lost(new GrpcStatus(GrpcCode.Unavailable, ServerStreams.Route.Describe(exception)).ToString());
         }
     }
+
+    public ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation) =>
+        queries.ReadFromLeaderAsync(key, cancellation);
 
     private static FeedEnd EndOf(in GrpcStatus status) => status.Code switch
     {
