@@ -79,7 +79,11 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             if (before is { } last && outcome.IsSame?.Invoke(last.Value, outcome.Value) == true)
                 minimum = Math.Max(minimum, outcome.Index);
             before = outcome;
-            if (Math.Max(outcome.Index, 1) > minimum) return Result(outcome);
+            ulong index = Math.Max(outcome.Index, 1);
+            if (index > minimum) return Result(outcome);
+            // Only a caller that is ahead of the result can have missed a restore, so only its query watches the restore marker.
+            if (index < request.MinQueryIndex)
+                limit = IndexRollback.LimitWait(limit, request.MinQueryIndex, index, state.LastRestoreIndex(watches));
             TimeSpan left = limit - server.Time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero) return Result(outcome);
             WakeReason reason = await server.Store.Watches.WaitAsync(watches, state.Version, left, request.Cancellation);

@@ -1,6 +1,8 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Net;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
 
@@ -72,7 +74,7 @@ internal sealed class SnapshotService(
 
         using (read)
         {
-            // The next restore would abort the barrier of this one.
+            // The next restore would abort the restore marker of this one.
             await _restoring.WaitAsync(request.Cancellation);
             try
             {
@@ -120,8 +122,7 @@ internal sealed class SnapshotService(
             skipped = server.Store.Skipped;
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
             // Whether the caller still waits or not, what is restored has to be settled.
-            ProposalResult barrier = await server.Consensus.BarrierAsync(CancellationToken.None);
-            if (barrier.Error is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
+            if (await RecordRestoreAsync() is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
         }
         finally
         {
@@ -131,5 +132,19 @@ internal sealed class SnapshotService(
         return await retakeLeadership(cancellation) is { } fault
             ? RpcResult<IReadOnlyList<string>>.Fail(fault)
             : RpcResult<IReadOnlyList<string>>.Ok(skipped);
+    }
+
+    /// <summary>
+    /// Commits the marker by which every server recognizes indexes from before the restore (see <see cref="IndexRollback"/>). The commit
+    /// also proves that a quorum has the restored state.
+    /// </summary>
+    private async ValueTask<string?> RecordRestoreAsync()
+    {
+        var marker = new SystemMetadataRequest
+        {
+            Op = SystemMetadataRequest.Upsert,
+            Entry = new SystemMetadataEntry(SystemMetadataEntry.LastRestore, ""),
+        };
+        return ProposalError.Of(await new CommandProposer(server.Consensus).ProposeAsync(marker));
     }
 }

@@ -82,6 +82,8 @@ public sealed class StateComparison
 
         private void Add<T>(SnapshotTable<T> table, ByteMapEntry<T> row, DifferenceKind kind, IReadOnlyList<string> fields)
         {
+            // The restore marker records only when something was written.
+            if (result._ignoreIndexes && row.Value is SystemMetadataEntry { Key: SystemMetadataEntry.LastRestore }) return;
             string name = table.Name(row.Key, row.Value);
             result.Add(new StateDifference(name.Length == 0 ? table.Noun.One : $"{table.Noun.One} {GoText.Quote(name)}", kind, fields));
         }

@@ -13,4 +13,7 @@ public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateI
 
     /// <summary>The key of the cluster's id.</summary>
     public const string ClusterId = "cluster-id";
+
+    /// <summary>The key that the leader writes after a snapshot restore. Only the entry's index matters.</summary>
+    public const string LastRestore = "last-restore";
 }

@@ -70,6 +70,37 @@ public sealed class SnapshotTests : IAsyncLifetime
         Assert.Equal(200, (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Status);
     }
 
+    [Theory]
+    [InlineData("/v1/kv/watched?")]
+    [InlineData("/v1/kv/?recurse&stale&")]
+    [InlineData("/v1/health/service/web?")]
+    public async Task Blocking_query_that_missed_a_restore_returns_early(string target)
+    {
+        await ChangeAsync(1);
+        byte[] archive = await SaveAsync();
+        Reply saved = await _server.GetAsync(target);
+        await ChangeAsync(2);
+        ulong discarded = (await _server.GetAsync(target)).Index;
+        await _server.PutAsync("/v1/snapshot", archive);
+
+        Reply restored = await _server.GetAsync($"{target}index={discarded}&wait=10m").WaitAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal((saved.Index, saved.Body), (restored.Index, restored.Body));
+
+        // Indexes that are not from the discarded history block as usual.
+        foreach (ulong index in new[] { restored.Index, _server.Raft.LastIndex + 1 })
+        {
+            long start = TimeProvider.System.GetTimestamp();
+            await _server.GetAsync($"{target}index={index}&wait=1s");
+            Assert.True(TimeProvider.System.GetElapsedTime(start) > TimeSpan.FromMilliseconds(900));
+        }
+
+        async Task ChangeAsync(int value)
+        {
+            await _server.PutAsync("/v1/kv/watched", $"{value}");
+            await _server.PutAsync("/v1/catalog/register", $$$"""{"Node":"n2","Address":"10.0.0.2","Service":{"Service":"web","Port":{{{value}}}}}""");
+        }
+    }
+
     [Fact]
     public async Task Damaged_archives_change_nothing()
     {
