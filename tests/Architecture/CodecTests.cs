@@ -32,6 +32,7 @@ public sealed class CodecTests
         ["src/Storage/ConfigEntries/ConfigEntryRequestCodec.cs"] = "finds the kind of an entry among its fields",
         ["src/Storage/State/ChunkCodec.cs"] = "an envelope around parts of commands",
         ["src/Storage/State/NewerRecords.cs"] = "keeps records that nobody here knows",
+        ["src/Storage/State/Downgrade/UnknownFields.cs"] = "finds the fields that no declaration has",
         ["src/Storage/State/SnapshotReader.cs"] = "the head of a snapshot",
         ["src/Storage/State/SnapshotWriter.cs"] = "the same",
         ["src/Storage/State/SnapshotTables.cs"] = "the two fields of an index",

@@ -4,6 +4,7 @@ using Consul.Fast.Net;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State.Downgrade;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
@@ -113,13 +114,13 @@ internal sealed class SnapshotService(
 
     private async ValueTask<RpcResult<IReadOnlyList<string>>> InstallAsync(ReadSnapshot read, CancellationToken cancellation)
     {
-        IReadOnlyList<string> skipped;
+        await using var state = new DowngradedState(read.State);
         _replacing = true;
         try
         {
-            if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(read.State) ?? read.State, cancellation) is { } error)
+            if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(state) ?? state, cancellation) is { } error)
                 return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
-            skipped = server.Store.Skipped;
+            foreach (string warning in state.Warnings) SnapshotLog.Downgraded(logger, warning);
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
             // Whether the caller still waits or not, what is restored has to be settled.
             if (await RecordRestoreAsync() is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
@@ -131,7 +132,7 @@ internal sealed class SnapshotService(
 
         return await retakeLeadership(cancellation) is { } fault
             ? RpcResult<IReadOnlyList<string>>.Fail(fault)
-            : RpcResult<IReadOnlyList<string>>.Ok(skipped);
+            : RpcResult<IReadOnlyList<string>>.Ok(state.Warnings);
     }
 
     /// <summary>

@@ -1,6 +1,7 @@
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.State.Downgrade;
 using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.Inspection;
@@ -10,17 +11,22 @@ public sealed class ScratchState
 {
     private readonly RestoredState _restored;
 
-    private ScratchState(RestoredState restored) => _restored = restored;
+    private ScratchState(RestoredState restored, IReadOnlyList<string> warnings) => (_restored, Warnings) = (restored, warnings);
 
-    /// <summary>What a restore leaves out, a sentence for each kind.</summary>
-    public IReadOnlyList<string> Skipped => _restored.Skipped;
+    /// <inheritdoc cref="DowngradedState.Warnings"/>
+    public IReadOnlyList<string> Warnings { get; }
 
     internal StateTables Tables => _restored.Tables;
 
     internal IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> Chunks => _restored.Chunks;
 
     /// <exception cref="InvalidDataException">The stream cannot be restored; the message says why and where.</exception>
-    public static ScratchState Restore(Stream state) => new(SnapshotReader.Read(state));
+    public static ScratchState Restore(Stream state)
+    {
+        using var downgraded = new DowngradedState(state);
+        RestoredState restored = SnapshotReader.Read(downgraded);
+        return new ScratchState(restored, downgraded.Warnings);
+    }
 
     /// <summary>The number of records by type, without types that have none.</summary>
     public IReadOnlyList<KeyValuePair<string, int>> Count()

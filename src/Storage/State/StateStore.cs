@@ -30,9 +30,6 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
 
     public WatchHub Watches { get; } = watches;
 
-    /// <summary>What the last restore left out because this server does not know it, a sentence for each kind.</summary>
-    public IReadOnlyList<string> Skipped { get; private set; } = [];
-
     /// <summary>Remaining lock-delay of a key on this server, zero for none. Local, from this server's clock.</summary>
     public TimeSpan KvLockDelay(ReadOnlySpan<byte> key) => _lockDelays.Remaining(key);
 
@@ -65,8 +62,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         long start = Stopwatch.GetTimestamp();
         RestoredState restored = SnapshotReader.Read(state, _current.Tables);
         Replace(restored.Tables, restored.Chunks);
-        Skipped = restored.Skipped;
-        foreach (string skipped in Skipped) StorageLog.SkippedRecords(_logger, skipped);
+        foreach (string skipped in restored.Skipped) StorageLog.SkippedRecords(_logger, skipped);
         metrics?.SetGauge("raft.fsm.lastRestoreDuration", Stopwatch.GetElapsedTime(start).TotalMilliseconds);
     }
 

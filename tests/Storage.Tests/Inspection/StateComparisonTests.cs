@@ -90,7 +90,7 @@ public sealed class StateComparisonTests : IDisposable
     {
         using ReadSnapshot snapshot = await SavedState.OpenAsync(RecordedCluster.SnapshotFile, Path.GetTempPath());
         ScratchState state = ScratchState.Restore(snapshot.State);
-        Assert.Empty(state.Skipped);
+        Assert.Empty(state.Warnings);
         Assert.Empty(state.FindFaults(snapshot.Meta.Index));
         Assert.Contains(new("nodes", 6), state.Count());
     }

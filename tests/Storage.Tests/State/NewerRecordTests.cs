@@ -1,6 +1,7 @@
 using System.Buffers;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Inspection;
 
 namespace Consul.Fast.Storage.Tests.State;
 
@@ -14,7 +15,7 @@ public sealed class NewerRecordTests : IDisposable
     [Fact]
     public void Parts_of_features_that_are_not_here_are_left_out_and_counted()
     {
-        Restore(
+        IReadOnlyList<string> warnings = Restore(
             (32, static w => w.WriteMapHeader(0)), (33, static w => w.WriteMapHeader(0)), (35, static w => w.WriteMapHeader(0)),
             (0, static w => Registration(w, "remote", "cluster-02")), (0, static w => Registration(w, "local", "")));
         Assert.Equal(
@@ -22,17 +23,16 @@ public sealed class NewerRecordTests : IDisposable
                 "skipped 2 virtual addresses of mesh services", "skipped 1 cluster peerings: not supported",
                 "skipped 1 instances imported from peers",
             ],
-            _bed.Store.Skipped);
+            warnings);
         Assert.Null(_bed.State.FindNode("remote"));
         Assert.NotNull(_bed.State.FindNode("local"));
-        _bed.Store.Restore(new MemoryStream(_bed.Snapshot()));
-        Assert.Empty(_bed.Store.Skipped);
+        Assert.Empty(ScratchState.Restore(new MemoryStream(_bed.Snapshot())).Warnings);
     }
 
     [Fact]
     public void What_a_record_asks_for_beyond_what_is_here_is_told()
     {
-        Restore(
+        IReadOnlyList<string> warnings = Restore(
             (22, static w => w.WriteBytes(Bytes(inner =>
             {
                 inner.WriteString("api-gateway");
@@ -57,8 +57,9 @@ public sealed class NewerRecordTests : IDisposable
             [
                 "skipped config entry api-gateway/x{0}: kind not supported",
                 "token 11111111-0000-0000-0000-000000000001: templated policy builtin/dns not supported, its rights are missing",
+                "tokens: dropped unsupported fields: TemplatedPolicies",
             ],
-            _bed.Store.Skipped);
+            warnings);
         Assert.Equal([CommandType.AclTokenSet], StateStreamText.Of(_bed.Snapshot()).Select(static r => r.Type).Where(static t => t is not
             (CommandType.Index or CommandType.ChunkingState)));
     }
@@ -104,7 +105,7 @@ public sealed class NewerRecordTests : IDisposable
         writer.WriteString(peer);
     }
 
-    private void Restore(params (byte Type, Action<MsgPackWriter> Write)[] records)
+    private IReadOnlyList<string> Restore(params (byte Type, Action<MsgPackWriter> Write)[] records)
     {
         var output = new ArrayBufferWriter<byte>();
         new MsgPackWriter(output).WriteMapHeader(0);
@@ -115,5 +116,6 @@ public sealed class NewerRecordTests : IDisposable
         }
 
         _bed.Store.Restore(new MemoryStream(output.WrittenSpan.ToArray()));
+        return ScratchState.Restore(new MemoryStream(output.WrittenSpan.ToArray())).Warnings;
     }
 }

@@ -60,13 +60,14 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
             output.WriteLine();
         }
 
-        string[] faults = [.. state.Skipped, .. state.FindFaults(meta.Index)];
-        foreach (string fault in faults.Take(ShownFaults)) output.WriteLine($"Warning: {fault}");
-        if (faults.Length > ShownFaults) output.WriteLine($"Warning: {faults.Length - ShownFaults} more of the kind");
-        output.WriteLine(faults.Length == 0
+        IReadOnlyList<string> faults = state.FindFaults(meta.Index);
+        foreach (string warning in state.Warnings.Concat(faults.Take(ShownFaults))) output.WriteLine($"Warning: {warning}");
+        if (faults.Count > ShownFaults) output.WriteLine($"Warning: {faults.Count - ShownFaults} more of the kind");
+        bool isClean = state.Warnings.Count + faults.Count == 0;
+        output.WriteLine(isClean
             ? "The snapshot is whole and can be restored"
             : "The snapshot can be restored, but not everything will be as it was");
-        return faults.Length == 0 ? ExitCode.Success : ExitCode.Findings;
+        return isClean ? ExitCode.Success : ExitCode.Findings;
     }
 
     private static string Text<T>(T number)

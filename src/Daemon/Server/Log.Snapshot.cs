@@ -1,0 +1,10 @@
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server;
+
+/// <summary>Log messages about snapshots of newer Consul versions. Ids 5595 to 5599.</summary>
+internal static partial class SnapshotLog
+{
+    [LoggerMessage(5595, LogLevel.Warning, "restored a snapshot of a newer version in part: {Warning}")]
+    public static partial void Downgraded(ILogger logger, string warning);
+}

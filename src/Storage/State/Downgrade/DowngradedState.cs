@@ -1,0 +1,57 @@
+using System.Buffers;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Snapshots;
+
+namespace Consul.Fast.Storage.State.Downgrade;
+
+/// <summary>
+/// A state stream without the records and fields that Consul 1.10 does not know. Records that need no change pass through byte for byte.
+/// </summary>
+/// <remarks>
+/// The leader reads a user's snapshot through this stream before Raft stores it, so every follower receives the converted records and
+/// restores the same state, whichever version it runs. The state machine must not convert records itself: a snapshot that another
+/// version's leader sends would then give different states on different servers.
+/// </remarks>
+/// <param name="state">The original stream. The caller disposes it.</param>
+public sealed class DowngradedState(Stream state) : ForwardStream
+{
+    /// <summary>Records are converted in batches of about this size.</summary>
+    private const int BatchBytes = 64 * 1024;
+
+    private readonly RecordStream _records = new(state);
+    private readonly RecordDowngrade _downgrade = new();
+    private readonly ArrayBufferWriter<byte> _batch = new();
+    private int _consumed;
+
+    /// <summary>Describes everything that was dropped or changed. Complete once the stream has been read to its end.</summary>
+    public IReadOnlyList<string> Warnings => _downgrade.Warnings;
+
+    /// <exception cref="InvalidDataException">The original stream is damaged; the message says where.</exception>
+    public override int Read(Span<byte> buffer)
+    {
+        if (_consumed == _batch.WrittenCount) ConvertNextBatch();
+        int count = Math.Min(buffer.Length, _batch.WrittenCount - _consumed);
+        _batch.WrittenSpan.Slice(_consumed, count).CopyTo(buffer);
+        _consumed += count;
+        return count;
+    }
+
+    public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
+
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) => new(Read(buffer.Span));
+
+    private void ConvertNextBatch()
+    {
+        _batch.ResetWrittenCount();
+        _consumed = 0;
+        bool isHeader = _records.Position == 0;
+        if (isHeader) _batch.Write(_records.ReadObject());
+        while (_batch.WrittenCount < BatchBytes && _records.TryReadByte(out byte type))
+        {
+            ReadOnlySpan<byte> record = _downgrade.Apply((CommandType)type, _records.ReadObject());
+            if (record.IsEmpty) continue;
+            _batch.Write([type]);
+            _batch.Write(record);
+        }
+    }
+}

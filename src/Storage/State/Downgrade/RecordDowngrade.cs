@@ -1,0 +1,141 @@
+using System.Buffers;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Text;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Storage.State.Downgrade;
+
+/// <summary>Converts snapshot records of newer Consul versions to records that Consul 1.10 restores without a change of meaning.</summary>
+internal sealed class RecordDowngrade
+{
+    /// <summary>Has every field of a KV entry, so that checking an entry does not need to decode it.</summary>
+    private static readonly byte[] s_emptyKvEntry =
+        Encode(new ArrayBufferWriter<byte>(), new DirEntry { Key = [] }, DirEntryCodec.Write).ToArray();
+
+    private readonly NewerRecords _newer = new();
+    private readonly DowngradeReport _report = new();
+    private readonly ArrayBufferWriter<byte> _scratch = new();
+
+    /// <summary>Describes everything that was dropped or changed so far.</summary>
+    public IReadOnlyList<string> Warnings => [.. _newer.Skipped, .. _report.Lines];
+
+    /// <summary>Returns a malformed or unrecognized record unchanged, so that <see cref="SnapshotReader"/> rejects it.</summary>
+    /// <returns>The record to restore, valid until the next call; empty to leave the record out.</returns>
+    public ReadOnlySpan<byte> Apply(CommandType type, ReadOnlySpan<byte> record) => _newer.Skips(type, record) ? default : type switch
+    {
+        CommandType.Kvs or CommandType.Tombstone => UnknownFields.Find(record, s_emptyKvEntry).Any
+            ? Convert(record, "keys", DirEntryCodec.Read, DirEntryCodec.Write) : record,
+        CommandType.Register => Convert(record, "registrations", RegisterRequestCodec.Read, RegisterRequestCodec.Write, Restrict),
+        CommandType.PreparedQuery => Convert(record, "prepared queries", PreparedQueryCodec.Read, PreparedQueryCodec.Write, Restrict),
+        CommandType.Intention => Convert(record, "legacy intentions", IntentionCodec.Read, IntentionCodec.Write, Restrict),
+        CommandType.ConfigEntry => ConvertConfigEntry(record),
+        CommandType.CoordinateBatch => Convert(
+            record, "coordinates", static (ref MsgPackReader reader) => MsgPackCollections.ReadList(ref reader, CoordinateCodec.Read) ?? [],
+            static (writer, batch) => MsgPackCollections.WriteList(writer, batch, CoordinateCodec.Write)),
+        CommandType.Session => Convert(record, "sessions", SessionCodec.Read, SessionCodec.Write),
+        CommandType.SystemMetadata => Convert(record, "system metadata", SystemMetadataEntryCodec.Read, SystemMetadataEntryCodec.Write),
+        CommandType.AclLegacy => Convert(record, "legacy tokens", LegacyAclCodec.Read, LegacyAclCodec.Write),
+        CommandType.AclTokenSet => Convert(record, "tokens", AclTokenCodec.Read, AclTokenCodec.Write),
+        CommandType.AclPolicySet => Convert(record, "policies", AclPolicyCodec.Read, AclPolicyCodec.Write),
+        CommandType.AclRoleSet => Convert(record, "roles", AclRoleCodec.Read, AclRoleCodec.Write),
+        CommandType.AclBindingRuleSet => Convert(record, "binding rules", AclBindingRuleCodec.Read, AclBindingRuleCodec.Write),
+        CommandType.AclAuthMethodSet => Convert(record, "auth methods", AclAuthMethodCodec.Read, AclAuthMethodCodec.Write),
+        CommandType.Autopilot =>
+            Convert(record, "autopilot configuration", AutopilotConfigurationCodec.Read, AutopilotConfigurationCodec.Write),
+        CommandType.ConnectCa => Convert(record, "CA roots", CARootCodec.Read, CARootCodec.Write),
+        CommandType.ConnectCaProviderState =>
+            Convert(record, "CA provider states", CAConsulProviderStateCodec.Read, CAConsulProviderStateCodec.Write),
+        CommandType.ConnectCaConfig => Convert(record, "CA configuration", CAConfigurationCodec.Read, CAConfigurationCodec.Write),
+        CommandType.FederationState =>
+            Convert(record, "federation states", FederationStateRequestCodec.Read, FederationStateRequestCodec.Write),
+        CommandType.Index or CommandType.AclBootstrap or CommandType.ChunkingState => record,
+        _ => _newer.TrySkip(type) is null ? default : record,
+    };
+
+    /// <param name="kind">The kind of record, in the plural.</param>
+    /// <param name="restrict">Rewrites a record that has unknown fields, or returns null to leave the record out.</param>
+    private ReadOnlySpan<byte> Convert<T>(
+        ReadOnlySpan<byte> record, string kind, MsgPackCollections.ItemReader<T> read, MsgPackCollections.ItemWriter<T> write,
+        Func<T, UnknownFields, T?>? restrict = null)
+        where T : class
+    {
+        var reader = new MsgPackReader(record);
+        T value = read(ref reader);
+        if (reader.Failed) return record;
+        var unknown = UnknownFields.Find(record, Encode(_scratch, value, write));
+        if (!unknown.Any) return record;
+        _report.AddFields(kind, unknown.AllNames);
+        return (restrict is null ? value : restrict(value, unknown)) is { } kept ? Encode(_scratch, kept, write) : default;
+    }
+
+    private ReadOnlySpan<byte> ConvertConfigEntry(ReadOnlySpan<byte> record)
+    {
+        var reader = new MsgPackReader(record);
+        if (ConfigEntryRequestCodec.Read(ref reader) is not { } request) return record;
+        var unknown = UnknownFields.Find(UnwrapEntry(record), UnwrapEntry(Encode(_scratch, request, ConfigEntryRequestCodec.Write)));
+        if (!unknown.Any) return record;
+        return new ConfigEntryDowngrade(request.Entry, unknown, _report).Apply() is { } kept
+            ? Encode(_scratch, request with { Entry = kept }, ConfigEntryRequestCodec.Write) : default;
+    }
+
+    /// <summary>Without its peer, an upstream would connect to the local service of the same name.</summary>
+    private RegisterRequest? Restrict(RegisterRequest request, UnknownFields unknown)
+    {
+        if (unknown.AllNames.Contains("PeerName"))
+        {
+            _report.AddChange("registrations", "removed services and checks that were imported from peers", ["PeerName"]);
+            return null;
+        }
+
+        if (request.Service is not { Proxy.Upstreams: { } upstreams } service) return request;
+        var kept = new List<ProxyUpstream>();
+        for (int i = 0; i < upstreams.Count; i++)
+        {
+            string[] remote = [.. unknown["Service"]["Proxy"]["Upstreams"][i].Names.Intersect(["DestinationPeer", "DestinationPartition"])];
+            if (remote.Length == 0)
+            {
+                kept.Add(upstreams[i]);
+                continue;
+            }
+
+            string change = $"removed upstream {GoText.Quote(upstreams[i].DestinationName)}, which is not a local service";
+            _report.AddChange($"service {GoText.Quote(service.Service)}", change, remote);
+        }
+
+        return request with { Service = service with { Proxy = service.Proxy with { Upstreams = kept } } };
+    }
+
+    /// <summary>Without an unknown field of its service selector, such as a peer, the query would return other instances.</summary>
+    private PreparedQuery? Restrict(PreparedQuery query, UnknownFields unknown)
+    {
+        if (unknown["Service"].Names is not [_, ..] selectors) return query;
+        _report.AddChange($"prepared query {GoText.Quote(query.Name.Length > 0 ? query.Name : query.Id)}", "removed", selectors);
+        return null;
+    }
+
+    private Intention? Restrict(Intention intention, UnknownFields unknown)
+    {
+        bool isRemote = unknown.Names.Intersect(["SourcePeer", "SourcePartition", "DestinationPartition"]).Any();
+        _report.AddChange($"legacy intention {intention.Id}", isRemote ? "removed" : "its source is now denied", unknown.AllNames);
+        return isRemote ? null : intention with { Action = SourceIntention.Deny, Permissions = null };
+    }
+
+    /// <summary>Returns the map of the entry inside a record; see <see cref="ConfigEntryRequestCodec"/>.</summary>
+    private static ReadOnlySpan<byte> UnwrapEntry(ReadOnlySpan<byte> record)
+    {
+        var request = new MsgPackReader(new MsgPackReader(record).ReadBytesInPlace(out _));
+        request.Skip();
+        if (!UnknownFields.TryGetValue(request.ReadEncoded(), "Entry"u8, out ReadOnlySpan<byte> entry)) return default;
+        var reader = new MsgPackReader(entry);
+        return reader.Peek() == MsgPackKind.Map ? entry : reader.ReadBytesInPlace(out _);
+    }
+
+    private static ReadOnlySpan<byte> Encode<T>(ArrayBufferWriter<byte> output, T value, MsgPackCollections.ItemWriter<T> write)
+    {
+        output.ResetWrittenCount();
+        write(new MsgPackWriter(output), value);
+        return output.WrittenSpan;
+    }
+}

@@ -1,0 +1,228 @@
+using System.Buffers;
+using System.Text.Json;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.State.Downgrade;
+
+namespace Consul.Fast.Storage.Tests.State;
+
+/// <summary>Records of newer Consul versions, written as JSON here, never allow more after a restore than they did before.</summary>
+public sealed class DowngradeTests : IDisposable
+{
+    private const string Jwt = """ "JWT":{"Providers":[{"Name":"okta"}]} """;
+
+    private readonly StateTestBed _bed = new();
+
+    public void Dispose() => _bed.Dispose();
+
+    [Theory]
+    [InlineData("""{"Name":"web","Peer":"p","Action":"allow"},{"Name":"*","Action":"deny"}""", "*=deny")]
+    [InlineData("""{"Name":"web","Peer":"p","Action":"deny"},{"Name":"web","Peer":"","Action":"allow"}""", "web=allow")]
+    [InlineData("""{"Name":"*","Peer":"p","Action":"allow"}""", null)]
+    [InlineData("""{"Name":"web","Partition":"default","Action":"allow"}""", "web=allow")]
+    [InlineData("""{"Name":"web","Action":"allow"},{"Name":"web","Future":1,"Action":"allow"},{"Name":"*","Action":"allow"}""", "web=deny *=allow")]
+    public void Sources_that_are_not_plain_local_services_allow_nothing(string sources, string? expected)
+    {
+        Restore(Entry("service-intentions", $""" "Sources":[{sources}] """));
+        Assert.Equal(expected, DescribeIntentions());
+    }
+
+    [Theory]
+    [InlineData("""{"Action":"allow","HTTP":{"Header":[{"Name":"x","Contains":"a"}]}}""", "deny")]
+    [InlineData("""{"Action":"allow","HTTP":{"Header":[{"Name":"x","Contains":"a"}]}},{"Action":"allow","HTTP":{"PathPrefix":"/b"}}""", "allow:/b")]
+    [InlineData("""{"Action":"allow","HTTP":{"PathPrefix":"/a"},""" + Jwt + """},{"Action":"allow","HTTP":{"PathPrefix":"/"}}""", "deny:/a,allow:/")]
+    [InlineData("""{"Action":"deny","HTTP":{"Header":[{"Name":"x","Exact":"a","IgnoreCase":true}]}}""", "deny:/")]
+    [InlineData("""{"Action":"deny","HTTP":{"PathPrefix":"/a","Header":[{"Name":"x","Contains":"a","Invert":true},{"Name":"y","Present":true}]}}""", "deny:/a+y")]
+    [InlineData("""{"Action":"deny","HTTP":{"PathPrefix":"/a","Future":true}}""", "deny:/")]
+    [InlineData("""{"Action":"allow","JWT":null,"HTTP":{"PathPrefix":"/a","Header":[{"Name":"x","Exact":"a","Contains":"","IgnoreCase":false}]}}""", "allow:/a+x")]
+    public void Allow_permissions_are_removed_and_deny_permissions_are_widened(string permissions, string expected)
+    {
+        Restore(Entry("service-intentions", $$""" "Sources":[{"Name":"web","Permissions":[{{permissions}}]},{"Name":"*","Action":"allow"}] """));
+        Assert.Equal($"web={expected} *=allow", DescribeIntentions());
+    }
+
+    [Fact]
+    public void Jwt_requirement_of_an_entry_denies_all_callers()
+    {
+        IReadOnlyList<string> warnings = Restore(Entry("service-intentions", Jwt + ""","Hash":7,"Sources":[{"Name":"web","Action":"allow"}] """));
+        Assert.Equal("web=deny *=deny", DescribeIntentions());
+        Assert.Equal(
+            [
+                "service-intentions config entries: dropped unsupported fields: JWT",
+                "config entry service-intentions/db: all callers are now denied (unsupported: JWT)",
+            ],
+            warnings);
+    }
+
+    [Fact]
+    public void Redirect_to_a_peer_resolves_to_no_local_instance()
+    {
+        Restore(Entry("service-resolver", """ "Redirect":{"Service":"other","Peer":"p"} """));
+        ServiceResolverConfigEntry resolver = Restored<ServiceResolverConfigEntry>("service-resolver");
+        Assert.Null(resolver.Redirect);
+        Assert.Equal((resolver.DefaultSubset, "Service.ID == \"\""), resolver.Subsets!.Select(static s => (s.Key, s.Value.Filter)).Single());
+    }
+
+    [Fact]
+    public void Failover_targets_are_not_replaced_by_the_wildcard()
+    {
+        Restore(Entry("service-resolver", """
+            "Subsets":{"a":{},"b":{}},"Failover":{"a":{"Targets":[{"Peer":"p"}]},"b":{"Datacenters":["dc2"]},"*":{"Datacenters":["dc3"]}}
+            """));
+        Assert.Equal("b", Assert.Single(Restored<ServiceResolverConfigEntry>("service-resolver").Failover!).Key);
+    }
+
+    [Fact]
+    public void Upstreams_and_queries_for_peers_are_removed()
+    {
+        Restore(
+            Entry("service-defaults", """ "UpstreamConfig":{"Overrides":[{"Name":"a","Peer":"p"},{"Name":"b"}]} """),
+            Record(CommandType.Register, """
+                {"Node":"n","Service":{"ID":"s","Service":"s","Proxy":{"Upstreams":[{"DestinationName":"a","DestinationPeer":"p"},{"DestinationName":"b"}]}}}
+                """),
+            Record(CommandType.Register, """{"Node":"n","Service":{"ID":"imported","Service":"s","PeerName":"p"}}"""),
+            Record(CommandType.PreparedQuery, """{"ID":"11111111-0000-0000-0000-000000000001","Service":{"Service":"a","Peer":"p"}}"""),
+            Record(CommandType.PreparedQuery, """{"ID":"11111111-0000-0000-0000-000000000002","Service":{"Service":"b","Peer":""}}"""));
+        Assert.Equal("b", Assert.Single(Restored<ServiceConfigEntry>("service-defaults").UpstreamConfig!.Overrides!)!.Name);
+        Assert.Equal("b", Assert.Single(_bed.State.NodeService("n", "s")!.Proxy.Upstreams!).DestinationName);
+        Assert.Null(_bed.State.NodeService("n", "imported"));
+        Assert.Equal("b", Assert.Single(_bed.State.PreparedQueries(null).Value).Service.Service);
+    }
+
+    [Fact]
+    public void Listener_that_would_lose_its_tls_is_removed()
+    {
+        Restore(Entry("ingress-gateway", """
+            "Listeners":[{"Port":1,"Protocol":"tcp","TLS":{"Enabled":true},"Services":[{"Name":"a"}]},
+                         {"Port":2,"Protocol":"tcp","TLS":{"Enabled":false},"Services":[{"Name":"b"}]}]
+            """));
+        Assert.Equal(2, Assert.Single(Restored<IngressGatewayConfigEntry>("ingress-gateway").Listeners!).Port);
+    }
+
+    [Fact]
+    public void Each_unknown_field_that_is_set_is_named_once_per_kind()
+    {
+        IReadOnlyList<string> warnings = Restore(
+            Record(CommandType.Register, """{"Node":"a","Locality":{"Region":"x"},"PeerName":"","NodeMeta":{"Peer":"user data"}}"""),
+            Record(CommandType.Register, """{"Node":"b","Locality":{"Region":"y"},"Unset":{"A":0,"B":[],"C":null}}"""),
+            Record(CommandType.Kvs, """{"Key":"k","Future":true}"""),
+            Entry("proxy-defaults", """ "Hash":7,"AccessLogs":{"Enabled":true},"Config":{"free":{"form":1}} """, "global"),
+            Entry("service-defaults", """ "Hash":7 """));
+        Assert.Equal(
+            [
+                "keys: dropped unsupported fields: Future", "proxy-defaults config entries: dropped unsupported fields: AccessLogs",
+                "registrations: dropped unsupported fields: Locality",
+            ],
+            warnings);
+        Assert.NotNull(_bed.Get("k"));
+    }
+
+    [Fact]
+    public void Own_snapshot_passes_through_unchanged()
+    {
+        _bed.Register("n1", service: StateTestBed.Service("web"), checks: StateTestBed.Check("n1", "c"));
+        _bed.CreateSession("n1");
+        for (int i = 0; i < 300; i++) _bed.Kv("set", $"key/{i}", new string('v', 1000));
+        _bed.Kv("delete", "key/0");
+        byte[] snapshot = _bed.Snapshot();
+        (byte[] downgraded, IReadOnlyList<string> warnings) = Downgrade(snapshot);
+        Assert.Equal(snapshot, downgraded);
+        Assert.Empty(warnings);
+    }
+
+    /// <summary>Consul 1.10 cannot restore a snapshot that holds a record type that it does not know.</summary>
+    [Fact]
+    public void Skipped_records_do_not_reach_followers() => Assert.Equal([0x80], Downgrade([0x80, 32, 0x80, 35, 0x80]).State);
+
+    private static (byte[] State, IReadOnlyList<string> Warnings) Downgrade(byte[] state)
+    {
+        using var downgraded = new DowngradedState(new MemoryStream(state));
+        using var output = new MemoryStream();
+        downgraded.CopyTo(output);
+        return (output.ToArray(), downgraded.Warnings);
+    }
+
+    private IReadOnlyList<string> Restore(params byte[][] records)
+    {
+        (byte[] state, IReadOnlyList<string> warnings) = Downgrade([0x80, .. records.SelectMany(static record => record)]);
+        // Nothing that another server could interpret differently remains.
+        Assert.Empty(Downgrade(state).Warnings);
+        _bed.Store.Restore(new MemoryStream(state));
+        return warnings;
+    }
+
+    /// <summary>Returns the restored entry, which must be one that the API accepts.</summary>
+    private T Restored<T>(string kind)
+    {
+        IConfigEntry entry = _bed.State.ConfigEntry(kind, "db", watches: null).Value!;
+        Assert.Null(ConfigEntryRules.Check(ConfigEntryRules.Normalize(entry)));
+        return Assert.IsType<T>(entry);
+    }
+
+    private string? DescribeIntentions()
+    {
+        if (_bed.State.ConfigEntry("service-intentions", "db", watches: null).Value is null) return null;
+        return string.Join(' ', Restored<ServiceIntentionsConfigEntry>("service-intentions").Sources!.Select(static source =>
+            $"{source.Name}={source.Action}{string.Join(',', (source.Permissions ?? []).Select(Describe))}"));
+
+        static string Describe(IntentionPermission rule) =>
+            $"{rule.Action}:{rule.Http!.PathPrefix}{string.Concat((rule.Http.Header ?? []).Select(static header => "+" + header.Name))}";
+    }
+
+    private static byte[] Record(CommandType type, string json) => [(byte)type, .. Pack(json)];
+
+    private static byte[] Entry(string kind, string fields, string name = "db")
+    {
+        byte[] entry = Pack($$"""{"Kind":"{{kind}}","Name":"{{name}}",{{fields}}}""");
+        if (kind == ConfigEntryKinds.ProxyDefaults) entry = Wrap(entry);
+        return [(byte)CommandType.ConfigEntry, .. Wrap([.. Pack($"\"{kind}\""), 0x81, .. Pack("\"Entry\""), .. entry])];
+    }
+
+    private static byte[] Wrap(byte[] content)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        new MsgPackWriter(output).WriteBytes(content);
+        return output.WrittenSpan.ToArray();
+    }
+
+    private static byte[] Pack(string json)
+    {
+        var output = new ArrayBufferWriter<byte>();
+        using var document = JsonDocument.Parse(json);
+        Write(new MsgPackWriter(output), document.RootElement);
+        return output.WrittenSpan.ToArray();
+    }
+
+    private static void Write(MsgPackWriter writer, JsonElement value)
+    {
+        switch (value.ValueKind)
+        {
+            case JsonValueKind.Object:
+                writer.WriteMapHeader(value.EnumerateObject().Count());
+                foreach (JsonProperty property in value.EnumerateObject())
+                {
+                    writer.WriteString(property.Name);
+                    Write(writer, property.Value);
+                }
+
+                break;
+            case JsonValueKind.Array:
+                writer.WriteArrayHeader(value.GetArrayLength());
+                foreach (JsonElement item in value.EnumerateArray()) Write(writer, item);
+                break;
+            case JsonValueKind.String:
+                writer.WriteString(value.GetString()!);
+                break;
+            case JsonValueKind.Number:
+                writer.WriteInt64(value.GetInt64());
+                break;
+            case JsonValueKind.Null:
+                writer.WriteNil();
+                break;
+            default:
+                writer.WriteBool(value.GetBoolean());
+                break;
+        }
+    }
+}
