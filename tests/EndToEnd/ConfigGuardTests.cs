@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
@@ -30,6 +31,25 @@ public sealed class ConfigGuardTests
         await Until.True(() => agent.Output.Contains("takes effect at the next start: key=enable_script_checks"), "the warning");
         (await agent.Api.Get("/v1/catalog/nodes")).Expect(403);
         Assert.DoesNotContain("key=http_config", agent.Output.Text);
+    }
+
+    [Fact]
+    public async Task Reload_does_not_apply_settings_that_need_a_restart()
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = "{}" });
+        await File.WriteAllTextAsync(
+            agent.ConfigFile, """{"datacenter":"dc2","enable_debug":true,"acl":{"enabled":true,"default_policy":"deny"},"node_meta":{"a":"b"}}""");
+        (await agent.Api.Put("/v1/agent/reload", "")).Expect(200);
+
+        Assert.Equal("allow", (await agent.Api.Put("/v1/kv/k", "v")).Expect(200).Headers["X-Consul-Default-Acl-Policy"]);
+        (await agent.Api.Get("/debug/pprof/")).Expect(401);
+        JsonNode self = JsonNode.Parse((await agent.Api.Get("/v1/agent/self")).Text)!;
+        Assert.Equal(
+            ("dc1", false, "b"),
+            ((string?)self["Config"]!["Datacenter"], (bool?)self["DebugConfig"]!["ACLsEnabled"], (string?)self["Meta"]!["a"]));
+        Assert.Equal(
+            ["acl.default_policy", "acl.enabled", "datacenter", "enable_debug"],
+            ((string)self["Stats"]!["configuration"]!["wait_for_restart"]!).Split(", ").Order(StringComparer.Ordinal));
     }
 
     [Fact]

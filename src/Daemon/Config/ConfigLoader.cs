@@ -18,9 +18,11 @@ internal sealed record ConfigInput(
 
 /// <param name="Warnings">To be shown or logged; they change nothing.</param>
 /// <param name="NotYetEffective">Keys that ask for something by a part that is not built.</param>
-/// <param name="Source">All sources merged, as they were written.</param>
+/// <param name="Source">All sources merged; templates are not evaluated and defaults are not filled in.</param>
+/// <param name="Environment">The host as this load saw it.</param>
 internal sealed record LoadedConfig(
-    AgentConfig Config, IReadOnlyList<string> Warnings, IReadOnlyList<string> NotYetEffective, ConfigObject Source);
+    AgentConfig Config, IReadOnlyList<string> Warnings, IReadOnlyList<string> NotYetEffective, ConfigObject Source,
+    ConfigEnvironment Environment);
 
 /// <summary>
 /// Loads the configuration from all sources: flags beat the environment, the environment beats files; lists are joined.
@@ -36,7 +38,7 @@ internal static class ConfigLoader
         var warnings = new List<string>();
         try
         {
-            return Load(input, environment, warnings);
+            return Load(input, environment.Snapshot(), warnings);
         }
         catch (ConfigException e) when (warnings.Count > 0)
         {
@@ -67,6 +69,7 @@ internal static class ConfigLoader
         sources.AddRange(input.Hcl.Select(static (text, i) => Fragment(text, $"flags-{i}.hcl")));
         var merged = new ConfigObject();
         foreach (ConfigObject source in sources) SourceMerger.Merge(merged, source);
+        AclBuilder.AddImpliedKeys(merged);
 
         var builder = new ConfigBuilder(merged, devMode, environment);
         AgentConfig config = builder.Build(input.DefinitionsOnly);
@@ -76,7 +79,7 @@ internal static class ConfigLoader
         IReadOnlyList<string> enterprise = KeysByEffect.Find(merged, KeyEffect.Enterprise);
         warnings.AddRange(enterprise.Select(Enterprise));
         IReadOnlyList<string> notYet = builder.NotYetEffective;
-        return new LoadedConfig(config with { WithoutEffect = [.. notYet, .. enterprise] }, warnings, notYet, merged);
+        return new LoadedConfig(config with { WithoutEffect = [.. notYet, .. enterprise] }, warnings, notYet, merged, environment);
     }
 
     private static ConfigObject Fragment(string text, string source) => FileSource.Parse(Encoding.UTF8.GetBytes(text), json: false, source);

@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Config.Build;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Telemetry;
@@ -136,13 +135,13 @@ internal sealed class AgentCommand : ICommand
         return config with { Node = config.Node with { Id = NodeIdFile.Resolve(config.Node) } };
     }
 
-    /// <summary>What was read again for a reload, with what of it waits for a start.</summary>
-    private static AgentConfig Reread(LoadedConfig running, LoadedConfig loaded, ILogger logger)
+    /// <summary>Builds the configuration for a reload, and logs its warnings and the changed keys that need a restart.</summary>
+    private static AgentConfig Reread(LoadedConfig running, LoadedConfig next, ILogger logger)
     {
-        LogRemarks(loaded, logger);
-        IReadOnlyList<string> waiting = ReloadReport.Waiting(running.Source, loaded.Source);
-        foreach (string key in waiting) logger.KeyWaitsForStart(key);
-        return loaded.Config with { WaitForRestart = waiting };
+        LogRemarks(next, logger);
+        AgentConfig config = ConfigReload.Apply(running, next);
+        foreach (string key in config.WaitForRestart) logger.KeyWaitsForStart(key);
+        return config;
     }
 
     private static void LogRemarks(LoadedConfig loaded, ILogger logger)

@@ -8,7 +8,10 @@ namespace Consul.Fast.Daemon.Host;
 
 /// <summary>What the command that starts an agent gives it.</summary>
 /// <param name="Config">With the node id filled in.</param>
-/// <param name="ReadConfig">Reads all sources again; throws <see cref="ConfigException"/> with the text for the user.</param>
+/// <param name="ReadConfig">
+/// Reads all sources again and returns <paramref name="Config"/> with the new values of the reloadable keys. Throws
+/// <see cref="ConfigException"/> with the text for the user.
+/// </param>
 internal sealed record AgentProcessContext(
     AgentConfig Config, AgentLogging Logging, MetricsRegistry Metrics, Func<AgentConfig> ReadConfig, TimeProvider Time)
 {

@@ -17,6 +17,8 @@ internal sealed class ConfigSetup : INetworkInterfaces
 
     public Dictionary<string, string> Variables { get; } = [];
 
+    public string HostName { get; set; } = "host";
+
     public List<string> Files { get; } = [];
 
     public static InterfaceAddress Address(string name, string address, int prefix, bool isDefault = false) =>
@@ -30,7 +32,7 @@ internal sealed class ConfigSetup : INetworkInterfaces
         var set = new FlagSet();
         var agentFlags = new AgentFlags(set);
         Assert.True(set.TryParse(flags, out string error), error);
-        var environment = new ConfigEnvironment(Variables, this, static () => "host");
+        var environment = new ConfigEnvironment(Variables, this, () => HostName);
         return ConfigLoader.Load(
             new ConfigInput(
                 agentFlags.ToSource(), [.. Files, .. agentFlags.ConfigFiles], agentFlags.Format, agentFlags.Hcl, agentFlags.Dev),

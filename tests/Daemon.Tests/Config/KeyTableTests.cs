@@ -157,6 +157,38 @@ public sealed class KeyTableTests
         Assert.NotEmpty(SourceDecoder.Decode(source, "environment").Pairs);
     }
 
+    /// <summary>Covers both directions: the key is added, and the key is removed.</summary>
+    [Theory]
+    [MemberData(nameof(Paths))]
+    public void Reload_applies_a_key_only_if_it_is_reloadable(string path)
+    {
+        ConfigKey key = KeyTable.All().First(key => key.Path == path);
+        if (key.Type == KeyType.Block || key.Effect is KeyEffect.Refused or KeyEffect.MissingGuard) return;
+        LoadedConfig unset = Load(path, null);
+        foreach (string value in Samples.TryGetValue(path, out string? sample) ? [sample] : SamplesOf(key))
+        {
+            LoadedConfig set = Load(path, value);
+            AssertReload(key, unset, set);
+            AssertReload(key, set, unset);
+        }
+    }
+
+    private static void AssertReload(ConfigKey key, LoadedConfig startup, LoadedConfig next)
+    {
+        AgentConfig reloaded = ConfigReload.Apply(startup, next);
+        AgentConfig expected = key.Reloadable ? next.Config : startup.Config;
+        string[] waiting = key is { Reloadable: false, Effect: KeyEffect.Effective } ? key.Replaces ?? [key.Path] : [];
+        if (key.Path == "acl_replication_token")
+        {
+            // The token is reloadable; the token replication that it implies is not.
+            expected = expected with { Acl = expected.Acl with { EnableTokenReplication = startup.Config.Acl.EnableTokenReplication } };
+            waiting = ["enable_acl_replication"];
+        }
+
+        Assert.Equal(Dump(expected with { WithoutEffect = [] }), Dump(reloaded with { WithoutEffect = [], WaitForRestart = [] }));
+        if (Dump(startup.Config) != Dump(next.Config)) Assert.Equal(waiting, reloaded.WaitForRestart);
+    }
+
     private static LoadedConfig Load(string path, string? value)
     {
         var setup = new ConfigSetup();

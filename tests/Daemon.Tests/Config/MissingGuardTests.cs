@@ -1,6 +1,4 @@
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Config.Build;
-using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
@@ -35,16 +33,5 @@ public sealed class MissingGuardTests
         var setup = new ConfigSetup();
         setup.Variables["CONSUL_FAST_CONNECT__ENABLE_MESH_GATEWAY_WAN_FEDERATION"] = "true";
         Assert.StartsWith("connect.enable_mesh_gateway_wan_federation: ", Assert.Throws<ConfigException>(() => setup.Load("-dev")).Message, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Changes_that_wait_for_a_start_are_found()
-    {
-        ConfigObject running = ConfigSetup.Server("http_config { block_endpoints = [\"/v1/kv\"] }", "log_level = \"WARN\"").Source;
-        ConfigObject read = ConfigSetup.Server(
-            "encrypt = \"cg8StVXbQJ0gPvMd9o7yrg==\"", "addresses { http = \"127.0.0.1\" }", "enable_script_checks = false", "verify_incoming = false",
-            "service { name = \"web\" }").Source;
-        Assert.Equal(["addresses.http", "enable_script_checks", "encrypt"], ReloadReport.Waiting(running, read).Order(StringComparer.Ordinal));
-        Assert.Empty(ReloadReport.Waiting(read, read));
     }
 }

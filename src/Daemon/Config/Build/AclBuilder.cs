@@ -1,10 +1,21 @@
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>Access control; the keys inside <c>acl</c> win over their older spellings at the top level.</summary>
 internal sealed class AclBuilder(ConfigReader reader)
 {
+    /// <summary>
+    /// Turns token replication on when <c>acl_replication_token</c> is set and no key says otherwise. The token is reloadable and
+    /// replication is not, so the implied value must be a key of its own.
+    /// </summary>
+    public static void AddImpliedKeys(ConfigObject merged)
+    {
+        if (merged["acl_replication_token"] is null || (merged["acl"] as ConfigObject)?["enable_token_replication"] is not null) return;
+        merged["enable_acl_replication"] ??= true;
+    }
+
     public AclConfig Build() => new()
     {
         Enabled = reader.Flag("acl.enabled", reader.Text("acl_datacenter").Length > 0),
@@ -15,8 +26,7 @@ internal sealed class AclBuilder(ConfigReader reader)
         RoleTtl = reader.Duration("acl.role_ttl"),
         EnableKeyListPolicy = reader.Flag("acl.enable_key_list_policy", reader.Flag("acl_enable_key_list_policy")),
         EnableTokenPersistence = reader.Flag("acl.enable_token_persistence"),
-        EnableTokenReplication = reader.Flag(
-            "acl.enable_token_replication", reader.Flag("enable_acl_replication", reader.Text("acl_replication_token").Length > 0)),
+        EnableTokenReplication = reader.Flag("acl.enable_token_replication", reader.Flag("enable_acl_replication")),
         Tokens = new AclTokens
         {
             Agent = reader.FirstText("", "acl.tokens.agent", "acl_agent_token"),

@@ -1,7 +1,6 @@
 using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
-using Consul.Fast.Daemon.Config.Templates;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
@@ -16,7 +15,7 @@ internal sealed class ConfigBuilder
     public ConfigBuilder(ConfigObject merged, bool devMode, ConfigEnvironment environment)
     {
         _merged = merged;
-        _reader = new ConfigReader(merged, new AddressTemplate(environment.Interfaces));
+        _reader = new ConfigReader(merged, environment);
         _environment = environment;
         _devMode = devMode;
     }

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Config.Build;
 /// Typed access to the merged configuration. Values whose form is wrong are collected as errors and read as their
 /// default, so that all of them are reported together.
 /// </summary>
-internal sealed class ConfigReader(ConfigObject merged, AddressTemplate templates)
+internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment environment)
 {
     private const int MaxPort = 65535;
 
@@ -103,16 +103,21 @@ internal sealed class ConfigReader(ConfigObject merged, AddressTemplate template
         return networks;
     }
 
-    /// <summary>The words of a text after its template is evaluated; empty, with an error noted, when that fails.</summary>
-    public string[] Expand(string name, string text)
+    /// <summary>
+    /// Evaluates the template in a value of a key and returns its words; on failure, records an error and returns none. Only a
+    /// reloadable key sees interfaces that changed after startup.
+    /// </summary>
+    public string[] Expand(string path, string text)
     {
+        bool reloadable = SchemaNode.Root.PathTo(path)[^1].Key.Reloadable;
+        var template = new AddressTemplate(reloadable ? environment.CurrentInterfaces : environment.Interfaces);
         try
         {
-            return templates.Evaluate(text).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
+            return template.Evaluate(text).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         }
         catch (TemplateException e)
         {
-            Errors.Add($"{name}: error parsing \"{text}\": {e.Message}");
+            Errors.Add($"{path}: error parsing \"{text}\": {e.Message}");
             return [];
         }
     }

@@ -63,7 +63,9 @@ internal enum KeyEffect
 /// <summary>One key of the configuration. The table of all of them drives files, flags and environment alike.</summary>
 /// <param name="Path">Levels joined by dots; <c>[]</c> marks list items, <c>&lt;name&gt;</c> a free name.</param>
 /// <param name="Tier">Null for what follows from a record.</param>
-/// <param name="Reloadable">A reload applies a changed value.</param>
+/// <param name="Reloadable">
+/// A reload applies a changed value; every other key keeps its startup value. In a block, each key decides for itself.
+/// </param>
 /// <param name="Like">Path of the block whose keys this one has too.</param>
 /// <param name="Alias">Another spelling that files may use.</param>
 /// <param name="Replaces">Paths of the keys that this one is a newer name of; they take its value.</param>

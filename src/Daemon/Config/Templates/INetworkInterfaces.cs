@@ -12,6 +12,14 @@ internal interface INetworkInterfaces
     IReadOnlyList<InterfaceAddress> List();
 }
 
+/// <summary>The interfaces as they were at the first call.</summary>
+internal sealed class InterfaceSnapshot(INetworkInterfaces source) : INetworkInterfaces
+{
+    private readonly Lazy<IReadOnlyList<InterfaceAddress>> _addresses = new(() => [.. source.List()]);
+
+    public IReadOnlyList<InterfaceAddress> List() => _addresses.Value;
+}
+
 /// <summary>The interfaces of this host, as they are at each call.</summary>
 internal sealed class HostNetworkInterfaces : INetworkInterfaces
 {
