@@ -30,7 +30,8 @@ internal sealed partial class LocalAgent
     /// Replaces everything by what the configuration and the files now say; when that cannot be registered, all is as before.
     /// Results of checks are carried over and syncing waits meanwhile, so what has not changed causes no write to the catalog.
     /// </summary>
-    public string? Reload(ConfiguredDefinitions configured)
+    /// <param name="beforeRollback">Restores the settings that the previous checks must run with.</param>
+    public string? Reload(ConfiguredDefinitions configured, Action beforeRollback)
     {
         lock (_gate)
         {
@@ -43,6 +44,7 @@ internal sealed partial class LocalAgent
                 _carriedOver = state.Checks().ToDictionary(static check => check.CheckId, StringComparer.OrdinalIgnoreCase);
                 Unload();
                 if (LoadInTurn(configured) is not { } fault) return null;
+                beforeRollback();
                 if (before is null) return fault;
                 Unload();
                 return LoadInTurn(before) is { } lost ? $"{fault}; going back to the former configuration failed: {lost}" : fault;

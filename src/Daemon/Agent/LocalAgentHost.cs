@@ -99,15 +99,14 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         _syncing = Task.Run(() => Agent.Syncer.RunAsync(_stop.Token));
     }
 
-    /// <summary>Applies a new configuration; the text of the fault, or null.</summary>
-    public string? Reload(AgentConfig config)
+    /// <summary>Applies a new configuration. Returns null, or an error after restoring the previous configuration.</summary>
+    public string? Reload(AgentConfig config) => Tokens.Reload(config, () =>
     {
-        _config = config;
-        Tokens.Load(config);
-        Agent.State.DiscardCheckOutput = config.Checks.DiscardOutput;
-        _environment.Tls.UseAgent(NameForChecks(config));
-        return Agent.Reload(Definitions(config, Tokens.FileRegistration));
-    }
+        UseCheckSettings(config);
+        string? error = Agent.Reload(Definitions(config, Tokens.FileRegistration), beforeRollback: () => UseCheckSettings(_config));
+        if (error is null) _config = config;
+        return error;
+    });
 
     /// <summary>Stops everything. What is registered stays in the catalog.</summary>
     public async ValueTask DisposeAsync()
@@ -120,6 +119,12 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         _environment.Dispose();
         _sync.Dispose();
         _stop.Dispose();
+    }
+
+    private void UseCheckSettings(AgentConfig config)
+    {
+        Agent.State.DiscardCheckOutput = config.Checks.DiscardOutput;
+        _environment.Tls.UseAgent(NameForChecks(config));
     }
 
     /// <summary>Null when checks do not use the agent's certificates.</summary>

@@ -73,6 +73,21 @@ internal sealed class TokenStore(ILogger? logger = null)
         }
     }
 
+    /// <summary>Loads the tokens of a configuration and runs the rest of the reload; restores the previous tokens if that fails.</summary>
+    /// <param name="apply">Returns an error, or null.</param>
+    /// <returns>The result of <paramref name="apply"/>.</returns>
+    public string? Reload(AgentConfig config, Func<string?> apply)
+    {
+        lock (_changing)
+        {
+            (AclTokens, AclTokens, TokenFile?) previous = (_tokens, _set, _file);
+            Load(config);
+            string? error = apply();
+            if (error is not null) (_tokens, _set, _file) = previous;
+            return error;
+        }
+    }
+
     /// <summary>Replaces a token, or clears it with an empty text. Writes a file.</summary>
     /// <returns>Null, or why the change will not outlast a restart; it holds all the same.</returns>
     public string? Set(AgentTokenKind kind, string token)

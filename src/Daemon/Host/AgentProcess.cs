@@ -155,7 +155,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         {
             IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(config);
             if (_tls.Reload(config) is { } unusable) return $"Failed reloading tls configuration: {unusable}";
-            if (_local.Reload(config) is { } fault) return fault;
+            if (_local.Reload(config) is { } error) return RollBackTls(error);
             _config = config;
             _context.ReloadTelemetry(config);
             _server?.Reload(config);
@@ -210,6 +210,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         .. _server is null ? [_client!.Stats] : ServerStats.Of(_server, _config), .. await _pools.StatsAsync(),
         .. SettingStats.Of(_config),
     ];
+
+    /// <summary>Restores the TLS settings after a later step of a reload has failed, and returns the error to report.</summary>
+    private string RollBackTls(string error) =>
+        _tls.Reload(_config) is { } tlsError ? $"{error}; restoring the previous TLS configuration failed: {tlsError}" : error;
 
     /// <summary>Watches call this agent with its certificates, which have changed.</summary>
     private async Task RenewWatchesAsync()
