@@ -102,6 +102,52 @@ public sealed class HttpsTests : IAsyncLifetime
         await ExpectAsync("Success! Data written to: b\n", "kv", "put", "b", "1");
     }
 
+    [Fact]
+    public async Task Port_without_a_certificate_opens_when_a_reload_supplies_one()
+    {
+        int port = Ports.Free();
+        JsonObject config = new()
+        {
+            ["ports"] = new JsonObject { ["https"] = port },
+            ["watches"] = new JsonArray(new JsonObject { ["type"] = "nodes", ["args"] = new JsonArray("/bin/touch", PathOf("watch-ran")) }),
+        };
+        string without = config.ToJsonString();
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = without });
+        await Until.True(() => agent.Output.Contains("ports.https is set without a certificate"), "the warning");
+        await Until.True(() => File.Exists(PathOf("watch-ran")), "a watch, over HTTP");
+        Assert.Equal(SocketError.ConnectionRefused, (await Assert.ThrowsAsync<SocketException>(() => ShownAsync(port))).SocketErrorCode);
+
+        config["cert_file"] = PathOf($"{Server}.pem");
+        config["key_file"] = PathOf($"{Server}-key.pem");
+        await File.WriteAllTextAsync(agent.ConfigFile, config.ToJsonString());
+        using (var other = new TcpListener(IPAddress.Loopback, port))
+        {
+            other.Start();
+            Assert.StartsWith("Failed opening the HTTPS port: ", (await agent.Api.Put("/v1/agent/reload", "")).Expect(500).Text, StringComparison.Ordinal);
+        }
+
+        (await agent.Api.Put("/v1/agent/reload", "")).Expect(200);
+        CommandResult written = await CommandResult.Of(["kv", "put", $"-http-addr=https://127.0.0.1:{port}", $"-ca-file={PathOf(Authority)}", "k", "v"]);
+        Assert.Equal((0, ""), (written.Exit, written.Error));
+
+        await File.WriteAllTextAsync(agent.ConfigFile, without);
+        (await agent.Api.Put("/v1/agent/reload", "")).Expect(200);
+        await Assert.ThrowsAsync<IOException>(() => ShownAsync(port));
+        await Until.True(() => agent.Output.Contains("tls: no certificate is configured"), "the reason in the log");
+    }
+
+    [Fact]
+    public async Task Failed_reload_keeps_the_previous_tls_settings()
+    {
+        JsonNode config = JsonNode.Parse(await File.ReadAllTextAsync(_agent.ConfigFile))!;
+        config["verify_incoming_https"] = false;
+        config["check"] = new JsonObject { ["name"] = "without a type" };
+        await File.WriteAllTextAsync(_agent.ConfigFile, config.ToJsonString());
+        Assert.Contains("Check is not valid", (await _agent.Api.Put("/v1/agent/reload", "")).Expect(500).Text);
+        CommandResult anonymous = await CommandResult.Of(["info", $"-http-addr=https://127.0.0.1:{_port}", $"-ca-file={PathOf(Authority)}"]);
+        Assert.Contains("the agent may demand a client certificate", anonymous.Error);
+    }
+
     private async Task MakeAsync(params string[] words)
     {
         CommandResult made = await CommandResult.Of(["tls", .. words], folder: _folder);

@@ -31,12 +31,11 @@ internal sealed class AgentTls
     /// <exception cref="ConfigException">The files or settings cannot be used; the message has the cause.</exception>
     public static AgentTls Load(AgentConfig config, ILogger logger)
     {
-        TlsSettings https = HttpsSettings(config);
         TlsContext cluster = TlsContext.TryLoad(ClusterSettings(config), logger, out string? error) ?? throw new ConfigException(error!);
         // Without a port the settings are checked, and nobody needs to hear of them.
+        ILogger httpsLogger = config.HasHttpsPort ? logger : NullLogger.Instance;
         return new AgentTls(
-            cluster,
-            TlsContext.TryLoad(https, https.ServesHttps ? logger : NullLogger.Instance, out error) ?? throw new ConfigException(error!));
+            cluster, TlsContext.TryLoad(HttpsSettings(config), httpsLogger, out error) ?? throw new ConfigException(error!));
     }
 
     /// <summary>Takes over the settings and the files as they are now; gives the text of the fault when the old ones stay.</summary>
@@ -94,7 +93,7 @@ internal sealed class AgentTls
         VerifyIncoming = config.Tls.VerifyIncoming,
         VerifyIncomingRpc = config.Tls.VerifyIncomingRpc,
         VerifyOutgoing = config.Tls.VerifyOutgoing || (config.AutoEncrypt.Tls && config.Tls.CaFile.Length + config.Tls.CaPath.Length > 0),
-        AwaitsCertificate = config.AutoEncrypt.Tls || config.AutoConfig.Enabled,
+        AwaitsCertificate = config.GetsCertificateFromServers,
         VerifyServerHostname = config.Tls.VerifyServerHostname,
         Domain = config.Dns.Domain,
         Datacenter = config.Node.Datacenter,
@@ -104,8 +103,7 @@ internal sealed class AgentTls
     {
         VerifyIncomingHttps = config.Tls.VerifyIncoming || config.Tls.VerifyIncomingHttps,
         HttpsKeys = config.Tls.ForHttps().OwnFiles,
-        AwaitsCertificate = config.AutoEncrypt.Tls || config.AutoConfig.Enabled,
-        ServesHttps = config.Addresses.Https.Any(static address => address.EndPoint is not null),
+        AwaitsCertificate = config.GetsCertificateFromServers,
     };
 
     private static TlsSettings FilesOf(TlsConfig config) => new()

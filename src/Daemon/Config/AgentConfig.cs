@@ -71,4 +71,12 @@ internal sealed record AgentConfig
 
     /// <summary>Watches as written; the watch part checks their fields.</summary>
     public IReadOnlyList<FreeMap> Watches { get; init; } = [];
+
+    public bool GetsCertificateFromServers => AutoEncrypt.Tls || AutoConfig.Enabled;
+
+    /// <summary>HTTPS is configured on a TCP address; Unix sockets never use TLS.</summary>
+    public bool HasHttpsPort => Addresses.Https.Any(static address => address.EndPoint is not null);
+
+    /// <summary>HTTPS has a certificate: from its files, or from the servers when no file is named.</summary>
+    public bool HasHttpsCertificate => Tls.ForHttps() is { CertFile.Length: > 0 } tls ? tls.KeyFile.Length > 0 : GetsCertificateFromServers;
 }

@@ -155,6 +155,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         {
             IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(config);
             if (_tls.Reload(config) is { } unusable) return $"Failed reloading tls configuration: {unusable}";
+            if (await _http.OpenPendingHttpsAsync() is { } reason) return RollBackTls($"Failed opening the HTTPS port: {reason}");
             if (_local.Reload(config) is { } error) return RollBackTls(error);
             _config = config;
             _context.ReloadTelemetry(config);

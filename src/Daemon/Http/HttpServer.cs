@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using System.Net;
+using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Net.Tls;
@@ -33,10 +35,15 @@ internal sealed class HttpServer : IAsyncDisposable
     private readonly HttpApplication _application;
     private readonly HttpConnectionLimiter _limiter;
     private readonly ILogger _logger;
+    private readonly TlsContext _tls;
     private readonly HttpsHandshakes _handshakes;
     private readonly DirectServer _direct;
-    private readonly KestrelServer _server;
-    private readonly List<ListenOptions> _listeners = [];
+
+    /// <summary>A running Kestrel cannot add listeners, so HTTPS ports that open after startup get a second instance.</summary>
+    private ImmutableArray<KestrelServer> _servers = [];
+
+    /// <summary>HTTPS addresses that stay closed until there is a certificate.</summary>
+    private HttpListenAddress[] _pending = [];
 
     /// <param name="tls">The certificates of the listeners for HTTPS; null when there are none.</param>
     /// <param name="meter">Counts the requests of the API; null for none.</param>
@@ -46,13 +53,13 @@ internal sealed class HttpServer : IAsyncDisposable
         _logger = logger;
         _application = new HttpApplication(routes, options, logger, meter);
         _limiter = new HttpConnectionLimiter(options.MaxConnectionsPerClient);
-        _handshakes = new HttpsHandshakes(tls ?? TlsContext.None, options.HandshakeTimeout, logger);
+        _tls = tls ?? TlsContext.None;
+        _handshakes = new HttpsHandshakes(_tls, options.HandshakeTimeout, logger);
         _direct = new DirectServer(_application, _limiter, HeadMax, logger);
-        _server = new KestrelServer(Options.Create(ServerOptions()), _direct, NullLoggerFactory.Instance);
     }
 
     /// <summary>Addresses that are listened on, with the ports that port 0 became. Empty before the start.</summary>
-    public IReadOnlyList<EndPoint> EndPoints => [.. _listeners.Select(static l => l.EndPoint)];
+    public IReadOnlyList<EndPoint> EndPoints { get; private set; } = [];
 
     private int HeadMax => (_options.MaxHeaderBytes > 0 ? _options.MaxHeaderBytes : DefaultHeaderBytes) + HeaderSlop;
 
@@ -66,28 +73,28 @@ internal sealed class HttpServer : IAsyncDisposable
         if (Environment.GetEnvironmentVariable(Name) is null) Environment.SetEnvironmentVariable(Name, "1");
     }
 
-    /// <summary>Opens all listeners.</summary>
+    /// <summary>Opens the listeners; the HTTPS listeners only if there is a certificate.</summary>
     /// <exception cref="IOException">An address cannot be listened on.</exception>
-    public async Task StartAsync(CancellationToken cancellation = default)
+    public Task StartAsync(CancellationToken cancellation = default)
     {
-        foreach (HttpListenAddress listener in _options.Listeners)
-        {
-            if (listener.UnixPath is not { } path || !File.Exists(path)) continue;
-            HttpLog.ReplacingSocket(_logger, path);
-            File.Delete(path);
-        }
+        if (!_tls.HasCertificate) _pending = [.. _options.Listeners.Where(static listener => listener.IsEncrypted)];
+        return ListenAsync([.. _options.Listeners.Where(listener => !_pending.Contains(listener))], cancellation);
+    }
 
-        await _server.StartAsync(_application, cancellation);
-        foreach (HttpListenAddress listener in _options.Listeners)
+    /// <summary>Opens the HTTPS listeners that were waiting for a certificate, if there is one now. One call at a time.</summary>
+    /// <returns>Null, or why they cannot be opened; the next call tries again.</returns>
+    public async Task<string?> OpenPendingHttpsAsync()
+    {
+        if (_pending.Length == 0 || !_tls.HasCertificate) return null;
+        try
         {
-            if (listener.UnixPath is not null) UnixSocketFile.Apply(listener);
+            await ListenAsync(_pending, CancellationToken.None);
+            _pending = [];
+            return null;
         }
-
-        foreach (ListenOptions listener in _listeners)
+        catch (Exception ex) when (ex is IOException or SocketException)
         {
-            string address = listener.SocketPath ?? listener.IPEndPoint!.ToString();
-            if (listener.Protocols == HttpProtocols.Http1) HttpLog.Started(_logger, address, listener.SocketPath is null ? "tcp" : "unix");
-            else HttpLog.StartedHttps(_logger, address, "tcp");
+            return ex.Message;
         }
     }
 
@@ -102,17 +109,48 @@ internal sealed class HttpServer : IAsyncDisposable
     public async Task StopAsync(CancellationToken cancellation)
     {
         HttpLog.Stopping(_logger);
-        await Task.WhenAll(_server.StopAsync(cancellation), _direct.StopAsync(cancellation));
+        await Task.WhenAll([.. _servers.Select(server => server.StopAsync(cancellation)), _direct.StopAsync(cancellation)]);
     }
 
     public ValueTask DisposeAsync()
     {
-        _server.Dispose();
+        foreach (KestrelServer server in _servers) server.Dispose();
         _direct.Abort();
         return default;
     }
 
-    private KestrelServerOptions ServerOptions()
+    private async Task ListenAsync(HttpListenAddress[] addresses, CancellationToken cancellation)
+    {
+        // Without an address, Kestrel would listen on its default, localhost:5000.
+        if (addresses.Length == 0) return;
+        foreach (HttpListenAddress address in addresses)
+        {
+            if (address.UnixPath is not { } path || !File.Exists(path)) continue;
+            HttpLog.ReplacingSocket(_logger, path);
+            File.Delete(path);
+        }
+
+        List<ListenOptions> listeners = [];
+        var server = new KestrelServer(Options.Create(ServerOptions(addresses, listeners)), _direct, NullLoggerFactory.Instance);
+        // Kestrel disposes itself when it fails to start.
+        await server.StartAsync(_application, cancellation);
+        _servers = _servers.Add(server);
+        EndPoints = [.. EndPoints, .. listeners.Select(static listener => listener.EndPoint)];
+        foreach (HttpListenAddress address in addresses)
+        {
+            if (address.UnixPath is not null) UnixSocketFile.Apply(address);
+        }
+
+        foreach (ListenOptions listener in listeners)
+        {
+            string address = listener.SocketPath ?? listener.IPEndPoint!.ToString();
+            if (listener.Protocols == HttpProtocols.Http1) HttpLog.Started(_logger, address, listener.SocketPath is null ? "tcp" : "unix");
+            else HttpLog.StartedHttps(_logger, address, "tcp");
+        }
+    }
+
+    /// <param name="listeners">Receives Kestrel's listener for each address.</param>
+    private KestrelServerOptions ServerOptions(HttpListenAddress[] addresses, List<ListenOptions> listeners)
     {
         int head = HeadMax;
         var server = new KestrelServerOptions { AddServerHeader = false, AllowHostHeaderOverride = true };
@@ -129,27 +167,23 @@ internal sealed class HttpServer : IAsyncDisposable
         server.Limits.RequestHeadersTimeout = NoTimeout;
         server.Limits.Http2.MaxStreamsPerConnection = StreamsMax;
         server.Limits.Http2.MaxRequestHeaderFieldSize = head;
-        foreach (HttpListenAddress listener in _options.Listeners)
+        server.ConfigureEndpointDefaults(listeners.Add);
+        foreach (HttpListenAddress address in addresses)
         {
-            if (listener.UnixPath is { } path) server.ListenUnixSocket(path, Configure);
-            else if (listener.IsEncrypted) server.Listen(new HttpsEndPoint(listener.EndPoint!), ConfigureHttps);
-            else server.Listen(listener.EndPoint!, Configure);
+            if (address.UnixPath is { } path) server.ListenUnixSocket(path, Configure);
+            else if (address.IsEncrypted) server.Listen(new HttpsEndPoint(address.EndPoint!), ConfigureHttps);
+            else server.Listen(address.EndPoint!, Configure);
         }
 
         return server;
     }
 
-    private void Configure(ListenOptions listener)
-    {
-        listener.Protocols = HttpProtocols.Http1;
-        _listeners.Add(listener);
-    }
+    private static void Configure(ListenOptions listener) => listener.Protocols = HttpProtocols.Http1;
 
     private void ConfigureHttps(ListenOptions listener)
     {
         listener.Protocols = HttpProtocols.Http1AndHttp2;
         listener.Use(next => connection => _limiter.OnConnectionAsync(connection, next, _handshakes.OpenForRefusalAsync));
         listener.Use(next => connection => _handshakes.OnConnectionAsync(connection, next));
-        _listeners.Add(listener);
     }
 }

@@ -12,7 +12,9 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
 
     public async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next)
     {
-        string? failure = await ((HttpsConnection)connection).OpenAsync(tls.ForHttps(), limit);
+        // A reload may remove the certificate while the port is open.
+        string? failure = tls.HasCertificate
+            ? await ((HttpsConnection)connection).OpenAsync(tls.ForHttps(), limit) : "tls: no certificate is configured";
         if (failure is null) await next(connection);
         else if (failure.Length > 0) HttpLog.HandshakeFailed(logger, connection.RemoteEndPoint, failure);
     }

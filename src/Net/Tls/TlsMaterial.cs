@@ -102,14 +102,12 @@ internal sealed class TlsMaterial
             return "VerifyIncoming set but no CA certificates were provided" + authorities;
         }
 
-        if (hasCertificate) return null;
-        if (settings.VerifiesRpc || settings.VerifiesHttps)
+        if ((settings.VerifiesRpc || settings.VerifiesHttps) && !hasCertificate)
         {
             return "VerifyIncoming requires either a Cert and Key pair in the configuration file, or auto_encrypt/auto_config be enabled"
                 + pair;
         }
 
-        return settings.ServesHttps
-            ? $"ports.https: HTTPS needs a certificate with its key{pair[..^1]}; \"tls cert create -server\" makes them)" : null;
+        return null;
     }
 }

@@ -44,9 +44,6 @@ public sealed record TlsSettings
     /// <summary>The certificate comes from the cluster later, so that nobody misses it yet.</summary>
     public bool AwaitsCertificate { get; init; }
 
-    /// <summary>HTTPS is served with this certificate, so there must be one.</summary>
-    public bool ServesHttps { get; init; }
-
     /// <summary>Names of the files that stand in the block of the HTTPS listener, such as <c>cert_file</c>; for messages.</summary>
     public IReadOnlyList<string> HttpsKeys { get; init; } = [];
 

@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using System.IO.Compression;
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using System.Runtime.Versioning;
 using System.Text;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Tests.Pools;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
@@ -40,6 +42,18 @@ public sealed class HttpServerTests
             Assert.Equal(length, response.Content.Headers.ContentLength);
             Assert.Equal(text, Encoding.UTF8.GetString(body));
         }
+    }
+
+    [Fact]
+    public async Task Server_without_addresses_opens_no_port()
+    {
+        await using var server = new HttpServer(new RouteTable(), new HttpOptions(), NullLogger.Instance);
+        IPEndPoint[] before = KestrelDefaultListeners();
+        await server.StartAsync();
+        Assert.Equal(before, KestrelDefaultListeners());
+
+        static IPEndPoint[] KestrelDefaultListeners() =>
+            [.. IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().Where(static listener => listener.Port == 5000)];
     }
 
     [Fact]

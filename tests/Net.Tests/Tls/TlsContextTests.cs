@@ -63,8 +63,6 @@ public sealed class TlsContextTests : IDisposable
             + "(set cert_file and key_file)";
         Fails(all with { CertFile = "", KeyFile = "", VerifyIncomingRpc = true }, NeedsPair);
         Fails(all with { KeyFile = "", VerifyIncomingHttps = true }, NeedsPair);
-        Fails(all with { CertFile = "", KeyFile = "", ServesHttps = true }, "ports.https: HTTPS needs a certificate with its key "
-            + "(set cert_file and key_file; \"tls cert create -server\" makes them)");
         Fails(all with { CaFile = "", VerifyIncomingHttps = true, HttpsKeys = ["ca_path"] },
             "VerifyIncoming set but no CA certificates were provided (set ca_file or tls.https.ca_path)");
         Fails(all with { MinVersion = "tls9" }, "TLSMinVersion: value tls9 not supported, please specify one of [tls10, tls11, tls12, tls13]");

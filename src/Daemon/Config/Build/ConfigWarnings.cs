@@ -21,6 +21,13 @@ internal static class ConfigWarnings
             warnings.Add($"{key} = true has no effect without a key: gossip is not encrypted. Set 'encrypt'.");
         }
 
+        if (config is { HasHttpsPort: true, HasHttpsCertificate: false })
+        {
+            warnings.Add(
+                "ports.https is set without a certificate, so HTTPS is not served. Set cert_file and key_file "
+                + "(\"tls cert create -server\" creates them) and reload.");
+        }
+
         if (config.Checks.EnableRemoteScripts && !config.Acl.Enabled && config.Http.AllowWriteFrom.Count == 0)
         {
             warnings.Add(
