@@ -97,6 +97,34 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
         Assert.Empty(_api.Agent.Catalog.Checks);
     }
 
+    /// <summary>The hashes are recorded from Consul 1.10.12.</summary>
+    [Theory]
+    [InlineData("""{"ID":"s","Name":"foo","Tags":["bar","baz"],"Port":8000}""", "9b8ff1db96048122")]
+    [InlineData("""{"ID":"s","Name":"web"}""", "c27a925fddefade3")]
+    [InlineData(
+        """{"ID":"s","Name":"web","Address":"10.1.1.1","Port":80,"Meta":{"a":"ü","b":""},"Weights":{"Passing":5,"Warning":0},"EnableTagOverride":true}""",
+        "c12211722215b23")]
+    [InlineData("""{"ID":"s","Name":"web","SocketPath":"/run/web.sock","Connect":{"Native":true}}""", "6b715403f6dc16dc")]
+    public async Task Content_hash_equals_that_of_Consul(string definition, string hash)
+    {
+        Assert.Equal(200, (await _api.PutAsync("/v1/agent/service/register", definition)).Status);
+        Assert.Equal(hash, (await _api.GetAsync("/v1/agent/service/s")).Header("X-Consul-Contenthash"));
+    }
+
+    [Fact]
+    public async Task Content_hash_of_a_proxy_follows_its_configuration()
+    {
+        Assert.Equal(await HashAsync(1), await HashAsync(1));
+        Assert.NotEqual(await HashAsync(1), await HashAsync(2));
+
+        async Task<string?> HashAsync(int value)
+        {
+            string proxy = $$"""{"DestinationServiceName":"web","Config":{"a":{{value}} } }""";
+            Assert.Equal(200, (await _api.PutAsync("/v1/agent/service/register", $$"""{"Name":"p","Kind":"connect-proxy","Port":1,"Proxy":{{proxy}} }""")).Status);
+            return (await _api.GetAsync("/v1/agent/service/p")).Header("X-Consul-Contenthash");
+        }
+    }
+
     [Fact]
     public async Task Read_waits_for_a_change_of_the_hash()
     {

@@ -84,7 +84,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         {
             TimeSpan left = limit - time.GetElapsedTime(start);
             bool waits = known.Length > 0 && left > TimeSpan.Zero && !cancellation.IsCancellationRequested
-                && caller.MayRead(AccessResource.Service, service.Service) && AgentServiceJson.ContentHash(service, datacenter) == known;
+                && caller.MayRead(AccessResource.Service, service.Service) && ServiceContentHash.Compute(service) == known;
             if (!waits) return service;
             await changed.WaitAsync(left, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -94,7 +94,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
 
     private void Answer(HttpExchange exchange, NodeService service)
     {
-        string hash = AgentServiceJson.ContentHash(service, datacenter);
+        string hash = ServiceContentHash.Compute(service);
         exchange.SetHeader("X-Consul-Contenthash", hash);
         exchange.Json(
             (service, datacenter, hash),
