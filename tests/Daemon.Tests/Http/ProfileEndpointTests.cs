@@ -12,7 +12,8 @@ public sealed class ProfileEndpointTests
     [Theory]
     [InlineData("GET", "/debug/pprof/", 200)]
     [InlineData("GET", "/debug/pprof/cmdline", 200)]
-    [InlineData("GET", "/debug/pprof/trace", 501)]
+    [InlineData("GET", "/debug/pprof/trace?seconds=0.01", 200)]
+    [InlineData("GET", "/debug/pprof/mutex", 501)]
     [InlineData("POST", "/debug/pprof/symbol", 501)]
     [InlineData("GET", "/debug/pprof/nope", 404)]
     public async Task Profiles_are_refused_unless_debugging_is_enabled(string method, string path, int status)
@@ -29,6 +30,7 @@ public sealed class ProfileEndpointTests
     [InlineData("heap", "inuse_space", "bytes", "heap")]
     [InlineData("goroutine", "goroutine", "count", "threads")]
     [InlineData("profile?seconds=1", "cpu", "nanoseconds", "threads")]
+    [InlineData("trace", "cpu", "nanoseconds", "threads")]
     public async Task Profiles_hold_what_the_process_can_measure(string path, string type, string unit, string name)
     {
         await using HttpTestServer server = await StartAsync(static () => true);

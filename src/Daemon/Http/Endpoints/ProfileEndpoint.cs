@@ -1,3 +1,4 @@
+using System.Globalization;
 using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Telemetry.Profiles;
@@ -12,7 +13,8 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// </summary>
 internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentRights rights)
 {
-    private const int SecondsUsual = 30;
+    private const int ProfileSecondsDefault = 30;
+    private const int TraceSecondsDefault = 1;
     private const int SecondsMax = 24 * 60 * 60;
 
     private const string Index = """
@@ -21,12 +23,13 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentRights righ
         <a href="goroutine">goroutine</a> threads<br>
         <a href="heap">heap</a> memory in use<br>
         <a href="profile?seconds=30">profile</a> processor time by thread<br>
+        <a href="trace?seconds=1">trace</a> the same profile, in place of a Go execution trace<br>
         </body></html>
 
         """;
 
     /// <summary>Profiles that a Go process has.</summary>
-    private static readonly string[] s_foreign = ["allocs", "block", "mutex", "symbol", "threadcreate", "trace"];
+    private static readonly string[] s_foreign = ["allocs", "block", "mutex", "symbol", "threadcreate"];
 
     public void Map(RouteTable routes) => routes.Add("/debug/pprof/", "", HandleAsync);
 
@@ -63,7 +66,11 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentRights righ
                 Send(exchange, ProcessProfiles.Tasks());
                 break;
             case "profile":
-                await SendCpuAsync(exchange);
+                await SendCpuAsync(exchange, ProfileSecondsDefault);
+                break;
+            case "trace":
+                // There are no goroutines to trace; CPU time by thread is what the process can record over the interval.
+                await SendCpuAsync(exchange, TraceSecondsDefault);
                 break;
             case var name when s_foreign.Contains(name):
                 string reason = $"this agent is a native .NET process and has no \"{name}\" profile";
@@ -75,10 +82,10 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentRights righ
         }
     }
 
-    private static async Task SendCpuAsync(HttpExchange exchange)
+    private static async Task SendCpuAsync(HttpExchange exchange, int defaultSeconds)
     {
-        if (!int.TryParse(exchange.Query.Get("seconds"), out int seconds) || seconds <= 0) seconds = SecondsUsual;
-        seconds = Math.Min(seconds, SecondsMax);
+        bool given = double.TryParse(exchange.Query.Get("seconds"), CultureInfo.InvariantCulture, out double seconds) && seconds > 0;
+        seconds = given ? Math.Min(seconds, SecondsMax) : defaultSeconds;
         try
         {
             Send(exchange, await ProcessProfiles.CpuAsync(TimeSpan.FromSeconds(seconds), exchange.Aborted));
