@@ -39,6 +39,17 @@ internal sealed record ProviderSettings
     /// <summary>Most certificates at the same time; zero or less for any number.</summary>
     public int SignaturesAtOnce { get; private init; }
 
+    /// <summary>
+    /// Returns the string entries of the <c>test_state</c> map, or null without that map. They become the <c>State</c> of the CA
+    /// configuration: the built-in provider has no state there, and clients use the key to test that state is returned.
+    /// </summary>
+    public static SortedMap<string>? ReadTestState(FreeMap? config)
+    {
+        if (config is null || !config.Pairs.TryGetValue("test_state", out object? value) || value is not FreeMap state) return null;
+        return SortedMap<string>.Create(state.Pairs.Where(static pair => pair.Value is string)
+            .Select(static pair => KeyValuePair.Create(pair.Key, (string)pair.Value!)));
+    }
+
     /// <summary>Reads and checks them. The error is Consul's text.</summary>
     public static RpcResult<ProviderSettings> Read(FreeMap? config)
     {

@@ -44,7 +44,8 @@ internal sealed partial class CertificateAuthority
         CAConfiguration stored = read.Value;
         if (asked.State is { Count: > 0 } && !SortedMap<string>.Same(asked.State, stored.State)) return ConnectCaMethods.StateIsReadOnly;
         if (asked.Provider == stored.Provider && FreeMap.Same(asked.Config, stored.Config)) return null;
-        asked = asked with { ClusterId = stored.ClusterId, State = asked.Provider == stored.Provider ? stored.State : asked.State };
+        SortedMap<string>? state = asked.Provider == stored.Provider ? stored.State : asked.State;
+        asked = asked with { ClusterId = stored.ClusterId, State = ProviderSettings.ReadTestState(asked.Config) ?? state };
         if (BuiltInProvider.Refuse(asked.Provider) is { } unknown) return "could not initialize provider: " + unknown;
         RpcResult<BuiltInProvider> configured = await BuiltInProvider.ConfigureAsync(context, asked.Config, asked.ClusterId);
         if (configured.Error is { } misconfigured) return Misconfigured + misconfigured;

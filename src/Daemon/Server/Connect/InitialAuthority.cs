@@ -35,6 +35,7 @@ internal static class InitialAuthority
             ClusterId = given.TryGetValue(ClusterIdKey, out object? id) ? Check(id) : "",
             Provider = config.CaProvider.Length > 0 ? config.CaProvider : BuiltInProvider.Name,
             Config = new FreeMap(ProviderSettings.Defaults.Concat(settings)),
+            State = ProviderSettings.ReadTestState(config.CaConfig),
         };
     }
 

@@ -48,6 +48,19 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Test_state_becomes_the_provider_state_and_outlives_the_key()
+    {
+        foreach (string config in (string[])["""{"test_state":{"foo":"bar","number":1}}""", """{"LeafCertTTL":"48h"}""", """{"test_state":"no map"}"""])
+        {
+            Assert.Equal(200, (await ConfigureAsync($$"""{"Provider":"consul","Config":{{config}}}""")).Status);
+            Assert.Contains("\"State\":{\"foo\":\"bar\"}", (await _server.GetAsync("/v1/connect/ca/configuration")).Body, StringComparison.Ordinal);
+        }
+
+        var initial = new ConnectConfig { CaConfig = new FreeMap([new("test_state", new FreeMap([new("a", "b")]))]) };
+        Assert.Equal(KeyValuePair.Create("a", "b"), Assert.Single(InitialAuthority.Of(initial).State!));
+    }
+
+    [Fact]
     public async Task Next_leader_finds_everything()
     {
         await _authority.StopAsync();
