@@ -11,26 +11,36 @@ namespace Consul.Fast.Daemon.Agent;
 /// <summary>What a service definition brings to the agent: its checks with their ids, and what is wrong with it.</summary>
 internal static class ServiceRegistration
 {
-    /// <summary>
-    /// What is wrong with the definitions of files that are well formed: services that the catalog or the agent refuses, and checks
-    /// that would take each other's place.
-    /// </summary>
-    public static IEnumerable<string> Faults(IReadOnlyList<ServiceDefinition> services, IReadOnlyList<CheckType> checks)
+    /// <summary>Finds the errors in well-formed definitions from files that keep the agent from starting.</summary>
+    public static IEnumerable<string> FindErrors(IReadOnlyList<ServiceDefinition> services, IReadOnlyList<CheckType> checks)
     {
         foreach (ServiceDefinition service in services)
         {
-            string name = $"service {GoText.Quote(service.Name)}";
-            if (ServiceAddress.Fault(service.Address) is { } address) yield return $"{name}: {address}: {service.Address}";
-            if (TaggedAddressFault(ServiceConversion.ToService(service)) is { } tagged) yield return $"{name}: {tagged}";
-            if (RepeatedIdFault(ChecksOf(service)) is { } repeated) yield return $"{name}: {repeated}";
+            if (TaggedAddressFault(ServiceConversion.ToService(service)) is { } tagged) yield return $"{Describe(service)}: {tagged}";
         }
 
         foreach (CheckType check in services.SelectMany(ChecksOf).Concat(checks))
         {
-            string name = $"check {GoText.Quote(check.CheckId.Length > 0 ? check.CheckId : check.Name)}";
-            if (check.Validate() is { } fault) yield return $"{name}: {fault}";
+            if (check.Validate() is { } error) yield return $"{Describe(check)}: {error}";
+        }
+    }
+
+    /// <summary>
+    /// Finds the mistakes in definitions from files that the agent starts with: services that the catalog rejects, unknown statuses, and
+    /// checks that run under another ID because theirs is taken.
+    /// </summary>
+    public static IEnumerable<string> FindWarnings(IReadOnlyList<ServiceDefinition> services, IReadOnlyList<CheckType> checks)
+    {
+        foreach (ServiceDefinition service in services)
+        {
+            if (ServiceAddress.Fault(service.Address) is { } address) yield return $"{Describe(service)}: {address}: {service.Address}";
+            if (RepeatedIdFault(ChecksOf(service)) is { } repeated) yield return $"{Describe(service)}: {repeated}";
+        }
+
+        foreach (CheckType check in services.SelectMany(ChecksOf).Concat(checks))
+        {
             if (check.Status is not ("" or CheckStatus.Passing or CheckStatus.Warning or CheckStatus.Critical))
-                yield return $"{name}: the status must be passing, warning or critical, not {GoText.Quote(check.Status)}";
+                yield return $"{Describe(check)}: the status must be passing, warning or critical, not {GoText.Quote(check.Status)}";
         }
 
         var owners = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
@@ -111,6 +121,10 @@ internal static class ServiceRegistration
 
         return null;
     }
+
+    private static string Describe(ServiceDefinition service) => $"service {GoText.Quote(service.Name)}";
+
+    private static string Describe(CheckType check) => $"check {GoText.Quote(check.CheckId.Length > 0 ? check.CheckId : check.Name)}";
 
     /// <param name="number">From 1 among several checks; 0 for a single one.</param>
     private static string DefaultCheckId(string serviceId, int number) =>

@@ -41,10 +41,10 @@ internal sealed class ValidateCommand : FlagCommand
             ConfigEnvironment environment = ConfigEnvironment.ForHost();
             LoadedConfig loaded = ConfigLoader.Load(
                 new ConfigInput(new ConfigObject(), arguments, _format.Value, [], Dev: null), environment);
-            string[] faults = [.. LateFaults.Of(loaded.Config)];
-            if (faults.Length > 0) return context.Fail($"Config validation failed: {ErrorList.Format(faults)}");
+            LateFaults late = LateFaults.Of(loaded.Config);
+            if (late.Errors.Count > 0) return context.Fail($"Config validation failed: {ErrorList.Format(late.Errors)}");
             if (_quiet.Value) return ExitCode.Success;
-            foreach (string warning in loaded.Warnings.Concat(EffectNotes.Of(loaded))) context.Error.WriteLine(warning);
+            foreach (string warning in loaded.Warnings.Concat(late.Warnings).Concat(EffectNotes.Of(loaded))) context.Error.WriteLine(warning);
             context.Out.WriteLine("Configuration is valid!");
             return ExitCode.Success;
         }

@@ -59,10 +59,26 @@ public sealed class LateFaultTests
         Assert.Single(Faults("cert_file = \"c\"", $"auto_config {{ authorization {{ enabled = true static {{ {settings} }} }} }}")),
         StringComparison.Ordinal);
 
+    [Theory]
+    [InlineData("service { name = \"a\" address = \"0.0.0.0\" }", false)]
+    [InlineData("service { name = \"a\" port = 80 connect { sidecar_service { proxy { upstreams = [{ local_bind_port = 1 }] } } } }", false)]
+    [InlineData("connect { ca_config { leaf_cert_ttl = \"1m\" } }", false)]
+    [InlineData("connect { ca_provider = \"consul\" ca_config { leaf_cert_ttl = \"1m\" } }", true)]
+    [InlineData("check { name = \"a\" tcp = \"127.0.0.1:1\" }", true)]
+    public void Only_what_Consul_rejects_is_an_error(string hcl, bool isError)
+    {
+        LateFaults faults = LateFaults.Of(ConfigSetup.Server(hcl).Config);
+        Assert.Equal(isError ? (1, 0) : (0, 1), (faults.Errors.Count, faults.Warnings.Count));
+    }
+
     private static string Service(string name, string sidecar) =>
         $"service {{ name = \"{name}\" port = 80 connect {{ sidecar_service {{ {sidecar} }} }} }}";
 
     private static string Authority(string settings) => $"connect {{ enabled = true ca_config {{ {settings} }} }}";
 
-    private static IReadOnlyList<string> Faults(params string[] hcl) => LateFaults.Of(ConfigSetup.Server(hcl).Config);
+    private static IReadOnlyList<string> Faults(params string[] hcl)
+    {
+        LateFaults faults = LateFaults.Of(ConfigSetup.Server(hcl).Config);
+        return [.. faults.Errors, .. faults.Warnings];
+    }
 }

@@ -84,7 +84,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public void Files_that_share_an_id_or_lead_nowhere_are_not_valid()
+    public void Shared_check_ids_and_wildcard_addresses_in_files_are_warnings()
     {
         ServiceDefinition[] services = [Service("a", Alive), Service("b", Alive, Alive with { Notes = "" }), Service("c") with { Address = "0.0.0.0" }];
         Assert.Equal(
@@ -94,19 +94,23 @@ public sealed class LostCheckTests : IDisposable
                 "CheckID \"alive\" of service \"b\" belongs to service \"a\" already; the IDs of checks are unique on an agent",
                 "CheckID \"alive\" of the node belongs to service \"a\" already; the IDs of checks are unique on an agent",
             ],
-            ServiceRegistration.Faults(services, [Alive]));
+            ServiceRegistration.FindWarnings(services, [Alive]));
+        Assert.Empty(ServiceRegistration.FindErrors(services, [Alive]));
     }
 
     [Theory]
-    [InlineData("ttl = \"1m\", status = \"Passing\"", "the status must be passing, warning or critical, not \"Passing\"")]
-    [InlineData("http = \"http://x\"", "Interval must be > 0 for Script, HTTP, H2PING, or TCP checks")]
-    [InlineData("ttl = \"1m\", status = \"passing\"", null)]
-    public void Files_with_a_check_that_cannot_be_right_are_not_valid(string check, string? fault)
+    [InlineData("ttl = \"1m\", status = \"Passing\"", null, "the status must be passing, warning or critical, not \"Passing\"")]
+    [InlineData("http = \"http://x\"", "Interval must be > 0 for Script, HTTP, H2PING, or TCP checks", null)]
+    [InlineData("ttl = \"1m\", status = \"passing\"", null, null)]
+    public void Check_in_a_file_is_an_error_only_if_it_cannot_run(string check, string? error, string? warning)
     {
         AgentConfig config = ConfigSetup.Server($$"""service { name = "a", check = { {{check}} } }""").Config;
         Assert.Equal(
-            fault is null ? [] : [$"check \"service:a\": {fault}"],
-            ServiceRegistration.Faults(config.ServiceDefinitions, config.CheckDefinitions));
+            error is null ? [] : [$"check \"service:a\": {error}"],
+            ServiceRegistration.FindErrors(config.ServiceDefinitions, config.CheckDefinitions));
+        Assert.Equal(
+            warning is null ? [] : [$"check \"service:a\": {warning}"],
+            ServiceRegistration.FindWarnings(config.ServiceDefinitions, config.CheckDefinitions));
     }
 
     [Fact]

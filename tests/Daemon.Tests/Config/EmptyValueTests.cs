@@ -62,8 +62,17 @@ public sealed class EmptyValueTests : IDisposable
         Assert.StartsWith($"data_dir cannot be empty\nskipping file {_folder}/agent.conf, ", message, StringComparison.Ordinal);
         string file = Path.Combine(_folder, "agent.conf");
         Assert.Equal(
-            $"config: file {file} has unknown extension; must be .hcl or .json, or config format must be set (-config-format)",
-            Assert.Throws<ConfigException>(() => new ConfigSetup().Load($"-config-file={file}")).Message);
+            [$"skipping file {file}, extension must be .hcl or .json, or config format must be set"],
+            new ConfigSetup().Load($"-config-file={file}", "-data-dir=/y").Warnings);
         Assert.Equal("/x", new ConfigSetup().Load($"-config-file={file}", "-config-format=hcl").Config.Node.DataDir);
+    }
+
+    [Fact]
+    public void Named_link_to_a_file_without_an_extension_is_read()
+    {
+        string target = Path.Combine(_folder, "rendered"), link = Path.Combine(_folder, "agent.hcl");
+        File.WriteAllText(target, "data_dir = \"/x\"");
+        File.CreateSymbolicLink(link, target);
+        Assert.Equal("/x", new ConfigSetup().Load($"-config-file={link}").Config.Node.DataDir);
     }
 }

@@ -70,19 +70,12 @@ internal static class FileSource
         }
     }
 
-    /// <param name="named">Named by the user, not found in a directory, so it is never skipped.</param>
+    /// <param name="named">Named by the user, not found in a directory.</param>
     private static ConfigObject? Parse(string file, bool named, string format, ICollection<string> warnings)
     {
-        // A link counts by what it points to.
-        string target = TargetOf(file);
-        string? kind = format.Length > 0 ? format : FormatOf(target);
+        // A link has the format of its target, unless the user named it and only its own name has a known extension.
+        string? kind = format.Length > 0 ? format : FormatOf(TargetOf(file)) ?? (named ? FormatOf(file) : null);
         if (!File.Exists(file)) throw new ConfigException($"config: Open failed on {file}. open {file}: no such file or directory");
-        if (kind is null && named)
-        {
-            throw new ConfigException(
-                $"config: file {file} has unknown extension; must be .hcl or .json, or config format must be set (-config-format)");
-        }
-
         if (kind is null)
         {
             warnings.Add($"skipping file {file}, extension must be .hcl or .json, or config format must be set");
