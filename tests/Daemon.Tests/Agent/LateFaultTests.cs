@@ -46,6 +46,7 @@ public sealed class LateFaultTests
         Assert.Empty(Faults(With(key)));
         Assert.StartsWith("connect.ca_config: root_cert: ", Assert.Single(Faults(With(other))), StringComparison.Ordinal);
         Assert.Throws<ConfigException>(() => Faults(Authority("cluster_id = \"x\"")));
+        Assert.Empty(Faults("connect { enabled = false ca_config { cluster_id = \"\" } }"));
     }
 
     [Theory]

@@ -70,7 +70,7 @@ public sealed class ValidationTests
     [InlineData("client_addr = \"unix:///x\"", "client_addr cannot be a unix socket")]
     [InlineData("http_config { allow_write_http_from = [\"zz\"] }", "allow_write_http_from: invalid cidr: zz")]
     [InlineData("tls_cipher_suites = \"zz\"", "tls_cipher_suites: invalid tls cipher suites: unsupported cipher \"zz\"")]
-    [InlineData("unix_sockets { mode = \"0899\" }", "unix_sockets.mode: invalid mode: 0899")]
+    [InlineData("addresses { http = \"unix:///x\" } unix_sockets { mode = \"0899\" }", "unix_sockets.mode: invalid mode: 0899")]
     [InlineData("service { name = \"w\", meta { \"a b\" = \"\" } }", "invalid meta for service w: Couldn't load metadata pair ('a b', ''): Key contains invalid characters")]
     [InlineData("service { name = \"w\", weights { passing = -1 } }", "Invalid weight definition for service w: Passing must be greater than 0")]
     [InlineData("service { name = \"w\", socket_path = \"/s\", port = 1 }", "service w cannot have both socket path /s and address/port")]
@@ -84,6 +84,10 @@ public sealed class ValidationTests
     [InlineData("retry_join_wan")]
     public void Template_among_addresses_to_join_must_be_one(string key) => Assert.StartsWith(
         $"1 error occurred:\n\t* {key}: error parsing \"{{{{ Nonsense }}}}\": ", ConfigSetup.Refusal($"{key} = [\"{{{{ Nonsense }}}}\"]"), StringComparison.Ordinal);
+
+    [Fact]
+    public void Invalid_socket_mode_without_a_socket_is_a_warning() =>
+        Assert.Equal(["unix_sockets.mode: invalid mode: rw"], ConfigSetup.Server("unix_sockets { mode = \"rw\" }").Warnings);
 
     [Fact]
     public void Malformed_values_are_reported_together() => Assert.Equal(

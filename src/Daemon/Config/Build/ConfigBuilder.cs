@@ -52,7 +52,7 @@ internal sealed class ConfigBuilder
             AutoConfig = AutoConfigSection.Read(_reader, _environment.IntroToken),
             Logging = sections.Logging(),
             Dns = InterfaceSections.Dns(_reader),
-            Http = InterfaceSections.Http(_reader),
+            Http = InterfaceSections.Http(_reader, addresses),
             Limits = InterfaceSections.Limits(_reader),
             Telemetry = InterfaceSections.Telemetry(_reader),
             Ui = InterfaceSections.Ui(_reader, _devMode),

@@ -11,7 +11,7 @@ internal static class InterfaceSections
 {
     private const int DnsPort = 53;
 
-    public static HttpConfig Http(ConfigReader reader) => new()
+    public static HttpConfig Http(ConfigReader reader, AddressConfig addresses) => new()
     {
         AllowWriteFrom = reader.Cidrs("http_config.allow_write_http_from", static faults => $"allow_write_http_from: {faults[0]}"),
         BlockEndpoints = reader.Strings("http_config.block_endpoints"),
@@ -24,7 +24,7 @@ internal static class InterfaceSections
         {
             User = reader.Text("unix_sockets.user"),
             Group = reader.Text("unix_sockets.group"),
-            Mode = Mode(reader),
+            Mode = Mode(reader, addresses),
         },
     };
 
@@ -124,7 +124,8 @@ internal static class InterfaceSections
         };
     }
 
-    private static UnixFileMode? Mode(ConfigReader reader)
+    /// <summary>An invalid mode is an error only if there is a socket to apply it to.</summary>
+    private static UnixFileMode? Mode(ConfigReader reader, AddressConfig addresses)
     {
         string text = reader.Text("unix_sockets.mode");
         if (text.Length == 0) return null;
@@ -133,7 +134,8 @@ internal static class InterfaceSections
         {
             if (digit is < '0' or > '7' || mode > 0xfff)
             {
-                reader.Errors.Add($"unix_sockets.mode: invalid mode: {text}");
+                bool isUsed = addresses.Http.Concat(addresses.Https).Any(static address => address.UnixPath is not null);
+                (isUsed ? reader.Errors : reader.Warnings).Add($"unix_sockets.mode: invalid mode: {text}");
                 return null;
             }
 

@@ -24,7 +24,7 @@ internal static class InitialAuthority
         ["private_key_bits"] = "PrivateKeyBits",
     };
 
-    /// <exception cref="ConfigException">The cluster id is none.</exception>
+    /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
     public static CAConfiguration Of(ConnectConfig config)
     {
         SortedMap<object?> given = config.CaConfig?.Pairs ?? SortedMap<object?>.Empty;
@@ -32,7 +32,7 @@ internal static class InitialAuthority
             .Select(static pair => KeyValuePair.Create(s_names.GetValueOrDefault(pair.Key, pair.Key), pair.Value));
         return new CAConfiguration
         {
-            ClusterId = given.TryGetValue(ClusterIdKey, out object? id) ? Check(id) : "",
+            ClusterId = config.Enabled && given.TryGetValue(ClusterIdKey, out object? id) ? Check(id) : "",
             Provider = config.CaProvider.Length > 0 ? config.CaProvider : BuiltInProvider.Name,
             Config = new FreeMap(ProviderSettings.Defaults.Concat(settings)),
             State = ProviderSettings.ReadTestState(config.CaConfig),
@@ -40,7 +40,7 @@ internal static class InitialAuthority
     }
 
     /// <summary>Null, or why a leader could not begin with it.</summary>
-    /// <exception cref="ConfigException">The cluster id is none.</exception>
+    /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
     public static string? Fault(ConnectConfig config)
     {
         RpcResult<ProviderSettings> read = ProviderSettings.Read(Of(config).Config);
