@@ -53,14 +53,28 @@ public sealed class EntryDecoderTests
     [Theory]
     [InlineData("""{"Kind":"proxy-defaults","Config":{"a":null}}""", "'Config[a]' is null")]
     [InlineData("""{"Kind":"proxy-defaults","Config":{"a":{"b":[1,{"c":null}]}}}""", "'Config[a].b[1].c' is null")]
-    [InlineData("""{"Kind":"service-defaults","Name":"a","UpstreamConfig":{"Overrides":[null]}}""", "'UpstreamConfig.Overrides[0]' is null")]
-    [InlineData("""{"Kind":"service-defaults","Name":"a","Meta":{"k":null}}""", "'Meta[k]' is null")]
     [InlineData("""{"Kind":"service-router","Name":"a","Routes":[{"Destination":{"NumRetries":4294967296}}]}""", "4294967296 overflows uint32")]
     [InlineData("""{"Kind":"service-intentions","Name":"a","Sources":[{"note":1}]}""", "invalid config key \"Sources[0].note\"")]
     public void What_would_stop_other_servers_is_refused(string body, string reason)
     {
         Assert.False(ConfigEntryInput.TryRead(Encoding.UTF8.GetBytes(body), out _, out string error));
         Assert.Contains(reason, error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("""{"Kind":"service-defaults","Name":"a","Meta":{"k":null}}""", "\"\"")]
+    [InlineData("""{"Kind":"service-resolver","Name":"a","Subsets":{"v1":null}}""", "{}")]
+    [InlineData("""{"Kind":"service-resolver","Name":"a","Failover":{"*":{"Datacenters":["dc2",null]}}}""", "\"\"")]
+    [InlineData("""{"Kind":"service-defaults","Name":"a","UpstreamConfig":{"Overrides":[null]}}""", "{}")]
+    public void Null_in_a_typed_list_or_map_is_the_empty_value(string body, string empty)
+    {
+        Assert.Equal(Read(body.Replace("null", empty, StringComparison.Ordinal)), Read(body));
+
+        static string Read(string json)
+        {
+            Assert.True(ConfigEntryInput.TryRead(Encoding.UTF8.GetBytes(json), out IConfigEntry? entry, out string error), error);
+            return Shown(entry);
+        }
     }
 
     [Fact]

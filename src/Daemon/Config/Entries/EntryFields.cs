@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Config.Entries;
 /// <summary>
 /// The fields of one object in a configuration entry, read as generously as Consul does: names without regard to case, texts for
 /// numbers, one value for a list of one and the other way round. A field that is <c>null</c> is not given; a null in a list or a map
-/// is a fault. A getter never throws.
+/// is the empty value, except in a free-form map, where Consul's servers cannot decode it. A getter never throws.
 /// </summary>
 /// <remarks><c>key</c> is the field's name in configuration files.</remarks>
 internal sealed class EntryFields
@@ -117,18 +117,18 @@ internal sealed class EntryFields
     }
 
     public IReadOnlyList<string>? Texts(string name, string key) =>
-        Items(name, key, static (fields, item, path) => fields.Text(item, path, "string"));
+        Items(name, key, static (fields, item, path) => fields.Text(item ?? "", path, "string"));
 
     /// <inheritdoc cref="UInt"/>
     public IReadOnlyList<ulong>? UInts(string name, string key, string type = "uint64") =>
-        Items(name, key, (fields, item, path) => fields.Unsigned(item, path, type));
+        Items(name, key, (fields, item, path) => fields.Unsigned(item ?? 0L, path, type));
 
     public IReadOnlyList<T>? List<T>(string name, string key, Func<EntryFields, T> read)
         where T : class =>
         Items(name, key, (fields, item, path) => fields.Part(item, path, read)) is { } items ? [.. items.OfType<T>()] : null;
 
     public SortedMap<string>? TextMap(string name, string key) =>
-        Pairs(name, key, static (fields, item, path) => fields.Text(item, path, "string"));
+        Pairs(name, key, static (fields, item, path) => fields.Text(item ?? "", path, "string"));
 
     public SortedMap<T>? Map<T>(string name, string key, Func<EntryFields, T> read)
         where T : class => Pairs(name, key, (fields, item, path) => fields.Part(item, path, read)!);
@@ -185,7 +185,7 @@ internal sealed class EntryFields
 
     private string PathOf(string name) => _path.Length == 0 ? name : $"{_path}.{name}";
 
-    private List<T>? Items<T>(string name, string key, Func<EntryFields, object, string, T> read)
+    private List<T>? Items<T>(string name, string key, Func<EntryFields, object?, string, T> read)
     {
         object? value = Find(name, key);
         if (value is null) return null;
@@ -199,29 +199,21 @@ internal sealed class EntryFields
         for (int i = 0; i < items.Count; i++)
         {
             string path = string.Create(CultureInfo.InvariantCulture, $"{PathOf(name)}[{i}]");
-            if (items[i] is { } item) result.Add(read(this, item, path));
-            else NoValue(path);
+            result.Add(read(this, items[i], path));
         }
 
         return result;
     }
 
-    private SortedMap<T>? Pairs<T>(string name, string key, Func<EntryFields, object, string, T> read)
+    private SortedMap<T>? Pairs<T>(string name, string key, Func<EntryFields, object?, string, T> read)
     {
         if (Find(name, key) is not { } value || AsMap(value, PathOf(name)) is not { } map) return null;
-        var pairs = new List<KeyValuePair<string, T>>();
-        foreach ((string itemKey, object? item) in map.Pairs)
-        {
-            string path = $"{PathOf(name)}[{itemKey}]";
-            if (item is not null) pairs.Add(new(itemKey, read(this, item, path)));
-            else NoValue(path);
-        }
-
-        return SortedMap<T>.Create(pairs);
+        return SortedMap<T>.Create(
+            map.Pairs.Select(pair => KeyValuePair.Create(pair.Key, read(this, pair.Value, $"{PathOf(name)}[{pair.Key}]"))));
     }
 
-    private T? Part<T>(object value, string path, Func<EntryFields, T> read)
-        where T : class => AsObject(value, path) is { } part ? Read(part, path, _faults, read) : null;
+    private T? Part<T>(object? value, string path, Func<EntryFields, T> read)
+        where T : class => AsObject(value ?? new ConfigObject(), path) is { } part ? Read(part, path, _faults, read) : null;
 
     private ConfigObject? AsObject(object value, string path)
     {
