@@ -11,7 +11,7 @@ internal static class OwnAgent
     /// <summary>Null when it has no API.</summary>
     public static ClientSettings? Settings(AgentConfig config)
     {
-        if (config.HasHttpsCertificate && Find(config.Addresses.Https) is { } https)
+        if ((config.HasHttpsCertificate || config.Addresses.Http.Count == 0) && Find(config.Addresses.Https) is { } https)
         {
             TlsConfig tls = config.Tls.ForHttps();
             return At($"https://{https}") with

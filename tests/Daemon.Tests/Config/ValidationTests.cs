@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Watch;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
@@ -84,6 +85,14 @@ public sealed class ValidationTests
     [InlineData("retry_join_wan")]
     public void Template_among_addresses_to_join_must_be_one(string key) => Assert.StartsWith(
         $"1 error occurred:\n\t* {key}: error parsing \"{{{{ Nonsense }}}}\": ", ConfigSetup.Refusal($"{key} = [\"{{{{ Nonsense }}}}\"]"), StringComparison.Ordinal);
+
+    [Fact]
+    public void Https_port_without_a_certificate_is_a_warning_also_with_watches_and_no_http_port()
+    {
+        LoadedConfig loaded = ConfigSetup.Server("""ports { http = -1 https = 8501 } watches = [{ type = "nodes" args = ["true"] }]""");
+        Assert.StartsWith("ports.https is set without a certificate", Assert.Single(loaded.Warnings), StringComparison.Ordinal);
+        Assert.Single(AgentWatches.Read(loaded.Config));
+    }
 
     [Fact]
     public void Invalid_socket_mode_without_a_socket_is_a_warning() =>
