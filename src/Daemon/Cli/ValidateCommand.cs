@@ -44,7 +44,8 @@ internal sealed class ValidateCommand : FlagCommand
             LateFaults late = LateFaults.Of(loaded.Config);
             if (late.Errors.Count > 0) return context.Fail($"Config validation failed: {ErrorList.Format(late.Errors)}");
             if (_quiet.Value) return ExitCode.Success;
-            foreach (string warning in loaded.Warnings.Concat(late.Warnings).Concat(EffectNotes.Of(loaded))) context.Error.WriteLine(warning);
+            string[] warnings = [.. loaded.Warnings, .. late.Warnings, .. EffectNotes.Of(loaded)];
+            foreach (string warning in warnings) context.Error.WriteLine(warning);
             context.Out.WriteLine("Configuration is valid!");
             return ExitCode.Success;
         }

@@ -198,8 +198,7 @@ internal sealed class EntryFields
         var result = new List<T>(items.Count);
         for (int i = 0; i < items.Count; i++)
         {
-            string path = string.Create(CultureInfo.InvariantCulture, $"{PathOf(name)}[{i}]");
-            result.Add(read(this, items[i], path));
+            result.Add(read(this, items[i], string.Create(CultureInfo.InvariantCulture, $"{PathOf(name)}[{i}]")));
         }
 
         return result;
