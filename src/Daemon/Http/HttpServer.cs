@@ -75,10 +75,21 @@ internal sealed class HttpServer : IAsyncDisposable
 
     /// <summary>Opens the listeners; the HTTPS listeners only if there is a certificate.</summary>
     /// <exception cref="IOException">An address cannot be listened on.</exception>
-    public Task StartAsync(CancellationToken cancellation = default)
+    public async Task StartAsync(CancellationToken cancellation = default)
     {
+        foreach (HttpListenAddress listener in _options.Listeners)
+        {
+            if (listener.UnixPath is not { } path || !File.Exists(path)) continue;
+            HttpLog.ReplacingSocket(_logger, path);
+            File.Delete(path);
+        }
+
         if (!_tls.HasCertificate) _pending = [.. _options.Listeners.Where(static listener => listener.IsEncrypted)];
-        return ListenAsync([.. _options.Listeners.Where(listener => !_pending.Contains(listener))], cancellation);
+        await ListenAsync([.. _options.Listeners.Where(listener => !_pending.Contains(listener))], cancellation);
+        foreach (HttpListenAddress listener in _options.Listeners)
+        {
+            if (listener.UnixPath is not null) UnixSocketFile.Apply(listener);
+        }
     }
 
     /// <summary>Opens the HTTPS listeners that were waiting for a certificate, if there is one now. One call at a time.</summary>
@@ -123,24 +134,12 @@ internal sealed class HttpServer : IAsyncDisposable
     {
         // Without an address, Kestrel would listen on its default, localhost:5000.
         if (addresses.Length == 0) return;
-        foreach (HttpListenAddress address in addresses)
-        {
-            if (address.UnixPath is not { } path || !File.Exists(path)) continue;
-            HttpLog.ReplacingSocket(_logger, path);
-            File.Delete(path);
-        }
-
         List<ListenOptions> listeners = [];
         var server = new KestrelServer(Options.Create(ServerOptions(addresses, listeners)), _direct, NullLoggerFactory.Instance);
         // Kestrel disposes itself when it fails to start.
         await server.StartAsync(_application, cancellation);
         _servers = _servers.Add(server);
         EndPoints = [.. EndPoints, .. listeners.Select(static listener => listener.EndPoint)];
-        foreach (HttpListenAddress address in addresses)
-        {
-            if (address.UnixPath is not null) UnixSocketFile.Apply(address);
-        }
-
         foreach (ListenOptions listener in listeners)
         {
             string address = listener.SocketPath ?? listener.IPEndPoint!.ToString();
