@@ -32,7 +32,8 @@ public sealed class OwnAgentTests
         var settings = OwnAgent.Settings(config)!;
         Assert.Equal(("https://127.0.0.1:8501", "ca", "cert", "key"), (settings.Address, settings.CaFile, settings.ClientCert, settings.ClientKey));
         Assert.True(settings.SslVerify);
-        Assert.False(OwnAgent.Settings(config with { Tls = new TlsConfig() })!.SslVerify);
+        Assert.False(OwnAgent.Settings(config with { Tls = config.Tls with { VerifyOutgoing = false } })!.SslVerify);
+        Assert.Equal("http://10.0.0.1:8500", OwnAgent.Settings(config with { Tls = new TlsConfig() })!.Address);
     }
 
     private static string? AddressOf(ListenAddress[] http) =>
