@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Consensus.Core;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
@@ -54,7 +55,12 @@ internal static class PeersRecovery
         return ConfigurationRules.Validate(configuration) is { } fault ? throw Damage(peers, fault) : configuration;
     }
 
-    public static void Finish(string directory) => File.Delete(Path.Combine(directory, "peers.json"));
+    /// <summary>Removes <c>peers.json</c> durably. If it reappeared after a power failure, the recovery would run again.</summary>
+    public static void Finish(string directory)
+    {
+        File.Delete(Path.Combine(directory, "peers.json"));
+        DiskSync.SyncDirectory(directory);
+    }
 
     /// <summary>Turns the recovered state into a snapshot at the end of the log, with the new servers.</summary>
     /// <exception cref="InvalidDataException">There is no state to recover.</exception>

@@ -1,3 +1,5 @@
+using Consul.Fast.Net;
+
 namespace Consul.Fast.Daemon.Files;
 
 /// <summary>
@@ -18,11 +20,12 @@ internal sealed class AtomicFile : IDisposable
         _temporary = temporary;
     }
 
-    /// <param name="durable">Force the file to the disk before it takes its place.</param>
+    /// <param name="durable">Sync the content before the rename, and the directory after it.</param>
     public static void Write(string path, ReadOnlySpan<byte> content, bool durable)
     {
         using AtomicFile file = Prepare(path, content, durable);
         file.Place();
+        if (durable) DiskSync.SyncParentDirectory(path);
     }
 
     /// <summary>Writes the new content beside the file.</summary>
@@ -36,7 +39,7 @@ internal sealed class AtomicFile : IDisposable
         {
             using var stream = new FileStream(temporary, options);
             stream.Write(content);
-            if (durable) stream.Flush(flushToDisk: true);
+            if (durable) DiskSync.SyncFile(stream);
         }
         catch
         {
@@ -47,7 +50,7 @@ internal sealed class AtomicFile : IDisposable
         return new AtomicFile(path, temporary);
     }
 
-    /// <summary>Lets the new content take the place of the old.</summary>
+    /// <summary>Renames the new file over the old one. The rename is not synced: a power failure may undo it.</summary>
     public void Place()
     {
         File.Move(_temporary, _path, overwrite: true);

@@ -63,6 +63,8 @@ internal sealed class Snapshot : IDisposable
     /// <summary>Members of the run before.</summary>
     public IReadOnlyList<KeyValuePair<string, IPEndPoint>> Previous { get; }
 
+    private bool IsRepairDue => _refusedAt is not { } refusedAt || _time.GetElapsedTime(refusedAt) >= s_repairInterval;
+
     /// <summary>Reads the file, if there is one, and goes on with it.</summary>
     /// <param name="rejoinAfterLeave">A departure in the file does not count.</param>
     /// <exception cref="IOException">The file cannot be read or written.</exception>
@@ -125,8 +127,14 @@ internal sealed class Snapshot : IDisposable
             if (_isClosed) return;
             try
             {
-                if (_isBroken) Repair();
-                else Append();
+                if (_isBroken)
+                {
+                    // A sync cannot repair the file, so a caller that needs one does not wait for the backoff.
+                    if (sync || IsRepairDue) Repair();
+                    return;
+                }
+
+                Append();
                 if (sync) _file.Sync();
             }
             catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
@@ -156,10 +164,9 @@ internal sealed class Snapshot : IDisposable
         if (!hasLeft && _file.Length > Math.Max(BytesMin, (long)BytesPerNode * alive)) Rewrite();
     }
 
-    /// <summary>Lines are missing in the file, so all is written again, after a pause when the disk had an error.</summary>
+    /// <summary>Lines are missing in the file, so the whole file is rewritten and synced.</summary>
     private void Repair()
     {
-        if (_refusedAt is { } refusedAt && _time.GetElapsedTime(refusedAt) < s_repairInterval) return;
         Rewrite();
         _isBroken = false;
         _refusedAt = null;

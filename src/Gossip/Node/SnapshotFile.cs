@@ -58,7 +58,7 @@ internal sealed class SnapshotFile : IDisposable
     }
 
     /// <summary>Waits until everything is on the disk.</summary>
-    public void Sync() => _stream.Flush(flushToDisk: true);
+    public void Sync() => DiskSync.SyncFile(_stream);
 
     /// <summary>Puts other lines in the place of all; the old ones stay until the new ones are safe.</summary>
     public void Replace(string lines)
@@ -68,7 +68,7 @@ internal sealed class SnapshotFile : IDisposable
         try
         {
             stream.Write(Encoding.UTF8.GetBytes(lines));
-            stream.Flush(flushToDisk: true);
+            DiskSync.SyncFile(stream);
             File.Move(fresh, _path, overwrite: true);
         }
         catch
@@ -79,6 +79,7 @@ internal sealed class SnapshotFile : IDisposable
 
         _stream.Dispose();
         _stream = stream;
+        DiskSync.SyncParentDirectory(_path);
     }
 
     public void Dispose() => _stream.Dispose();

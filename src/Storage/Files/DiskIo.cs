@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Net;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Files;
@@ -44,10 +45,7 @@ internal sealed partial class DiskIo : IDiskIo
 
     public void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset) => RandomAccess.Write(file, bytes, offset);
 
-    public void Sync(SafeFileHandle file)
-    {
-        if (DataSync(file) != 0) throw Failure("fdatasync");
-    }
+    public void Sync(SafeFileHandle file) => DiskSync.SyncData(file);
 
     /// <summary>Waits for what is on its way to the disk, and sends the rest on its way. Makes nothing durable.</summary>
     public void WriteBack(SafeFileHandle file)
@@ -59,14 +57,7 @@ internal sealed partial class DiskIo : IDiskIo
 
     public void Delete(string path) => GradualDeleter.Shared.Delete(path);
 
-    public void SyncDirectory(string path)
-    {
-        // A directory can only be opened by the call itself; the framework's file API refuses.
-        var descriptor = OpenDescriptor(path, 0);
-        if (descriptor < 0) throw Failure($"open {path}");
-        using var handle = new SafeFileHandle(descriptor, ownsHandle: true);
-        if (FileSync(handle) != 0) throw Failure($"fsync {path}");
-    }
+    public void SyncDirectory(string path) => DiskSync.SyncDirectory(path);
 
     /// <summary>The error of the system call that this thread made last.</summary>
     public static IOException Failure(string call) =>
@@ -75,31 +66,25 @@ internal sealed partial class DiskIo : IDiskIo
     private static SafeFileHandle OpenReserved(string path, long size)
     {
         var handle = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.ReadWrite);
-        File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        // Returns the error instead of setting errno.
-        var error = Reserve(handle, 0, size);
-        if (error != 0)
+        try
+        {
+            File.SetUnixFileMode(handle, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            // Returns the error instead of setting errno.
+            var error = Reserve(handle, 0, size);
+            if (error != 0) throw new IOException($"cannot reserve {size} bytes for {path}: {Marshal.GetPInvokeErrorMessage(error)}");
+            DiskSync.SyncFile(handle, path);
+            return handle;
+        }
+        catch
         {
             handle.Dispose();
-            throw new IOException($"cannot reserve {size} bytes for {path}: {Marshal.GetPInvokeErrorMessage(error)}");
+            throw;
         }
-        if (FileSync(handle) == 0) return handle;
-        handle.Dispose();
-        throw Failure($"fsync {path}");
     }
-
-    [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
-    private static partial int DataSync(SafeFileHandle file);
-
-    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
-    private static partial int FileSync(SafeFileHandle file);
 
     [LibraryImport("libc", EntryPoint = "sync_file_range", SetLastError = true)]
     private static partial int SyncRange(SafeFileHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "posix_fallocate")]
     private static partial int Reserve(SafeFileHandle file, long offset, long length);
-
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int OpenDescriptor(string path, int flags);
 }

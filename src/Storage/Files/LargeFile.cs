@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Consul.Fast.Net;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Files;
@@ -56,7 +57,7 @@ internal static partial class LargeFile
     {
         RandomAccess.SetLength(file, length);
         // A journal would gather the steps until its next commit.
-        RandomAccess.FlushToDisk(file);
+        DiskSync.SyncData(file);
     }
 
     [LibraryImport("libc", EntryPoint = "statx")]

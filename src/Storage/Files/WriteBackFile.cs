@@ -1,3 +1,5 @@
+using Consul.Fast.Net;
+
 namespace Consul.Fast.Storage.Files;
 
 /// <summary>
@@ -32,7 +34,7 @@ public sealed class WriteBackFile(string path) : IDisposable
     {
         long end = _file.Position;
         while (_file.Length > end) LargeFile.Shorten(_file.SafeFileHandle, Math.Max(end, _file.Length - LargeFile.Small));
-        _file.Flush(flushToDisk: true);
+        DiskSync.SyncFile(_file);
     }
 
     public void Dispose() => _file.Dispose();

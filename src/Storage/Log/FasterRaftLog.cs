@@ -95,7 +95,7 @@ public sealed class FasterRaftLog : ILogStore
             var geometry = new LogGeometry(options.PageSize);
             var scanned = LogScanner.Scan(files, geometry, salt, mark);
             WarnOfLosses(files, scanned, logger);
-            Prepare(files, scanned.Tail, mark);
+            Prepare(files, scanned, mark);
             return new FasterRaftLog(files, geometry, salt, scanned, mark, options, logger);
         }
         catch
@@ -118,9 +118,12 @@ public sealed class FasterRaftLog : ILogStore
     }
 
     /// <summary>Makes the end of the log ready for the next batch, in an order that holds after a crash at every step.</summary>
-    private static void Prepare(SegmentFiles files, LogTail tail, DurableMark mark)
+    private static void Prepare(SegmentFiles files, ScannedLog scanned, DurableMark mark)
     {
+        var tail = scanned.Tail;
         files.Reserve(tail.Address);
+        // If the last batch's sync failed, the batch may exist only in the page cache, where a second sync would skip it.
+        files.Rewrite(scanned.LastBatchAddress, tail.Address);
         files.SyncFound();
         // The last batch is not marked until another follows.
         mark.Start(Math.Max(mark.Batch, tail.Batch == 0 ? 0 : tail.Batch - 1), (int)(tail.Address / files.Size));

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
-using Consul.Fast.Storage.Files;
+using Consul.Fast.Net;
 
 namespace Consul.Fast.Storage.Log;
 
@@ -59,10 +59,11 @@ public static class FormatVersion
         using (var file = new FileStream(temporary, FileMode.Create, FileAccess.Write))
         {
             file.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{Supported} {salt:x8}\n")));
-            file.Flush(flushToDisk: true);
+            DiskSync.SyncFile(file);
         }
+        DiskSync.SyncParentDirectory(directory);
         File.Move(temporary, path, overwrite: true);
-        DiskIo.Instance.SyncDirectory(directory);
+        DiskSync.SyncDirectory(directory);
         return salt;
     }
 }

@@ -8,8 +8,9 @@ namespace Consul.Fast.Storage.Log;
 /// <param name="Entries">The entries that count.</param>
 /// <param name="HardState">The last term and vote.</param>
 /// <param name="Tail">Where the log ends.</param>
+/// <param name="LastBatchAddress">Where the last batch begins; the tail's address when there is no batch.</param>
 /// <param name="HasRemains">True when something unfinished follows the end.</param>
-internal sealed record ScannedLog(EntryTable Entries, HardState HardState, LogTail Tail, bool HasRemains);
+internal sealed record ScannedLog(EntryTable Entries, HardState HardState, LogTail Tail, long LastBatchAddress, bool HasRemains);
 
 /// <summary>
 /// Reads a log once from front to back. Only the last batch may be unfinished, because a batch starts when the one before is
@@ -61,13 +62,12 @@ internal sealed class LogScanner
         _knowsStart = start == 0;
         _tail = new LogTail(Math.Max(start, LogGeometry.FirstAddress), 0, 0);
         var address = start == 0 ? _tail.Address : SkipForgotten(start);
-        while (TryReadBatch(ref address))
-        {
-        }
+        var lastBatch = _tail.Address;
+        for (var batch = address; TryReadBatch(ref address); batch = address) lastBatch = _geometry.NextFrame(batch);
         if (_tail.Batch < _mark.Batch || HasLaterBatch(address)) throw Damage(WhyUnreadable(address), address);
         if (End <= _mark.Segment * _files.Size) throw Damage("the file is missing", End);
         if (!_knowsStart || _entriesMissing) throw Damage("the entries before this file are missing", start);
-        return new ScannedLog(_entries, _hardState, _tail, address != _tail.Address || HasBytes(address));
+        return new ScannedLog(_entries, _hardState, _tail, lastBatch, address != _tail.Address || HasBytes(address));
     }
 
     private string WhyUnreadable(long address) => _files.LengthOf((int)(address / _files.Size)) switch

@@ -12,6 +12,8 @@ internal sealed class SegmentFiles : IDisposable
 {
     internal const string Suffix = ".seg";
 
+    private const int RewriteChunk = 64 << 10;
+
     private static readonly byte[] s_zeros = new byte[256 << 10];
 
     private readonly Lock _gate = new();
@@ -109,6 +111,20 @@ internal sealed class SegmentFiles : IDisposable
         Write((int)(end / Size), end % Size, s_zeros.AsSpan(0, rest));
     }
 
+    /// <summary>Writes the bytes between two addresses again, so that the next <see cref="Sync"/> sends them to the disk.</summary>
+    public void Rewrite(long from, long to)
+    {
+        var buffer = new byte[Math.Min(to - from, RewriteChunk)];
+        while (from < to)
+        {
+            var offset = from % Size;
+            var chunk = buffer.AsSpan(0, (int)Math.Min(buffer.Length, Math.Min(to - from, Size - offset)));
+            Read(from, chunk);
+            Write((int)(from / Size), offset, chunk);
+            from += chunk.Length;
+        }
+    }
+
     public void Sync()
     {
         foreach (var file in _unsynced) _io.Sync(file);
@@ -120,6 +136,7 @@ internal sealed class SegmentFiles : IDisposable
     {
         lock (_gate) _unsynced.UnionWith(_open.Values);
         Sync();
+        _io.SyncDirectory(_directory);
     }
 
     /// <summary>Gives up on writes that were not synced.</summary>

@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Snapshots;
@@ -39,6 +40,6 @@ internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, Sna
             UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
         });
         file.Write(SnapshotMetaJson.Encode(complete));
-        file.Flush(flushToDisk: true);
+        DiskSync.SyncFile(file);
     }
 }

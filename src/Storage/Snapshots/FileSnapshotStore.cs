@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Log;
 using Microsoft.Extensions.Logging;
@@ -41,6 +42,9 @@ public sealed class FileSnapshotStore : ISnapshotStore
         Directory.CreateDirectory(_directory, OwnerOnly);
         foreach (var unfinished in Directory.EnumerateDirectories(_directory, "*" + UnfinishedSuffix))
             GradualDeleter.Shared.DeleteDirectory(unfinished);
+        // The log is compacted behind these snapshots. The previous process may have ended between a rename and its sync.
+        DiskSync.SyncDirectory(_directory);
+        DiskSync.SyncDirectory(directory);
     }
 
     public string Location => _directory;
@@ -99,7 +103,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         {
             if (!Directory.Exists(path)) return;
             Directory.Move(path, path + UnfinishedSuffix);
-            DiskIo.Instance.SyncDirectory(_directory);
+            DiskSync.SyncDirectory(_directory);
             GradualDeleter.Shared.DeleteDirectory(path + UnfinishedSuffix);
         }
     }
@@ -116,9 +120,19 @@ public sealed class FileSnapshotStore : ISnapshotStore
     {
         lock (_gate)
         {
-            DiskIo.Instance.SyncDirectory(path + UnfinishedSuffix);
+            DiskSync.SyncDirectory(path + UnfinishedSuffix);
             Directory.Move(path + UnfinishedSuffix, path);
-            DiskIo.Instance.SyncDirectory(_directory);
+            try
+            {
+                DiskSync.SyncDirectory(_directory);
+            }
+            catch (IOException)
+            {
+                // The caller treats the snapshot as not stored and rolls a restore back, so the next start must not load it.
+                Directory.Move(path, path + UnfinishedSuffix);
+                throw;
+            }
+
             foreach (var old in List().Skip(_retained)) Tidy(() => Retire(PathOf(old.Id)));
         }
     }

@@ -1,3 +1,4 @@
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Files;
 using Microsoft.Win32.SafeHandles;
 
@@ -17,7 +18,7 @@ internal sealed class SpareSnapshot(GradualDeleter deleter)
         if (_directory is null && IsWorthKeeping(retired))
         {
             // It must not have its name back after a crash, with other contents.
-            DiskIo.Instance.SyncDirectory(Path.GetDirectoryName(retired)!);
+            DiskSync.SyncParentDirectory(retired);
             _directory = retired;
         }
         else

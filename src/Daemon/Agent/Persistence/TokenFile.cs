@@ -39,7 +39,7 @@ internal sealed class TokenFile(string dataDirectory)
         return new AclTokens();
     }
 
-    /// <exception cref="IOException">The file cannot be written; the old one stays.</exception>
+    /// <exception cref="IOException">The new tokens are not durable; the file holds either the old or the new ones.</exception>
     public void Write(AclTokens tokens)
     {
         var content = new ArrayBufferWriter<byte>();

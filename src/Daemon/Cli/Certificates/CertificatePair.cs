@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Text;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
@@ -63,10 +65,19 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
     {
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = mode;
+        bool created = false;
         try
         {
-            using var file = new StreamWriter(path, options);
-            file.Write(text);
+            using var file = new FileStream(path, options);
+            created = true;
+            file.Write(Encoding.UTF8.GetBytes(text));
+            DiskSync.SyncFile(file);
+            DiskSync.SyncParentDirectory(path);
+        }
+        catch (IOException error) when (created)
+        {
+            File.Delete(path);
+            throw new CertificateException(GoErrors.File("write", path, error));
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault) || fault is ArgumentException)
         {

@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using Consul.Fast.Net;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
@@ -32,10 +33,11 @@ internal static class DebugArchive
                     await AddAsync(writer, folder, Path.GetFileName(folder));
                 }
 
-                file.Flush(flushToDisk: true);
+                DiskSync.SyncFile(file);
             }
 
             File.Move(temporary, archive, overwrite: true);
+            DiskSync.SyncParentDirectory(archive);
         }
         finally
         {

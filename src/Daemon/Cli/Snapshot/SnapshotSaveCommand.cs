@@ -3,6 +3,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
@@ -71,12 +72,22 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         }
         catch (Exception broken) when (GoErrors.IsFileFault(broken))
         {
-            return context.Fail($"Error writing unverified snapshot file: {GoErrors.File("open", temporary, broken)}");
+            string operation = File.Exists(temporary) ? "write" : "open";
+            return context.Fail($"Error writing unverified snapshot file: {GoErrors.File(operation, temporary, broken)}");
         }
         finally
         {
             Remove(temporary);
             Remove(unverified);
+        }
+
+        try
+        {
+            DiskSync.SyncParentDirectory(file);
+        }
+        catch (IOException error)
+        {
+            return context.Fail($"Error saving snapshot: {file} may not survive a power failure: {error.Message}");
         }
 
         context.Out.WriteLine($"Saved and verified snapshot to index {index}");
@@ -120,7 +131,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         await using var output = new FileStream(path, options);
         File.SetUnixFileMode(output.SafeFileHandle, OwnerOnly);
         await archive.CopyToAsync(output, cancellation);
-        output.Flush(flushToDisk: true);
+        DiskSync.SyncFile(output);
     }
 
     private static async Task<string?> VerifyAsync(string path, CancellationToken cancellation)

@@ -158,7 +158,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
             await using (Stream archive = saved.Value) await WriteAsync(archive, temporary);
             ulong index = await ProveAsync(temporary);
             string path = files.PathAt(_server.Time.GetUtcNow().UtcDateTime);
-            File.Move(temporary, path, overwrite: true);
+            Publish(temporary, path);
             BackupLog.Saved(_logger, path, index);
             return null;
         }
@@ -179,6 +179,22 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         byte[] buffer = new byte[64 << 10];
         while (await archive.ReadAsync(buffer, _stop.Token) is > 0 and int count) file.Write(buffer.AsSpan(0, count));
         file.Complete();
+    }
+
+    /// <summary>Renames a verified snapshot durably, so that older snapshots can be pruned.</summary>
+    private void Publish(string temporary, string path)
+    {
+        File.Move(temporary, path, overwrite: true);
+        try
+        {
+            DiskSync.SyncParentDirectory(path);
+        }
+        catch (IOException)
+        {
+            // A snapshot that may vanish must not count towards the retention.
+            Remove(path);
+            throw;
+        }
     }
 
     /// <summary>Restores what was written, as a server would.</summary>
