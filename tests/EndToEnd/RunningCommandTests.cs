@@ -27,7 +27,8 @@ public sealed class RunningCommandTests : IAsyncLifetime
         Assert.Equal(new CommandResult(1, "", "Shutdown triggered or timeout during lock acquisition\n"), late);
         (await _agent.Api.Put($"/v1/session/destroy/{session}")).Expect(200);
         CommandResult lost = await holder;
-        Assert.Equal((0, "Error running handler: signal: terminated\n"), (lost.Exit, lost.Error));
+        Assert.Equal(1, lost.Exit);
+        Assert.StartsWith("Error running handler: signal: terminated\nLock lost: the session ", lost.Error);
         Assert.Contains("\nLock lost, killing child\nTerminating child pid ", lost.Out);
         Assert.EndsWith("\nChild terminated\nCleanup succeeded\n", lost.Out);
         Assert.Equal("[]", (await _agent.Api.Get("/v1/kv/?keys")).Text);

@@ -14,6 +14,7 @@ internal sealed unsafe partial class OwnProcess
     private const int SignalPipe = 13;
     private const int CloseOnExec = 0x80000;
     private const int WaitNoHang = 1;
+    private const int WaitStopped = 2;
     private const int WaitExited = 4;
     private const int WaitNoReap = 0x1000000;
     private const int WaitForPid = 1;
@@ -36,6 +37,15 @@ internal sealed unsafe partial class OwnProcess
         reading = new SafePipeHandle(opened ? ends[0] : -1, ownsHandle: opened);
         writing = new SafePipeHandle(opened ? ends[1] : -1, ownsHandle: opened);
         return opened;
+    }
+
+    /// <summary>The signal that has stopped the process since the last call, or 0.</summary>
+    public int TakeStopSignal()
+    {
+        // siginfo_t: the signal is the seventh integer, and stays 0 when there is nothing to report.
+        int* information = stackalloc int[OpaqueSize / sizeof(int)];
+        information[6] = 0;
+        return WaitId(WaitForPid, Id, (byte*)information, WaitStopped | WaitNoHang) == 0 ? information[6] : 0;
     }
 
     private static int Spawn(ProcessLaunch launch, out int pid)

@@ -22,9 +22,17 @@ internal static partial class SignalActions
         if (GetAction(signal, null, action) == 0 && *(nint*)action == Ignore) SetHandler(signal, Default);
     }
 
+    /// <summary>Ignores a signal until the result is disposed. Only for signals that the runtime does not handle.</summary>
+    public static IDisposable IgnoreTemporarily(int signal) => new SavedAction(signal, SetHandler(signal, Ignore));
+
     [LibraryImport("libc", EntryPoint = "sigaction")]
     private static unsafe partial int GetAction(int signal, byte* set, byte* previous);
 
     [LibraryImport("libc", EntryPoint = "signal")]
     private static partial nint SetHandler(int signal, nint handler);
+
+    private sealed class SavedAction(int signal, nint handler) : IDisposable
+    {
+        public void Dispose() => SetHandler(signal, handler);
+    }
 }

@@ -6,6 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 public sealed class LockCommandTests
 {
     private const string Self = "GET /v1/agent/self";
+    private const string Renew = "PUT /v1/session/renew/s1";
     private const string SelfBody = """{"Config":{"NodeName":"n1"}}""";
     private const string LockFlags = "3304740253564472344";
     private const string SemaphoreFlags = "16210313421097356768";
@@ -47,7 +48,7 @@ public sealed class LockCommandTests
         Assert.Equal(
             [
                 Self,
-                """PUT /v1/session/create {"Name":"Consul lock for 'exit 3' at 'p'","TTL":"15s"}""",
+                """PUT /v1/session/create {"Name":"Consul lock for 'exit 3' at 'p'","LockDelay":"22s","TTL":"15s"}""",
                 "GET /v1/kv/p/.lock?wait=15000ms",
                 $"PUT /v1/kv/p/.lock?acquire=s1&flags={LockFlags}",
                 $"PUT /v1/kv/p/.lock?flags={LockFlags}&release=s1",
@@ -55,7 +56,7 @@ public sealed class LockCommandTests
                 "DELETE /v1/kv/p/.lock?cas=7",
                 "PUT /v1/session/destroy/s1",
             ],
-            agent.Requests.Where(static request => !request.Contains("consistent", StringComparison.Ordinal)));
+            agent.Requests.Where(static request => request != Renew && !request.Contains("consistent", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -73,7 +74,7 @@ public sealed class LockCommandTests
         CliRun run = await agent.Run("lock", "-verbose", "-n=2", "-name=me", "p", "true");
         Assert.Equal((0, ""), (run.Exit, run.Error));
         Assert.EndsWith("Cleanup aborted, lock in use\n", run.Out);
-        Assert.Contains("""PUT /v1/session/create {"Name":"me","Behavior":"delete","TTL":"15s"}""", agent.Requests);
+        Assert.Contains("""PUT /v1/session/create {"Name":"me","Behavior":"delete","NodeChecks":[],"TTL":"15s"}""", agent.Requests);
         Assert.Contains(
             $"PUT /v1/kv/p/.lock?cas=5&flags={SemaphoreFlags} " + """{"Limit":2,"Holders":{"s0":true,"s1":true}}""", agent.Requests);
     }
@@ -104,6 +105,7 @@ public sealed class LockCommandTests
     private static StubAgent Agent(string? otherwise = null) => new StubAgent { Otherwise = (otherwise is null ? 404 : 200, otherwise ?? "") }
         .Answer(Self, SelfBody)
         .Answer("PUT /v1/session/create", """{"ID":"s1"}""")
+        .Answer(Renew, """[{"ID":"s1"}]""")
         .Answer("PUT /v1/session/destroy/s1", "true");
 
     private static string Pairs(string entry, string flags = SemaphoreFlags) => $$"""

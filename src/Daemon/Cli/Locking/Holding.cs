@@ -15,14 +15,17 @@ internal sealed record HoldingOptions(string SessionName, TimeSpan? Timeout, int
 /// </summary>
 internal abstract class Holding(ConsulClient client, HoldingOptions options) : IAsyncDisposable
 {
-    private static readonly TimeSpan Renewal = TimeSpan.FromSeconds(7.5);
     private static readonly TimeSpan MonitorPause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _released = new();
     private HeldSession? _session;
+    private volatile string? _monitorLoss;
 
-    /// <summary>Completes when it is no longer sure that this command holds it.</summary>
-    public Task Lost { get; private set; } = Task.CompletedTask;
+    /// <summary>The blocking query that watches the lock. Completes when it finds the lock lost, or after the release.</summary>
+    public Task Monitor { get; private set; } = Task.CompletedTask;
+
+    /// <summary>The time until the session may expire, unless it is renewed.</summary>
+    public TimeSpan TimeLeft => _session!.TimeLeft;
 
     protected KeyClient Keys { get; } = new(client);
 
@@ -32,7 +35,7 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     /// <exception cref="CallFailedException">It cannot be had.</exception>
     public async Task<bool> AcquireAsync(CancellationToken stop)
     {
-        _session = await HeldSession.CreateAsync(client, Define, Renewal, static _ => { }, "failed to create session: ");
+        _session = await HeldSession.CreateAsync(client, Define, LockTimings.RenewalInterval, static _ => { }, "failed to create session: ");
         try
         {
             if (!await TakeAsync(new Patience(options.Timeout), stop)) return false;
@@ -42,9 +45,15 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
             return false;
         }
 
-        Lost = MonitorAsync();
+        Monitor = MonitorAsync();
         return true;
     }
+
+    /// <summary>Why this process can no longer rely on holding the lock; null while it can.</summary>
+    public string? FindLoss() => _monitorLoss
+        ?? (TimeLeft > TimeSpan.Zero ? null
+            : _session!.IsInvalidated ? "the session was invalidated"
+            : $"the session could not be renewed within its TTL of {HeldSession.Ttl.TotalSeconds}s");
 
     /// <summary>Gives it back.</summary>
     /// <exception cref="CallFailedException">It stays held until the session ends.</exception>
@@ -60,7 +69,7 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     public async ValueTask DisposeAsync()
     {
         await _released.CancelAsync();
-        await Lost;
+        await Monitor;
         if (_session is not null) await _session.DisposeAsync();
         _released.Dispose();
     }
@@ -76,7 +85,10 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     /// <summary>Whether the session still holds it, and the state that this is.</summary>
     protected abstract Task<(bool Held, ulong Index)> LookAsync(KeyWait wait, CancellationToken cancellation);
 
-    private async Task MonitorAsync()
+    private async Task MonitorAsync() => _monitorLoss = await WaitForLossAsync();
+
+    /// <returns>Why the lock was lost; null if it was released.</returns>
+    private async Task<string?> WaitForLossAsync()
     {
         ulong index = 0;
         int retries = options.MonitorRetries;
@@ -87,14 +99,14 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
                 try
                 {
                     (bool held, ulong seen) = await LookAsync(new KeyWait(index, Consistent: true), _released.Token);
-                    if (!held) return;
+                    if (!held) return "the session no longer holds it";
                     // After a restore the index is lower, and a wait for the old one would not end.
                     index = seen < index ? 0 : seen;
                     retries = options.MonitorRetries;
                 }
                 catch (CallFailedException fault)
                 {
-                    if (!fault.IsRetryable || retries-- == 0) return;
+                    if (!fault.IsRetryable || retries-- == 0) return $"failed to monitor it: {fault.Message}";
                     index = 0;
                     await Task.Delay(MonitorPause, _released.Token);
                 }
@@ -102,7 +114,7 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
         }
         catch (OperationCanceledException)
         {
-            // Given back.
+            return null;
         }
     }
 }

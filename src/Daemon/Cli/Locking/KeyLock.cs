@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Kv;
 
@@ -18,6 +19,12 @@ internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions op
         if (pair is null) return true;
         Check(pair);
         return pair.Session.Length == 0 && await Keys.DeleteUnchangedAsync(key, pair.ModifyIndex, "failed to remove lock: ");
+    }
+
+    protected override void Define(Utf8JsonWriter session)
+    {
+        base.Define(session);
+        session.WriteString("LockDelay", $"{LockTimings.LockDelay.TotalSeconds}s");
     }
 
     protected override async Task<bool> TakeAsync(Patience patience, CancellationToken stop)

@@ -27,7 +27,7 @@ internal sealed class LockCommand : ClientCommand
         _childExitCode = Flags.Bool("child-exit-code", "Exit with 2 when the command fails. By default its exit code does not count.");
         _limit = Flags.Int("n", "How many may hold the lock at the same time. More than 1 makes it a semaphore.", 1);
         _monitorRetry = Flags.Int("monitor-retry", "How often to try again, every second, when the servers fail while the lock is held. "
-            + "More rides out longer failures, but a lock that is really lost is noticed later. 0 gives it up at once.", 3);
+            + "0 gives the lock up immediately. Whatever the number, the lock is lost after 15s without a session renewal.", 3);
         _name = Flags.String("name", "Name of the session that holds the lock. By default it tells the command and the prefix.");
         _passStdin = Flags.Bool("pass-stdin", "Pass the standard input to the command.");
         _shell = Flags.Bool("shell", "Run the command by a shell: that of the environment variable SHELL, or /bin/sh.", true);
@@ -46,8 +46,9 @@ internal sealed class LockCommand : ClientCommand
         Usage: consul lock [options] prefix child...
 
           Waits for a lock or a semaphore at a prefix of the key-value store, then runs
-          a command, which can rely on holding it. If the lock is lost, the command
-          gets a SIGTERM and, if it does not end within 5 seconds, a SIGKILL.
+          a command, which can rely on holding it. If the lock is lost, or its session
+          cannot be renewed for 15 seconds, the command's process group gets a SIGTERM
+          and, if it does not end within 5 seconds, a SIGKILL. The exit code is then 1.
 
           With -n above 1 that many commands may run at the same time; all who use the
           prefix must agree on the number. The prefix must be writable.
@@ -109,11 +110,18 @@ internal sealed class LockCommand : ClientCommand
             return context.Fail($"Lock acquisition failed: {fault.Message}");
         }
 
-        bool succeeded = true;
+        CommandOutcome outcome = CommandOutcome.Interrupted;
         if (interrupts.Token.IsCancellationRequested) context.Error.WriteLine("Shutdown triggered during lock acquisition");
-        else succeeded = await child.RunAsync(holding.Lost, interrupts);
-        if (await ReleaseAsync(holding, progress) is { } fault2) return context.Fail(fault2);
-        return succeeded || !_childExitCode.Value ? ExitCode.Success : ExitCode.NoMatch;
+        else outcome = await child.RunAsync(holding, interrupts);
+        // Without a working session there is nothing to release, or no agent to release it through.
+        if (outcome == CommandOutcome.LockLost && holding.TimeLeft == TimeSpan.Zero) return ExitCode.Error;
+        if (await ReleaseAsync(holding, progress) is { } error) return context.Fail(error);
+        return outcome switch
+        {
+            CommandOutcome.LockLost => ExitCode.Error,
+            CommandOutcome.Failed when _childExitCode.Value => ExitCode.NoMatch,
+            _ => ExitCode.Success,
+        };
     }
 
     /// <summary>The text of the fault, or null.</summary>
@@ -122,14 +130,19 @@ internal sealed class LockCommand : ClientCommand
         string doing = "release";
         try
         {
-            await holding.ReleaseAsync();
+            await holding.ReleaseAsync().WaitAsync(HeldSession.Ttl);
             doing = "cleanup";
-            progress.Tell(await holding.CleanUpAsync() ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
+            bool removed = await holding.CleanUpAsync().WaitAsync(HeldSession.Ttl);
+            progress.Tell(removed ? "Cleanup succeeded" : "Cleanup aborted, lock in use");
             return null;
         }
         catch (CallFailedException fault)
         {
             return $"Lock {doing} failed: {fault.Message}";
+        }
+        catch (TimeoutException)
+        {
+            return $"Lock {doing} failed: the agent did not respond within {HeldSession.Ttl.TotalSeconds}s";
         }
     }
 }

@@ -1,22 +1,30 @@
 using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Cli.Children;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <summary>The command that runs while a lock is held. It shares the terminal, and gets the signals that end this process.</summary>
+/// <summary>How the command under a lock ended.</summary>
+internal enum CommandOutcome
+{
+    Succeeded,
+    Failed,
+
+    /// <summary>This process was asked to shut down, and stopped the command.</summary>
+    Interrupted,
+
+    /// <summary>The command was stopped or not started, because the lock was lost.</summary>
+    LockLost,
+}
+
+/// <summary>The command that runs while a lock is held.</summary>
 internal sealed class LockedCommand(string[] words, bool shell, bool passInput, CommandContext context, Progress progress)
 {
-    private const int SignalKill = 9;
-    private const int SignalTerminate = 15;
+    private static readonly TimeSpan s_checkInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>Shorter than the delay after which others get a lost lock.</summary>
-    private static readonly TimeSpan Grace = TimeSpan.FromSeconds(5);
-
-    private volatile bool _terminated;
-
-    /// <summary>Runs the command until it ends, or ends it when the lock is lost or this process is to end.</summary>
-    /// <returns>False when it failed by itself.</returns>
-    public async Task<bool> RunAsync(Task lost, Interrupts interrupts)
+    /// <summary>Runs the command until it exits. Stops it when the lock is lost or this process is interrupted.</summary>
+    public async Task<CommandOutcome> RunAsync(Holding holding, Interrupts interrupts)
     {
+        if (holding.FindLoss() is { } reason) return ReportLoss(reason);
         progress.Tell("Starting handler");
         if (passInput) progress.Tell("Stdin passed to handler process");
         var launch = new ProcessLaunch(shell ? ScriptCommand.InShell(string.Join(' ', words), context.Environment("SHELL")) : words)
@@ -24,54 +32,65 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
             Input = passInput ? 0 : null,
             Variables = new Dictionary<string, string> { ["CONSUL_LOCK_HELD"] = "true" },
         };
-        if (OwnProcess.Start(launch, out string error) is not { } child)
+        using Watchdog? watchdog = Watchdog.TryCreate(out string error);
+        if (watchdog is null) context.Error.WriteLine($"Warning, the child will keep running if this process is stopped: {error}");
+        watchdog?.Reset(holding.TimeLeft + LockTimings.WatchdogDelay);
+        await using ChildGroup? child = ChildGroup.Start(launch, interrupts, context.Error, out error);
+        if (child is null)
         {
             context.Error.WriteLine($"Error starting handler: {error}");
-            return false;
+            return CommandOutcome.Failed;
         }
 
-        interrupts.ForwardTo(signal => Send(child, ProcessSignals.Number(signal)));
-        Task<ProcessEnd> end = child.WaitAsync();
-        var interrupted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using CancellationTokenRegistration registration = interrupts.Token.Register(interrupted.SetResult);
-        if (await Task.WhenAny(end, interrupted.Task, lost) != end)
-        {
-            progress.Tell(interrupted.Task.IsCompleted ? "Shutdown triggered, killing child" : "Lock lost, killing child");
-            await EndAsync(child, end);
-            return true;
-        }
-
-        Report(await end);
+        string? loss = await SuperviseAsync(child, holding, watchdog, interrupts.Token);
+        watchdog?.Cancel();
+        ProcessEnd end = await child.Exited;
+        if (end.Code != 0) context.Error.WriteLine($"Error running handler: {end}");
+        if (loss is not null) return ReportLoss(loss);
+        if (child.IsInterrupted) return CommandOutcome.Interrupted;
         progress.Tell("Child terminated, releasing lock");
-        return (await end).Code == 0;
+        return end.Code == 0 ? CommandOutcome.Succeeded : CommandOutcome.Failed;
     }
 
-    private async Task EndAsync(OwnProcess child, Task<ProcessEnd> end)
+    /// <summary>Returns when the command has exited or has been killed.</summary>
+    /// <returns>Why the lock was lost, or null.</returns>
+    private async Task<string?> SuperviseAsync(ChildGroup child, Holding holding, Watchdog? watchdog, CancellationToken interrupt)
     {
-        progress.Tell($"Terminating child pid {child.Id}");
-        // Twice would make it clean up twice.
-        if (!_terminated) Send(child, SignalTerminate);
-        if (await Task.WhenAny(end, Task.Delay(Grace)) == end)
+        string? loss;
+        while ((loss = holding.FindLoss()) is null && !child.IsInterrupted && !child.Exited.IsCompleted)
         {
-            Report(await end);
+            TimeSpan left = holding.TimeLeft;
+            watchdog?.Reset(left + LockTimings.WatchdogDelay);
+            await Task.WhenAny(child.Exited, holding.Monitor, Task.Delay(left < s_checkInterval ? left : s_checkInterval, interrupt));
+        }
+
+        if (loss is not null) await StopAsync(child, "Lock lost, killing child");
+        else if (child.IsInterrupted) await StopAsync(child, "Shutdown triggered, killing child");
+        // A signal that kills the command's shell leaves the shell's children running.
+        else if ((await child.Exited).Code < 0) await StopAsync(child, "Child was killed, terminating its process group");
+        return loss;
+    }
+
+    private async Task StopAsync(ChildGroup child, string message)
+    {
+        // Each signal is sent before its message, because writing to a full pipe blocks.
+        child.Terminate();
+        progress.Tell(message);
+        progress.Tell($"Terminating child pid {child.Id}");
+        if (await child.WaitUntilEmptyAsync())
+        {
             progress.Tell("Child terminated");
             return;
         }
 
+        child.Kill();
         progress.Tell("Child did not exit after grace period of 5s");
         progress.Tell($"Killing child pid {child.Id}");
-        Send(child, SignalKill);
-        Report(await end);
     }
 
-    private void Report(ProcessEnd end)
+    private CommandOutcome ReportLoss(string reason)
     {
-        if (end.Code != 0) context.Error.WriteLine($"Error running handler: {end}");
-    }
-
-    private void Send(OwnProcess child, int signal)
-    {
-        _terminated |= signal == SignalTerminate;
-        if (child.Signal(signal) is { } fault) context.Error.WriteLine($"Warning, could not forward signal: {fault}");
+        context.Error.WriteLine($"Lock lost: {reason}");
+        return CommandOutcome.LockLost;
     }
 }

@@ -24,6 +24,9 @@ internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit,
     {
         base.Define(session);
         session.WriteString("Behavior", "delete");
+        // A failed node check would free the slot while the command may still run; see LockTimings.
+        session.WriteStartArray("NodeChecks");
+        session.WriteEndArray();
     }
 
     protected override async Task<bool> TakeAsync(Patience patience, CancellationToken stop)
