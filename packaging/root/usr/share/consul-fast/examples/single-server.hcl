@@ -1,0 +1,14 @@
+# A new cluster with one server. Copy this file to /etc/consul.d, where the agent reads every .hcl and .json file.
+# Do not use it on a host that belongs to an existing cluster: this server elects itself.
+# After a change: consul-fast validate /etc/consul.d && systemctl reload consul-fast
+
+data_dir = "/var/lib/consul-fast"
+
+# For three servers, set bootstrap_expect = 3 on each and list them in retry_join.
+server           = true
+bootstrap_expect = 1
+
+# retry_join = ["10.0.0.1", "10.0.0.2", "10.0.0.3"]
+
+# The address that other hosts connect to, if this host has several.
+# bind_addr = "10.0.0.1"
