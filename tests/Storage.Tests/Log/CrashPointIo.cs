@@ -39,7 +39,7 @@ internal sealed class CrashPointIo(string directory, Action<CrashPointIo> check)
     {
         Step();
         // The mark fits into a sector, which is written whole.
-        if (!_paths[file].EndsWith("mark", StringComparison.Ordinal))
+        if (!_paths.GetValueOrDefault(file, "").EndsWith("mark", StringComparison.Ordinal))
         {
             DiskIo.Instance.Write(file, bytes[..(bytes.Length / 2)], offset);
             Step();
