@@ -100,6 +100,7 @@ internal sealed class LabCluster : IDisposable
         {
             server.Disk.GoOn();
             server.Disk.Free();
+            server.SyncFaults.Heal();
             server.GiveFiles();
             if (server.IsPaused) server.Continue();
             if (!server.IsMeantToRun) server.Start();

@@ -28,7 +28,7 @@ internal static class LabMachine
         if (Environment.UserName != "root") return "Network namespaces and disks need root";
         string[] absent = [.. s_programs.Where(program => !Exists(program))];
         if (absent.Length > 0) return $"Programs are missing: {string.Join(", ", absent)}";
-        return File.Exists("/dev/loop-control") ? null : "There are no loop devices";
+        return File.Exists("/dev/loop-control") ? SyncFaults.Missing : "There are no loop devices";
     }
 
     private static bool Exists(string program) => Tool.Folders.Any(folder => File.Exists(Path.Combine(folder, program)));

@@ -43,6 +43,8 @@ internal sealed class LabServer : IDisposable
 
     public LabDisk Disk { get; }
 
+    public SyncFaults SyncFaults { get; } = new();
+
     /// <summary>For questions of the test itself: waits two seconds at most.</summary>
     public LabHttp Http { get; }
 
@@ -70,6 +72,7 @@ internal sealed class LabServer : IDisposable
         var start = new ProcessStartInfo("/bin/sh", words) { WorkingDirectory = _folder };
         // They are ours, and no settings of an agent.
         foreach (string name in start.Environment.Keys.Where(IsOurs).ToArray()) start.Environment.Remove(name);
+        foreach ((string name, string value) in SyncFaults.Environment) start.Environment[name] = value;
         _process?.Dispose();
         _process = Process.Start(start)!;
         Leftovers.NoteProcess(_folder, _process.Id);

@@ -1,4 +1,5 @@
 using Consul.Fast.Chaos.Tests.Lab;
+using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Nemesis;
 
@@ -32,6 +33,8 @@ internal sealed record Fault(
         OnEach("pause", Reach.Minority, static server => server.Pause(), static server => server.Continue()),
         OnEach("fill the disk of", Reach.Minority, static server => server.Disk.Fill(), static server => server.Disk.Free()),
         OnEach("stall the disk of", Reach.Minority, static server => server.Disk.Stall(), static server => server.Disk.GoOn()),
+        OnSyncs("fail the syncs of", Reach.Minority, "*"),
+        OnSyncs("fail the snapshot syncs of", Reach.Minority, SyncFaults.SnapshotFiles),
         OnEach("take the files of", Reach.Minority, static server => server.TakeFiles(), static server => server.GiveFiles()),
         new("send oversized requests to", Reach.Minority, static (_, victims) => Done(victims, static server => server.Oversized.Begin()),
             static (_, victims) => Task.WhenAll(victims.Select(static server => server.Oversized.EndAsync()))),
@@ -45,6 +48,7 @@ internal sealed record Fault(
         OnEach("pause most:", Reach.Majority, static server => server.Pause(), static server => server.Continue()),
         OnEach("stall the disks of most:", Reach.Majority, static server => server.Disk.Stall(), static server => server.Disk.GoOn()),
         OnEach("fill the disks of most:", Reach.Majority, static server => server.Disk.Fill(), static server => server.Disk.Free()),
+        OnSyncs("fail the syncs of most:", Reach.Majority, "*"),
         OnLinks("separate all:", Reach.All, static (cluster, _) => Separate(cluster)),
         OnEach("kill all:", Reach.All, static server => server.KillAsync(), static server => server.Start()),
     ];
@@ -57,6 +61,9 @@ internal sealed record Fault(
         reach,
         (_, victims) => Task.WhenAll(victims.Select(begin)),
         (_, victims) => Task.WhenAll(victims.Select(server => Done(end, server))));
+
+    private static Fault OnSyncs(string name, Reach reach, string pattern) =>
+        OnEach(name, reach, server => server.SyncFaults.Fail(pattern), static server => server.SyncFaults.Heal());
 
     private static Fault OnLinks(string name, Reach reach, Action<LabCluster, IReadOnlyList<LabServer>> begin) => new(
         name,
