@@ -35,7 +35,8 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     /// <exception cref="CallFailedException">It cannot be had.</exception>
     public async Task<bool> AcquireAsync(CancellationToken stop)
     {
-        _session = await HeldSession.CreateAsync(client, Define, LockTimings.RenewalInterval, static _ => { }, "failed to create session: ");
+        _session = await HeldSession.CreateAsync(
+            client, Define, LockTimings.RenewalInterval, static _ => { }, "failed to create session: ");
         try
         {
             if (!await TakeAsync(new Patience(options.Timeout), stop)) return false;
@@ -50,10 +51,12 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     }
 
     /// <summary>Why this process can no longer rely on holding the lock; null while it can.</summary>
-    public string? FindLoss() => _monitorLoss
-        ?? (TimeLeft > TimeSpan.Zero ? null
-            : _session!.IsInvalidated ? "the session was invalidated"
-            : $"the session could not be renewed within its TTL of {HeldSession.Ttl.TotalSeconds}s");
+    public string? FindLoss()
+    {
+        if (_monitorLoss is { } loss) return loss;
+        if (_session!.IsInvalidated) return "the session was invalidated";
+        return TimeLeft > TimeSpan.Zero ? null : $"the session could not be renewed within its TTL of {HeldSession.Ttl.TotalSeconds}s";
+    }
 
     /// <summary>Gives it back.</summary>
     /// <exception cref="CallFailedException">It stays held until the session ends.</exception>
