@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net;
 
 namespace Consul.Fast.Daemon.Host;
 
@@ -16,8 +17,10 @@ internal static class DataDirectory
         if (File.Exists(path)) throw new ConfigException($"data_dir \"{path}\" is not a directory");
         try
         {
+            bool isNew = !Directory.Exists(path);
             if (OperatingSystem.IsWindows()) Directory.CreateDirectory(path);
             else Directory.CreateDirectory(path, Mode);
+            if (isNew) DiskSync.SyncParentDirectory(path);
             string probe = Path.Combine(path, $".write-{Environment.ProcessId}.tmp");
             File.WriteAllBytes(probe, []);
             File.Delete(probe);
