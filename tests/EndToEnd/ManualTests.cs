@@ -14,8 +14,8 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
     private static readonly string[] s_elsewhere =
     [
         "for i in", "consul-fast agent", "consul-fast kv put -datacenter=dc2", "curl 'http://127.0.0.1:8500/v1/health/service/web?dc=dc2'",
-        "systemctl", "journalctl", "consul-fast validate /etc/consul.d", "consul-fast operator raft recover", "consul-fast monitor",
-        "consul-fast debug",
+        "cp /usr/share/consul-fast", "systemctl", "journalctl", "consul-fast validate /etc/consul.d", "consul-fast operator raft recover",
+        "consul-fast monitor", "consul-fast debug",
     ];
 
     private readonly Agent _agent;
