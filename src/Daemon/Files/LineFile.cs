@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Files;
 
-/// <summary>A small text file that is read at startup and then replaced in the background, in the order of the calls. Thread safe.</summary>
+/// <summary>A small text file that is read at startup and then replaced in the background, in call order. Thread safe.</summary>
 /// <param name="path">Null to persist nothing.</param>
 /// <param name="onError">Reports a failed write, with the path.</param>
 internal sealed class LineFile(string? path, Action<string, Exception> onError)

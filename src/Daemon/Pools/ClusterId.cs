@@ -27,8 +27,8 @@ internal static class ClusterId
         first.Length > LineageLength && second.AsSpan().StartsWith(first.AsSpan(0, LineageLength));
 
     /// <summary>Whether <paramref name="newer"/> results from one or more recoveries of <paramref name="older"/>.</summary>
-    public static bool Supersedes(string newer, string older) =>
-        HaveSameLineage(newer, older) && TryReadGeneration(newer, out ushort high) && TryReadGeneration(older, out ushort low) && high > low;
+    public static bool Supersedes(string newer, string older) => HaveSameLineage(newer, older)
+        && TryReadGeneration(newer, out ushort high) && TryReadGeneration(older, out ushort low) && high > low;
 
     private static bool TryReadGeneration(string id, out ushort generation)
     {

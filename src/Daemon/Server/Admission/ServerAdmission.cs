@@ -14,7 +14,7 @@ namespace Consul.Fast.Daemon.Server.Admission;
 internal sealed class ServerAdmission(
     IConsensus consensus, IMembership lan, MemberHistory history, IServerProbe probe, ServerFence fence, TimeProvider time)
 {
-    /// <summary>Entry 1 is the initial configuration. A server that has only this entry lost the race to bootstrap, and has no data.</summary>
+    /// <summary>Entry 1 is the initial configuration. A server with only this entry lost the race to bootstrap and has no data.</summary>
     private const ulong BootstrapIndex = 1;
 
     private static readonly TimeSpan s_probeTimeout = TimeSpan.FromSeconds(3);
