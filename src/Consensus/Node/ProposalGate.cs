@@ -13,6 +13,8 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
     {
         get
         {
+            // Under load the count decides alone. Zero needs the lock, because Leave passes through it before admitting a waiter.
+            if (Volatile.Read(ref _count) > 0) return false;
             lock (_lock) return _count == 0;
         }
     }
