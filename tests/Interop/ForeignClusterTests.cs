@@ -26,6 +26,9 @@ public sealed class ForeignClusterTests : IDisposable
             "it rejects the requests of Consul's leader");
         await Until.True(() => stray.Output.Contains("Consul agent running!", StringComparison.Ordinal), "it serves HTTP");
         Assert.Contains("bootstrapped its own cluster", (await stray.Api.Put("/v1/kv/lost", "x")).Expect(500).Text, StringComparison.Ordinal);
+        string diagnosis = (await CommandResult.Of(["doctor", $"-http-addr={stray.HttpAddress}"])).Out;
+        Assert.Contains("CRITICAL  quorum: No cluster leader: server stray bootstrapped", diagnosis, StringComparison.Ordinal);
+        Assert.DoesNotContain("no server of Raft yet", diagnosis, StringComparison.Ordinal);
         await AssertIntactAsync(consul);
     }
 

@@ -32,8 +32,8 @@ internal static class ServerExamination
         }
 
         ReportFenced(servers, diagnosis);
-        // The quorum of an abandoned cluster is meaningless, and must not be repaired.
-        if (servers.Any(static each => each is { InRaft: true, GivenUp: true })) return;
+        // The quorum of an abandoned or stray cluster is meaningless, and must not be repaired.
+        if (servers.Any(static each => each.InRaft && (each.GivenUp || each.FenceReason.Length > 0))) return;
         servers = [.. servers.Where(static each => !each.GivenUp)];
         foreach (string area in s_areas) diagnosis.Look(area);
         LookAtQuorum(servers, diagnosis);
