@@ -74,5 +74,5 @@ public class StateBenchmarks : IDisposable
     public int LookForChange() => UnchangedCommands.IsLikely(_store.Current, _write) ? 1 : 0;
 
     [Benchmark]
-    public int HealthOfService() => _store.Current.CheckServiceNodes(Samples.Service, null, null).Value.Count;
+    public int HealthOfService() => _store.Current.CheckServiceNodes(Samples.Service, null).Value.Count;
 }

@@ -24,7 +24,7 @@ internal static class TokenResolvers
 internal sealed class ResolvedToken
 {
     /// <summary>Where access control is off.</summary>
-    public static readonly ResolvedToken Unchecked = new() { Authorizer = Authorizer.ManageAll };
+    public static readonly ResolvedToken Unchecked = new() { Authorizer = Authorizer.ManageAll, PermissionsVersion = "disabled" };
 
     public static readonly ResolvedToken NotFound = Fail(AccessErrors.NotFound);
 
@@ -42,17 +42,36 @@ internal sealed class ResolvedToken
     /// <summary>Names the bearer in logs, which never show secrets.</summary>
     public string AccessorId { get; init; } = "";
 
+    /// <summary>
+    /// Identifies the token's permissions. It changes when the token, one of its roles or one of its policies changes, so a result that
+    /// was authorized under another version must not be delivered.
+    /// </summary>
+    public string PermissionsVersion { get; init; } = "";
+
+    /// <summary>The servers were unreachable, so <c>acl.down_policy</c> supplied the permissions.</summary>
+    public bool IsFromDownPolicy { get; init; }
+
     public bool IsAnonymous => Token?.SecretId == AclToken.AnonymousSecret;
 
     /// <summary>The same caller for one request, whose refusals are noted.</summary>
     public ResolvedToken Telling(Denial denial) =>
         new() { Authorizer = Authorizer.Telling(denial), Error = Error, Token = Token, AccessorId = AccessorId };
 
+    /// <summary>Returns a copy whose <see cref="PermissionsVersion"/> names the token and the roles and policies it resolved to.</summary>
+    public ResolvedToken Versioned(IEnumerable<AclRole> roles, IEnumerable<AclPolicy> policies)
+    {
+        if (Token is null) return this;
+        IEnumerable<string> linked = roles.Select(static role => $"{role.Id}@{role.ModifyIndex}")
+            .Concat(policies.Select(static policy => $"{policy.Id}@{policy.ModifyIndex}"));
+        string version = string.Join(' ', linked.Order(StringComparer.Ordinal).Prepend($"{AccessorId}@{Token.ModifyIndex}"));
+        return new() { Authorizer = Authorizer, Token = Token, AccessorId = AccessorId, PermissionsVersion = version };
+    }
+
     /// <summary>A token is dead the moment its time has passed, wherever it is still kept.</summary>
     public bool IsExpired(TimeProvider time) =>
         Token is { ExpirationTime: { IsZero: false } end } && end.ToUtc() <= time.GetUtcNow().UtcDateTime;
 
-    public static ResolvedToken Fail(string error) => new() { Authorizer = Authorizer.DenyAll, Error = error };
+    public static ResolvedToken Fail(string error) => new() { Authorizer = Authorizer.DenyAll, Error = error, PermissionsVersion = error };
 }
 
 /// <summary>Access control that is off.</summary>

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Net.Metrics;
@@ -11,9 +12,11 @@ namespace Consul.Fast.Daemon.Cache;
 /// servers nothing. One fetch serves all who wait for the same. Thread safe.
 /// </summary>
 /// <param name="services">Where answers are fetched.</param>
+/// <param name="authorizer">Checks that a token's permissions are still those that its entry was fetched with.</param>
 /// <param name="datacenter">The agent's own.</param>
 internal sealed class AgentCache(
-    RpcServices services, string datacenter, CacheLimits limits, TimeProvider time, IMetrics metrics, ILogger logger) : IDisposable
+    RpcServices services, DeliveryAuthorizer authorizer, string datacenter, CacheLimits limits, TimeProvider time, IMetrics metrics,
+    ILogger logger) : IDisposable
 {
     /// <summary>How long a request waits that does not say so.</summary>
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
@@ -26,6 +29,8 @@ internal sealed class AgentCache(
     private int _notedExpired;
 
     public RpcServices Services => services;
+
+    public DeliveryAuthorizer Authorizer => authorizer;
 
     internal CacheCore Core { get; } = new(limits);
 
@@ -48,15 +53,65 @@ internal sealed class AgentCache(
         lock (Gate) Core.Limits = next;
     }
 
-    /// <summary>Answers with what is at hand, if that will do.</summary>
+    /// <summary>Returns the cached result if it satisfies the request and the token can be authorized without waiting.</summary>
     public bool TryGet<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request, out CacheAnswer<TReply> answer)
+        where TRequest : QueryRequest
+    {
+        answer = default;
+        ValueTask<ResolvedToken?> resolving = ResolveAsync(type.Rules, request);
+        return resolving.IsCompletedSuccessfully && resolving.Result is var caller && caller?.Error is null
+            && TryGetCached(type, request, caller, out answer);
+    }
+
+    /// <summary>Waits for a result after <see cref="TryGet"/> had none.</summary>
+    public async ValueTask<CacheAnswer<TReply>> WaitAsync<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request)
+        where TRequest : QueryRequest
+    {
+        ValueTask<ResolvedToken?> resolving = ResolveAsync(type.Rules, request);
+        bool hasMissed = resolving.IsCompleted;
+        ResolvedToken? caller = await resolving;
+        while (caller?.Error is null)
+        {
+            if (!hasMissed && TryGetCached(type, request, caller, out CacheAnswer<TReply> cached)) return cached;
+            CacheAnswer<TReply> fetched = await FetchAsync(type, request, caller);
+            if (fetched.Result.Error is not null) return fetched;
+            ResolvedToken? current = await ResolveAsync(type.Rules, request);
+            if (current is null || current.PermissionsVersion == caller?.PermissionsVersion) return fetched;
+            (request, caller, hasMissed) = ((TRequest)request.CopyWithoutBlocking(), current, true);
+        }
+
+        // The servers decide about a token that this agent cannot resolve: it may be local to the target datacenter.
+        var uncached = (TRequest)request.Copy();
+        uncached.AllowStale = true;
+        return new CacheAnswer<TReply>(await services.CallAsync(type.Method, uncached), IsHit: false, default);
+    }
+
+    public void Dispose()
+    {
+        _stop.Cancel();
+        _stop.Dispose();
+    }
+
+    /// <summary>Under <see cref="Gate"/>.</summary>
+    internal void NoteEntries()
+    {
+        if (_noted != Core.Count) Metrics.NoteEntries(_noted = Core.Count);
+        Metrics.NoteExpired(Core.Expired - _notedExpired);
+        _notedExpired = Core.Expired;
+    }
+
+    private ValueTask<ResolvedToken?> ResolveAsync(CacheRules rules, QueryRequest request) =>
+        rules.IsPublic ? default : authorizer.ResolveAsync(request.Token, request.Datacenter);
+
+    private bool TryGetCached<TRequest, TReply>(
+        CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller, out CacheAnswer<TReply> answer)
         where TRequest : QueryRequest
     {
         CacheDemand demand = DemandOf(request);
         CacheKey key = type.KeyOf(request, datacenter);
         lock (Gate)
         {
-            KeptReply<TRequest, TReply> entry = Open(key, type, request);
+            KeptReply<TRequest, TReply> entry = Open(key, type, request, caller?.PermissionsVersion);
             if (entry.Satisfies(demand, Now))
             {
                 entry.Metrics.NoteHit();
@@ -70,8 +125,9 @@ internal sealed class AgentCache(
         }
     }
 
-    /// <summary>Waits for the next answer, after <see cref="TryGet"/> had none.</summary>
-    public async ValueTask<CacheAnswer<TReply>> WaitAsync<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request)
+    /// <summary>Waits for the entry's next fetch that satisfies the request.</summary>
+    private async ValueTask<CacheAnswer<TReply>> FetchAsync<TRequest, TReply>(
+        CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller)
         where TRequest : QueryRequest
     {
         CacheDemand demand = DemandOf(request);
@@ -87,7 +143,8 @@ internal sealed class AgentCache(
             TimeSpan left;
             lock (Gate)
             {
-                entry = Open(key, type, request);
+                // After the first round the caller's permissions may be older than the entry's, so they must not evict it.
+                entry = Open(key, type, request, known is null ? caller?.PermissionsVersion : null);
                 // Another fetch may have ended in between.
                 if (entry.Satisfies(demand, Now)) return new CacheAnswer<TReply>(entry.Reply, IsHit: false, default);
                 known ??= entry.Index;
@@ -111,30 +168,17 @@ internal sealed class AgentCache(
         }
     }
 
-    public void Dispose()
-    {
-        _stop.Cancel();
-        _stop.Dispose();
-    }
-
-    /// <summary>Under <see cref="Gate"/>.</summary>
-    internal void NoteEntries()
-    {
-        if (_noted != Core.Count) Metrics.NoteEntries(_noted = Core.Count);
-        Metrics.NoteExpired(Core.Expired - _notedExpired);
-        _notedExpired = Core.Expired;
-    }
-
     private static CacheDemand DemandOf(QueryRequest request) =>
         new(request.MinQueryIndex, request.MaxAge, request.MustRevalidate, request.StaleIfError);
 
     private KeptReply<TRequest, TReply> Open<TRequest, TReply>(
-        in CacheKey key, CacheType<TRequest, TReply> type, TRequest request)
+        in CacheKey key, CacheType<TRequest, TReply> type, TRequest request, string? permissionsVersion)
         where TRequest : QueryRequest => (KeptReply<TRequest, TReply>)Core.Open(
             key,
             (Cache: this, type, request),
             static (key, state) => new KeptReply<TRequest, TReply>(state.Cache, key, state.type, state.request),
-            Now);
+            Now,
+            permissionsVersion);
 
     private CacheAnswer<TReply> OnError<TRequest, TReply>(
         KeptReply<TRequest, TReply> entry, in CacheDemand demand, in RpcResult<TReply> failure)

@@ -19,13 +19,13 @@ internal static class CacheTypes
         CacheRules.Refreshed("health-services"), HealthMethods.ServiceNodes, CacheKeys.OfService);
 
     public static readonly CacheType<DatacentersRequest, IReadOnlyList<string>> CatalogDatacenters = new(
-        CacheRules.Simple("catalog-datacenters"), CatalogMethods.ListDatacenters, CacheKeys.OfAll);
+        CacheRules.Simple("catalog-datacenters") with { IsPublic = true }, CatalogMethods.ListDatacenters, CacheKeys.OfAll);
 
     public static readonly CacheType<NodeSpecificRequest, NodeServiceList> NodeServices = new(
         CacheRules.Refreshed("node-services"), CatalogMethods.NodeServiceList, CacheKeys.OfNode);
 
     public static readonly CacheType<DcSpecificRequest, IndexedCARoots> ConnectCaRoots = new(
-        CacheRules.Refreshed("connect-ca-root"), ConnectCaMethods.Roots, CacheKeys.OfDatacenter);
+        CacheRules.Refreshed("connect-ca-root") with { IsPublic = true }, ConnectCaMethods.Roots, CacheKeys.OfDatacenter);
 
     public static readonly CacheType<DiscoveryChainRequest, CompiledDiscoveryChain?> DiscoveryChain = new(
         CacheRules.Refreshed("compiled-discovery-chain"), DiscoveryChainMethods.Get, CacheKeys.OfChain);

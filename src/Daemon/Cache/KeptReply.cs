@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Calls;
 
@@ -125,7 +126,7 @@ internal sealed class KeptReply<TRequest, TReply> : CacheEntry
     /// <returns>Whether there is a next one.</returns>
     private bool End(RpcResult<TReply> reply)
     {
-        bool isRefused = reply.Error?.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal) ?? false;
+        bool isRefused = reply.Error is { } error && AccessErrors.IsRefusal(error);
         bool notModified = reply.Error is null && reply.Meta.NotModified;
         long bytes = reply.Error is null && !notModified ? EncodedSize.Of(_type.Method, reply) : 0;
         double chance = Random.Shared.NextDouble();

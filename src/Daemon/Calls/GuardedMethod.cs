@@ -5,15 +5,18 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Calls;
 
 /// <summary>
-/// Asks for the caller's rights around one method's answer. An answer that is at hand and needs no filter costs no allocation.
+/// Enforces a method's declared ACL rule on a server: before the service runs, and again when a blocking query returns. A result that is
+/// available immediately and needs no filter costs no allocation.
 /// </summary>
 internal sealed class GuardedMethod<TRequest, TReply>(
-    MethodAccess<TRequest, TReply> access, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> answer, ITokenResolver tokens,
+    ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> answer, ITokenResolver tokens,
     ILogger logger)
 {
+    private readonly MethodAccess<TRequest, TReply> _access = method.Access;
+
     public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
     {
-        if (access.Exempts is { } exempts && exempts(request)) return answer(request, ResolvedToken.Unchecked);
+        if (_access.Exempts is { } exempts && exempts(request)) return answer(request, ResolvedToken.Unchecked);
         ValueTask<ResolvedToken> resolving = tokens.ResolveAsync(((IDatacenterRequest)request!).Token);
         return resolving.IsCompletedSuccessfully ? Answer(request, resolving.Result) : AnswerLaterAsync(request, resolving);
     }
@@ -24,17 +27,19 @@ internal sealed class GuardedMethod<TRequest, TReply>(
     private ValueTask<RpcResult<TReply>> Answer(TRequest request, ResolvedToken caller)
     {
         if (caller.Error is { } unresolved) return new(RpcResult<TReply>.Fail(unresolved));
-        if (access.Allows is { } allows && !allows(caller.Authorizer, request))
+        if (_access.Allows is { } allows && !allows(caller.Authorizer, request))
         {
-            bool isBare = access.Refusal == AccessErrors.PermissionDenied;
-            return new(RpcResult<TReply>.Fail(isBare ? Denial.Of(caller, request, allows) : access.Refusal));
+            bool isBare = _access.Refusal == AccessErrors.PermissionDenied;
+            return new(RpcResult<TReply>.Fail(isBare ? Denial.Of(caller, request, allows) : _access.Refusal));
         }
 
-        if (access.Shows is { } shows && !shows(caller.Authorizer, request)) return new(RpcResult<TReply>.Ok(access.Nothing));
-        ValueTask<RpcResult<TReply>> running = access.IsByService && request is not QueryRequest
+        if (_access.Shows is { } shows && !shows(caller.Authorizer, request)) return new(RpcResult<TReply>.Ok(_access.Nothing));
+        ValueTask<RpcResult<TReply>> running = _access.IsByService && request is not QueryRequest
             ? WriteAsync(request, caller) : answer(request, caller);
-        if (access.Filter is null) return running;
-        return running.IsCompletedSuccessfully ? new(Filter(running.Result, caller)) : FilterLaterAsync(request, running);
+        if (running.IsCompletedSuccessfully) return _access.Filter is null ? running : new(Filter(running.Result, caller));
+        bool isBlocking = request is QueryRequest { MinQueryIndex: > 0 } && method.IsRepeatable(request);
+        if (isBlocking) return ReauthorizeAsync(request, caller, running);
+        return _access.Filter is null ? running : FilterLaterAsync(running, caller);
     }
 
     /// <summary>A service that decides itself cannot be asked twice, so what it asks for is noted while it runs.</summary>
@@ -45,22 +50,28 @@ internal sealed class GuardedMethod<TRequest, TReply>(
         return result.Error == AccessErrors.PermissionDenied ? RpcResult<TReply>.Fail(denial.TextFor(caller)) : result;
     }
 
-    /// <summary>The rights may have changed while the query waited.</summary>
-    private async ValueTask<RpcResult<TReply>> FilterLaterAsync(TRequest request, ValueTask<RpcResult<TReply>> running)
+    /// <summary>
+    /// Delivers a blocking query's result only if the token's permissions did not change while the query waited. Otherwise the result
+    /// is discarded, and the request runs again without blocking, under the current permissions.
+    /// </summary>
+    private async ValueTask<RpcResult<TReply>> ReauthorizeAsync(
+        TRequest request, ResolvedToken caller, ValueTask<RpcResult<TReply>> running)
     {
-        string secret = ((IDatacenterRequest)request!).Token;
         RpcResult<TReply> result = await running;
-        ResolvedToken caller = await tokens.ResolveAsync(secret);
-        return caller.Error is { } unresolved ? RpcResult<TReply>.Fail(unresolved) : Filter(result, caller);
+        QueryRequest query = method.AsRead(request)!;
+        ResolvedToken current = await tokens.ResolveAsync(query.Token);
+        return current.PermissionsVersion == caller.PermissionsVersion
+            ? Filter(result, caller) : await Answer((TRequest)(object)query.CopyWithoutBlocking(), current);
     }
+
+    private async ValueTask<RpcResult<TReply>> FilterLaterAsync(ValueTask<RpcResult<TReply>> running, ResolvedToken caller) =>
+        Filter(await running, caller);
 
     private RpcResult<TReply> Filter(in RpcResult<TReply> result, ResolvedToken caller)
     {
-        if (result.Error is not null || result.Meta.NotModified) return result;
-        var filter = new ReplyFilter(caller.Authorizer, logger);
-        TReply shown = access.Filter!(filter, result.Value);
-        if (ReferenceEquals(shown, result.Value)) return result;
-        // Who has no token is not told that there is more.
-        return RpcResult<TReply>.Ok(shown, result.Meta with { FilteredByAcls = filter.HasHidden && !caller.IsAnonymous });
+        if (_access.Filter is not { } filter || result.Error is not null || result.Meta.NotModified) return result;
+        TReply visible = new AclFilter<TReply>(filter, caller, logger).Apply(result.Value, out bool isFiltered);
+        return ReferenceEquals(visible, result.Value)
+            ? result : RpcResult<TReply>.Ok(visible, result.Meta with { FilteredByAcls = isFiltered || result.Meta.FilteredByAcls });
     }
 }

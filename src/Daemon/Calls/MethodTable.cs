@@ -40,6 +40,15 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
         return this;
     }
 
+    /// <summary>For methods whose service narrows the result, and therefore has to apply the declared ACL filter first.</summary>
+    public MethodTable ServeNarrowed<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, AclFilter<TReply>, ValueTask<RpcResult<TReply>>> answer)
+    {
+        Func<ReplyFilter, TReply, TReply> filter =
+            method.Access.Filter ?? throw new InvalidOperationException($"{method.Name} declares no ACL filter.");
+        return Serve(method, (request, caller) => answer(request, new AclFilter<TReply>(filter, caller, _logger)));
+    }
+
     /// <summary>What all of these answer on the wire, through <paramref name="services"/>.</summary>
     /// <param name="watch">Counts the calls while somebody looks; null for none.</param>
     public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null)
@@ -59,7 +68,7 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> answer)
     {
         Func<TRequest, ValueTask<RpcResult<TReply>>> guarded =
-            new GuardedMethod<TRequest, TReply>(method.Access, answer, _tokens, _logger).CallAsync;
+            new GuardedMethod<TRequest, TReply>(method, answer, _tokens, _logger).CallAsync;
         _answers.Add(method, guarded);
         return this;
     }

@@ -82,6 +82,14 @@ public abstract class QueryRequest : IDatacenterRequest
     /// <summary>Another request for the same; what it holds is shared.</summary>
     internal QueryRequest Copy() => (QueryRequest)MemberwiseClone();
 
+    /// <summary>A copy that returns the current result immediately.</summary>
+    internal QueryRequest CopyWithoutBlocking()
+    {
+        QueryRequest copy = Copy();
+        copy.MinQueryIndex = 0;
+        return copy;
+    }
+
     /// <summary>Makes the request as new, so that one object can serve call after call.</summary>
     public virtual void Reset()
     {

@@ -87,6 +87,13 @@ public sealed class ServiceSpecificRequest : QueryRequest
 
     /// <summary>Tags that must all be present, compared without case; null for no tag filter.</summary>
     public IReadOnlyList<string>? RequiredTags => !TagFilter ? null : ServiceTag.Length > 0 ? [ServiceTag] : ServiceTags ?? [];
+
+    /// <summary>Whether the tag filter can exclude an instance. Connect queries ignore the tag filter.</summary>
+    internal bool SelectsByTags => !Connect && RequiredTags is { Count: > 0 };
+
+    /// <summary>Whether an instance has all <see cref="RequiredTags"/>.</summary>
+    internal bool HasRequiredTags(NodeService service) =>
+        RequiredTags?.All(tag => service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true) ?? true;
 }
 
 [ConsulStruct]

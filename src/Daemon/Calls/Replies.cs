@@ -25,14 +25,8 @@ public sealed record NodeServices(Node? Node, SortedMap<NodeService>? Services)
         found.Node,
         SortedMap<NodeService>.Create((found.Services ?? []).Select(static service => KeyValuePair.Create(service.Id, service))));
 
-    /// <summary>Goes by the ids of the services, where everything else goes by their names.</summary>
-    internal static NodeServices? Filter(ReplyFilter filter, NodeServices? found)
-    {
-        if (found?.Node is not { } node || filter.Rights.ReadsCatalog) return found;
-        if (!filter.Node(node.Name)) return null;
-        return found.Services is not { } services
-            ? found : found with { Services = SortedMap<NodeService>.Create(services.Where(service => filter.Service(service.Key))) };
-    }
+    internal static NodeServices? Filter(ReplyFilter filter, NodeServices? found) => found?.Node is null || filter.Rights.ReadsCatalog
+        ? found : Of(NodeServiceList.Filter(filter, new NodeServiceList(found.Node, found.Services?.Select(static p => p.Value).ToList())));
 }
 
 /// <summary>Instances of all services, and which of them gateways lead to. Null where nothing was found.</summary>

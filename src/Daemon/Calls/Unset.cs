@@ -12,6 +12,9 @@ internal static class Unset
 
     public static IReadOnlyList<T> IfEmpty<T>(IReadOnlyList<T> list) => list.Count == 0 ? Holder<T>.Value : list;
 
+    /// <summary>For a reply field that represents an unset list as null.</summary>
+    public static IReadOnlyList<T>? AsNull<T>(IReadOnlyList<T>? list) => list is null || Is(list) ? null : list;
+
     private static class Holder<T>
     {
         /// <summary>Not the shared empty array, which is what an empty collection expression gives.</summary>

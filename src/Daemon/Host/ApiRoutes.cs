@@ -19,7 +19,7 @@ internal static class ApiRoutes
     {
         string datacenter = context.Config.Node.Datacenter;
         var routes = new RouteTable(watch);
-        var rights = new AgentRights(callers, context.Config.Node.Name);
+        var rights = new AgentRights(callers, kept.Cache.Authorizer, context.Config.Node.Name);
         var memory = new AnswerMemory();
         MapPage(routes, context.Config);
         if (context.Config.Acl.Enabled)

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
@@ -17,11 +18,13 @@ internal sealed class KeptAnswers : IDisposable
     private readonly ServerStreams? _streams;
 
     /// <param name="client">Null on a server, which follows its own state.</param>
-    public KeptAnswers(AgentConfig config, RpcServices services, ClientNode? client, TlsContext tls, AgentProcessContext context)
+    public KeptAnswers(
+        AgentConfig config, RpcServices services, ITokenResolver callers, ClientNode? client, TlsContext tls, AgentProcessContext context)
     {
         string datacenter = config.Node.Datacenter;
-        Cache = new AgentCache(
-            services, datacenter, LimitsOf(config), context.Time, context.Metrics, context.Logging.CreateLogger("agent.cache"));
+        var authorizer = new DeliveryAuthorizer(callers, datacenter, deniesWhenDown: config.Acl.DownPolicy == "deny", context.Time);
+        ILogger cacheLogger = context.Logging.CreateLogger("agent.cache");
+        Cache = new AgentCache(services, authorizer, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
         Leaves = new LeafCertificates(Cache, datacenter, context.Time);
         if (!config.Server.UseStreamingBackend) return;
         ILogger logger = context.Logging.CreateLogger("agent.rpcclient.health");
@@ -33,7 +36,7 @@ internal sealed class KeptAnswers : IDisposable
             _streams = streams;
         }
 
-        Views = new ServiceViews(feed, datacenter, context.Time, logger);
+        Views = new ServiceViews(feed, authorizer, datacenter, context.Time, logger);
     }
 
     public AgentCache Cache { get; }

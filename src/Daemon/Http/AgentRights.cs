@@ -7,10 +7,10 @@ namespace Consul.Fast.Daemon.Http;
 /// without access control its handler is called as it is.
 /// </summary>
 /// <param name="node">This node's name, on which most of these rights are.</param>
-internal sealed class AgentRights(ITokenResolver tokens, string node)
+internal sealed class AgentRights(ITokenResolver tokens, DeliveryAuthorizer delivery, string node)
 {
     /// <summary>Everybody may do everything.</summary>
-    public static readonly AgentRights Open = new(OpenAccess.Instance, "");
+    public static readonly AgentRights Open = new(OpenAccess.Instance, DeliveryAuthorizer.Open, "");
 
     public bool AreAsked => tokens.IsEnabled;
 
@@ -38,6 +38,12 @@ internal sealed class AgentRights(ITokenResolver tokens, string node)
 
     /// <summary>Those of another token than the request's.</summary>
     public ValueTask<ResolvedToken> OfAsync(string secret) => tokens.ResolveAsync(secret);
+
+    /// <summary>Returns the permissions that apply to a result which is delivered after a wait.</summary>
+    /// <param name="earlier">The permissions that the request started with.</param>
+    /// <returns>The error of a token that is no longer valid, otherwise null; and the permissions.</returns>
+    public async ValueTask<(string? Error, Authorizer Current)> ReauthorizeAsync(HttpExchange exchange, Authorizer earlier) =>
+        await delivery.ResolveAsync(exchange.Token()) is { } caller ? (caller.Error, caller.Authorizer) : (null, earlier);
 
     private HttpHandler Needs(HttpHandler handler, Func<Authorizer, bool> isAllowed) => !AreAsked ? handler : Asks((exchange, rights) =>
         isAllowed(rights) ? handler(exchange) : RefuseAsync(exchange, isAllowed));

@@ -42,6 +42,7 @@ internal sealed class CatalogService
         var counters = new ServiceQueryCounters(server.Metrics, "catalog");
         _instances = new(queries, server.Datacenter, FilterSelectors.ServiceInstance, Find)
         {
+            Narrow = static (request, rows) => request.SelectsByTags && request.ServiceAddress.Length == 0 ? WithTags(request, rows) : rows,
             NodeOf = static (_, instance) => instance.Node,
             NodeNameOf = static instance => instance.Node.Name,
             IsShort = static (state, request) => request.Connect || request.ServiceAddress.Length > 0
@@ -56,12 +57,12 @@ internal sealed class CatalogService
         .Serve(CatalogMethods.Register, RegisterAsync)
         .Serve(CatalogMethods.Deregister, DeregisterAsync)
         .Serve(CatalogMethods.ListDatacenters, ListDatacentersAsync)
-        .Serve(CatalogMethods.ListNodes, _nodes.RunAsync)
-        .Serve(CatalogMethods.ListServices, ListServicesAsync)
+        .ServeNarrowed(CatalogMethods.ListNodes, _nodes.RunAsync)
+        .ServeNarrowed(CatalogMethods.ListServices, ListServicesAsync)
         .Serve(CatalogMethods.ServiceList, ServiceListAsync)
-        .Serve(CatalogMethods.ServiceNodes, ServiceNodesAsync)
-        .Serve(CatalogMethods.NodeServices, NodeServicesAsync)
-        .Serve(CatalogMethods.NodeServiceList, NodeServiceListAsync);
+        .ServeNarrowed(CatalogMethods.ServiceNodes, ServiceNodesAsync)
+        .ServeNarrowed(CatalogMethods.NodeServices, NodeServicesAsync)
+        .ServeNarrowed(CatalogMethods.NodeServiceList, NodeServiceListAsync);
 
     private async ValueTask<RpcResult<bool>> RegisterAsync(RegisterRequest request, ResolvedToken caller)
     {
@@ -86,95 +87,106 @@ internal sealed class CatalogService
     private async ValueTask<RpcResult<IReadOnlyList<string>>> ListDatacentersAsync(DatacentersRequest request) =>
         RpcResult<IReadOnlyList<string>>.Ok(await _server.DatacentersByDistanceAsync());
 
-    private ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> ListServicesAsync(DcSpecificRequest request) =>
-        request.Filter.Length > 0 ? ListFilteredServicesAsync(request) : ListAllServicesAsync(request);
-
-    /// <summary>The services that have an instance which passes the filter, with the tags of those that do.</summary>
-    private ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> ListFilteredServicesAsync(DcSpecificRequest request)
+    private ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> ListServicesAsync(
+        DcSpecificRequest request, AclFilter<IReadOnlyList<ServiceTags>> acl)
     {
+        if (request.Filter.Length == 0 && request.NodeMetaFilters is null or { Count: 0 }) return ListAllServicesAsync(request);
         if (!ListFilter<ServiceInstance>.TryCreate(request, FilterSelectors.ServiceInstance, out var filter, out string error))
             return Failed<IReadOnlyList<ServiceTags>>(error);
         return _queries.RunAsync(
             request,
-            filter,
-            static (ClusterState state, ListFilter<ServiceInstance> filter, WatchSet? watches) =>
-            {
-                QueryResult<IReadOnlyList<ServiceTags>> all = state.Services(null, watches);
-                var kept = new List<ServiceTags>();
-                foreach (ServiceTags service in all.Value)
-                {
-                    IReadOnlyList<ServiceInstance> found = state.ServiceNodes(service.Service, null, watches).Value;
-                    found = filter.Keep(found, 0, static (_, instance) => instance.Node);
-                    if (found.Count == 0) continue;
-                    IEnumerable<string> tags = found.SelectMany(static instance => instance.Service.Tags ?? []);
-                    kept.Add(new ServiceTags(service.Service, [.. tags.Distinct(StringComparer.Ordinal)]));
-                }
+            (Request: request, Filter: filter, acl.Caller),
+            static (state, a, watches) => MatchingServices(state, a.Request, a.Filter, a.Caller, watches));
+    }
 
-                return new QueryOutcome<IReadOnlyList<ServiceTags>>(all.Index, kept);
-            });
+    /// <summary>
+    /// The services that have a matching instance, with the tags of those instances. The list needs only <c>service:read</c>, but an
+    /// instance also needs <c>node:read</c>. Without that permission the filter sees only what the list shows: the name and the tags.
+    /// </summary>
+    private static QueryOutcome<IReadOnlyList<ServiceTags>> MatchingServices(
+        ClusterState state, DcSpecificRequest request, ListFilter<ServiceInstance> filter, ResolvedToken caller, WatchSet? watches)
+    {
+        bool hasHidden = false;
+        QueryResult<IReadOnlyList<ServiceTags>> found = state.MatchingServices(Matches, watches);
+        return UnlessUnmodified(request, found) with { FilteredByAcls = hasHidden && !caller.IsAnonymous };
+
+        bool Matches(Node node, NodeService service)
+        {
+            bool mayReadService = caller.Authorizer.MayRead(AccessResource.Service, service.Service);
+            if (mayReadService && caller.Authorizer.MayRead(AccessResource.Node, node.Name))
+                return filter.Matches(new ServiceInstance(node, service), node);
+            hasHidden = true;
+            return mayReadService && filter.Matches(
+                new ServiceInstance(new Node(), new NodeService { Service = service.Service, Tags = service.Tags }), node: null);
+        }
     }
 
     private ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> ListAllServicesAsync(DcSpecificRequest request) => _queries.RunAsync(
         request,
         request,
-        static (ClusterState state, DcSpecificRequest r, WatchSet? watches) =>
-        {
-            QueryResult<IReadOnlyList<ServiceTags>> found = state.Services(r.NodeMetaFilters, watches);
-            return r.IsUnmodified(found.Index)
-                ? new QueryOutcome<IReadOnlyList<ServiceTags>>(found.Index, Unset.List<ServiceTags>(), NotModified: true)
-                : found;
-        },
-        static (state, r) => r.NodeMetaFilters is null or { Count: 0 } && (state.HasListedServices || state.HasFewInstances));
+        static (ClusterState state, DcSpecificRequest r, WatchSet? watches) => UnlessUnmodified(r, state.Services(watches)),
+        static (state, _) => state.HasListedServices || state.HasFewInstances);
+
+    private static QueryOutcome<IReadOnlyList<ServiceTags>> UnlessUnmodified(
+        DcSpecificRequest request, QueryResult<IReadOnlyList<ServiceTags>> found) => request.IsUnmodified(found.Index)
+        ? new QueryOutcome<IReadOnlyList<ServiceTags>>(found.Index, Unset.List<ServiceTags>(), NotModified: true) : found;
 
     private ValueTask<RpcResult<IReadOnlyList<ServiceName>>> ServiceListAsync(DcSpecificRequest request) => _queries.RunAsync(
         request,
         0,
         static (ClusterState state, int _, WatchSet? watches) =>
         {
-            QueryResult<IReadOnlyList<ServiceTags>> found = state.Services(null, watches);
+            QueryResult<IReadOnlyList<ServiceTags>> found = state.Services(watches);
             return new QueryOutcome<IReadOnlyList<ServiceName>>(
                 found.Index, [.. found.Value.Select(static service => new ServiceName(service.Service))]);
         });
 
-    private ValueTask<RpcResult<IReadOnlyList<ServiceInstance>>> ServiceNodesAsync(ServiceSpecificRequest request) =>
+    private ValueTask<RpcResult<IReadOnlyList<ServiceInstance>>> ServiceNodesAsync(
+        ServiceSpecificRequest request, AclFilter<IReadOnlyList<ServiceInstance>> acl) =>
         request.ServiceName.Length == 0 && request.ServiceAddress.Length == 0
             ? Failed<IReadOnlyList<ServiceInstance>>("Must provide service name")
-            : _instances.RunAsync(request);
+            : _instances.RunAsync(request, acl);
 
-    private async ValueTask<RpcResult<NodeServices?>> NodeServicesAsync(NodeSpecificRequest request)
+    private async ValueTask<RpcResult<NodeServices?>> NodeServicesAsync(NodeSpecificRequest request, AclFilter<NodeServices?> acl)
     {
-        RpcResult<NodeServiceList> found = await NodeServiceListAsync(request);
+        RpcResult<NodeServiceList> found = await NodeServiceListAsync(request, acl.With<NodeServiceList>(NodeServiceList.Filter));
         return found.Error is { } error
             ? RpcResult<NodeServices?>.Fail(error)
             : RpcResult<NodeServices?>.Ok(NodeServices.Of(found.Value), found.Meta);
     }
 
-    private ValueTask<RpcResult<NodeServiceList>> NodeServiceListAsync(NodeSpecificRequest request)
+    private ValueTask<RpcResult<NodeServiceList>> NodeServiceListAsync(NodeSpecificRequest request, AclFilter<NodeServiceList> acl)
     {
         if (request.Node.Length == 0) return Failed<NodeServiceList>(NodeMissing);
         if (!ListFilter<NodeService>.TryCreate(request, FilterSelectors.NodeService, out var filter, out string error))
             return Failed<NodeServiceList>(error);
         return _queries.RunAsync(
             request,
-            (request.Node, Filter: filter),
+            (request.Node, Filter: filter, Acl: acl),
             static (state, a, watches) =>
             {
                 QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?> found = state.NodeServices(a.Node, watches);
                 if (found.Value is not { } value) return new QueryOutcome<NodeServiceList>(found.Index, NodeServiceList.None);
-                IReadOnlyList<NodeService> kept = a.Filter.Keep(value.Services);
-                return new QueryOutcome<NodeServiceList>(found.Index, new NodeServiceList(value.Node, Unset.Is(kept) ? null : kept));
+                NodeServiceList visible = a.Acl.Apply(new NodeServiceList(value.Node, value.Services), out bool isFiltered);
+                IReadOnlyList<NodeService>? kept = visible.Services is null ? null : a.Filter.Keep(visible.Services);
+                return new QueryOutcome<NodeServiceList>(found.Index, visible with { Services = Unset.AsNull(kept) })
+                {
+                    FilteredByAcls = isFiltered,
+                };
             },
             BlockingQuery.AlwaysShort);
     }
 
     private static QueryResult<IReadOnlyList<ServiceInstance>> Find(ClusterState state, ServiceSpecificRequest request, WatchSet? watches)
     {
-        // Tags and an address do not count over the mesh.
         if (request.Connect) return state.ConnectServiceNodes(request.ServiceName, watches);
         return request.ServiceAddress.Length > 0
             ? state.ServiceNodesByAddress(request.ServiceAddress, watches)
-            : state.ServiceNodes(request.ServiceName, request.RequiredTags, watches);
+            : state.ServiceNodes(request.ServiceName, watches);
     }
+
+    private static IReadOnlyList<ServiceInstance> WithTags(ServiceSpecificRequest request, IReadOnlyList<ServiceInstance> instances) =>
+        [.. instances.Where(instance => request.HasRequiredTags(instance.Service))];
 
     /// <summary>Checks a registration and brings it into the form that goes into the log.</summary>
     /// <returns>Null when it is valid, otherwise the error.</returns>

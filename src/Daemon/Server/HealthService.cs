@@ -29,10 +29,15 @@ internal sealed class HealthService
             IsShort = BlockingQuery.AlwaysShort,
             NodeNameOf = static check => check.Node,
         };
-        _ofService = new(queries, datacenter, checks, FindChecks) { NodeNameOf = static check => check.Node };
-        var counters = new ServiceQueryCounters(server.Metrics, "health");
-        _instances = new(queries, datacenter, FilterSelectors.CheckServiceNode, FindHealthy)
+        _ofService = new(queries, datacenter, checks, FindChecks)
         {
+            NodeOf = static (state, check) => state.FindNode(check.Node),
+            NodeNameOf = static check => check.Node,
+        };
+        var counters = new ServiceQueryCounters(server.Metrics, "health");
+        _instances = new(queries, datacenter, FilterSelectors.CheckServiceNode, FindInstances)
+        {
+            Narrow = Narrow,
             NodeOf = static (_, instance) => instance.Node,
             NodeNameOf = static instance => instance.Node.Name,
             IsShort = static (state, request) => request.Connect || request.Ingress
@@ -44,41 +49,45 @@ internal sealed class HealthService
     }
 
     public void AddTo(MethodTable table) => table
-        .Serve(HealthMethods.ChecksInState, _inState.RunAsync)
-        .Serve(HealthMethods.NodeChecks, _ofNode.RunAsync)
-        .Serve(HealthMethods.ServiceChecks, _ofService.RunAsync)
-        .Serve(HealthMethods.ServiceNodes, ServiceNodesAsync);
+        .ServeNarrowed(HealthMethods.ChecksInState, _inState.RunAsync)
+        .ServeNarrowed(HealthMethods.NodeChecks, _ofNode.RunAsync)
+        .ServeNarrowed(HealthMethods.ServiceChecks, _ofService.RunAsync)
+        .ServeNarrowed(HealthMethods.ServiceNodes, ServiceNodesAsync);
 
-    private ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ServiceNodesAsync(ServiceSpecificRequest request) =>
-        request.ServiceName.Length == 0
-            ? new(RpcResult<IReadOnlyList<CheckServiceNode>>.Fail("Must provide service name"))
-            : _instances.RunAsync(request);
+    private ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ServiceNodesAsync(
+        ServiceSpecificRequest request, AclFilter<IReadOnlyList<CheckServiceNode>> acl) => request.ServiceName.Length == 0
+        ? new(RpcResult<IReadOnlyList<CheckServiceNode>>.Fail("Must provide service name"))
+        : _instances.RunAsync(request, acl);
 
     private static QueryResult<IReadOnlyList<HealthCheck>> FindChecks(
-        ClusterState state, ServiceSpecificRequest request, WatchSet? watches) => request.NodeMetaFilters is { Count: > 0 } nodeMeta
-        ? state.ServiceChecks(request.ServiceName, nodeMeta, watches)
+        ClusterState state, ServiceSpecificRequest request, WatchSet? watches) => request.NodeMetaFilters is { Count: > 0 }
+        ? state.ServiceChecksWithNodes(request.ServiceName, watches)
         : state.ServiceChecks(request.ServiceName, watches);
-
-    private static QueryResult<IReadOnlyList<CheckServiceNode>> FindHealthy(
-        ClusterState state, ServiceSpecificRequest request, WatchSet? watches)
-    {
-        QueryResult<IReadOnlyList<CheckServiceNode>> found = FindInstances(state, request, watches);
-        if (request.HealthFilterType == 0) return found;
-        bool onlyPassing = request.HealthFilterType != 1;
-        return found with
-        {
-            Value = [.. found.Value.Where(instance => instance.Checks.All(
-                check => check.Status != CheckStatus.Critical && (!onlyPassing || check.Status == CheckStatus.Passing)))],
-        };
-    }
 
     private static QueryResult<IReadOnlyList<CheckServiceNode>> FindInstances(
         ClusterState state, ServiceSpecificRequest request, WatchSet? watches)
     {
-        // Tags do not count over the mesh.
         if (request.Connect) return state.CheckConnectServiceNodes(request.ServiceName, watches);
-        // Tags count before gateways.
+        // As in Consul, a tag filter takes precedence over the ingress selector.
         if (request.Ingress && !request.TagFilter) return state.CheckIngressServiceNodes(request.ServiceName, watches);
-        return state.CheckServiceNodes(request.ServiceName, request.RequiredTags, watches);
+        return state.CheckServiceNodes(request.ServiceName, watches);
     }
+
+    private static IReadOnlyList<CheckServiceNode> Narrow(ServiceSpecificRequest request, IReadOnlyList<CheckServiceNode> instances) =>
+        request.SelectsByTags || request.HealthFilterType != 0 ? KeepMatching(request, instances) : instances;
+
+    private static IReadOnlyList<CheckServiceNode> KeepMatching(ServiceSpecificRequest request, IReadOnlyList<CheckServiceNode> instances)
+    {
+        bool byTags = request.SelectsByTags;
+        long health = request.HealthFilterType;
+        return [.. instances.Where(each => (!byTags || request.HasRequiredTags(each.Service)) && IsHealthy(each, health))];
+    }
+
+    /// <param name="filterType"><see cref="ServiceSpecificRequest.HealthFilterType"/>.</param>
+    private static bool IsHealthy(CheckServiceNode instance, long filterType) => filterType switch
+    {
+        0 => true,
+        1 => instance.Checks.All(static check => check.Status != CheckStatus.Critical),
+        _ => instance.Checks.All(static check => check.Status == CheckStatus.Passing),
+    };
 }

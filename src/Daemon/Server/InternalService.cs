@@ -27,8 +27,8 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
 
     public void AddTo(MethodTable table) => table
         .Serve(InternalMethods.NodeInfo, NodeInfoAsync)
-        .Serve(InternalMethods.NodeDump, _nodes.RunAsync)
-        .Serve(InternalMethods.ServiceDump, ServiceDumpAsync)
+        .ServeNarrowed(InternalMethods.NodeDump, _nodes.RunAsync)
+        .ServeNarrowed(InternalMethods.ServiceDump, ServiceDumpAsync)
         // Out of the table, the dump holds only what the caller may see.
         .Serve(InternalMethods.ServiceSummaries, (request, _) => _summaries.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
         .Serve(InternalMethods.ServiceBriefs, (request, _) => _briefs.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
@@ -36,21 +36,23 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
         .Serve(InternalMethods.EventFire, events.FireAsync)
         .Serve(InternalMethods.KeyringOperation, keyrings.OperateAsync);
 
-    private ValueTask<RpcResult<IndexedNodesWithGateways>> ServiceDumpAsync(ServiceDumpRequest request)
+    private ValueTask<RpcResult<IndexedNodesWithGateways>> ServiceDumpAsync(
+        ServiceDumpRequest request, AclFilter<IndexedNodesWithGateways> acl)
     {
         if (!ListFilter<CheckServiceNode>.TryCreate(request, FilterSelectors.CheckServiceNode, out var filter, out string error))
             return new(RpcResult<IndexedNodesWithGateways>.Fail(error));
         return queries.RunAsync(
             request,
-            (Kind: request.UseServiceKind ? request.ServiceKind : null, Filter: filter),
+            (Kind: request.UseServiceKind ? request.ServiceKind : null, Filter: filter, Acl: acl),
             static (state, a, watches) =>
             {
                 QueryResult<IReadOnlyList<CheckServiceNode>> found = state.ServiceDump(a.Kind, watches);
                 QueryResult<IReadOnlyList<GatewayService>> links = state.ServicesOfGateways(watches);
-                IReadOnlyList<CheckServiceNode> kept = a.Filter.Keep(found.Value);
-                return new QueryOutcome<IndexedNodesWithGateways>(
-                    Math.Max(found.Index, links.Index),
-                    new IndexedNodesWithGateways(Unset.Is(kept) ? null : kept, links.Value.Count == 0 ? null : links.Value));
+                var all = new IndexedNodesWithGateways(found.Value, links.Value.Count == 0 ? null : links.Value);
+                IndexedNodesWithGateways visible = a.Acl.Apply(all, out bool isFiltered);
+                visible = visible with { Nodes = Unset.AsNull(a.Filter.Keep(visible.Nodes!)) };
+                ulong index = Math.Max(found.Index, links.Index);
+                return new QueryOutcome<IndexedNodesWithGateways>(index, visible) { FilteredByAcls = isFiltered };
             });
     }
 

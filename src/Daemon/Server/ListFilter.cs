@@ -39,7 +39,7 @@ internal sealed class ListFilter<T>
         var kept = new List<T>();
         foreach (T row in rows)
         {
-            if ((NodeMeta is null || HasMeta(nodeOf(state, row), NodeMeta)) && (_expression is null || _expression(row))) kept.Add(row);
+            if (Matches(row, NodeMeta is null ? null : nodeOf(state, row))) kept.Add(row);
         }
 
         return _expression is null ? Unset.IfEmpty<T>(kept) : kept;
@@ -48,6 +48,9 @@ internal sealed class ListFilter<T>
     /// <summary>The same without regard to node metadata.</summary>
     public IReadOnlyList<T> Keep(IReadOnlyList<T> rows) =>
         _expression is null ? Unset.IfEmpty(rows) : [.. rows.Where(row => _expression(row))];
+
+    /// <summary>Whether one row matches the node metadata and the expression.</summary>
+    public bool Matches(T row, Node? node) => (NodeMeta is null || HasMeta(node, NodeMeta)) && (_expression is null || _expression(row));
 
     private static bool HasMeta(Node? node, IReadOnlyList<KeyValuePair<string, string>> wanted)
     {

@@ -7,12 +7,12 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// One kind of list. All are read in the same steps: compile the filter, find the rows, keep those that match, sort them by distance.
-/// Thread safe.
+/// One kind of list. All are read in the same steps: compile the filter, find the rows, apply ACLs, keep the rows that match, and
+/// sort them by distance. Thread safe.
 /// </summary>
 /// <param name="datacenter">The server's own: distances to another do not compare.</param>
 /// <param name="selectors">What a filter expression may name.</param>
-/// <param name="find">The rows in their order, and what to watch.</param>
+/// <param name="find">The rows in their order, and what to watch. It must not narrow them by anything but the request's subject.</param>
 internal sealed class ListQuery<TRequest, TRow>(
     BlockingQuery queries,
     string datacenter,
@@ -20,7 +20,10 @@ internal sealed class ListQuery<TRequest, TRow>(
     Func<ClusterState, TRequest, WatchSet?, QueryResult<IReadOnlyList<TRow>>> find)
     where TRequest : QueryRequest
 {
-    /// <summary>The node whose metadata must match; null when <c>find</c> checks them, or no check is needed.</summary>
+    /// <summary>Narrows the rows by tags or health; null for a list without such parameters.</summary>
+    public Func<TRequest, IReadOnlyList<TRow>, IReadOnlyList<TRow>>? Narrow { get; init; }
+
+    /// <summary>The node whose metadata must match; null for a list that ignores node metadata.</summary>
     public Func<ClusterState, TRow, Node?>? NodeOf { get; init; }
 
     /// <summary>The name of the node whose distance counts; null for a list that is not sorted.</summary>
@@ -38,25 +41,28 @@ internal sealed class ListQuery<TRequest, TRow>(
     /// <summary>Gets the number of rows that were found.</summary>
     public Action<TRequest, int>? Found { get; init; }
 
-    public ValueTask<RpcResult<IReadOnlyList<TRow>>> RunAsync(TRequest request)
+    public ValueTask<RpcResult<IReadOnlyList<TRow>>> RunAsync(TRequest request, AclFilter<IReadOnlyList<TRow>> acl)
     {
         if (!ListFilter<TRow>.TryCreate(request, selectors, out ListFilter<TRow> filter, out string error))
             return new(RpcResult<IReadOnlyList<TRow>>.Fail(error));
         Asked?.Invoke(request);
         return queries.RunAsync(
             request,
-            (List: this, Request: request, Filter: filter),
-            static (state, a, watches) => a.List.Evaluate(state, a.Request, a.Filter, watches),
+            (List: this, Request: request, Filter: filter, Acl: acl),
+            static (state, a, watches) => a.List.Evaluate(state, a.Request, a.Filter, a.Acl, watches),
             static (state, a) => a.List.IsShort?.Invoke(state, a.Request) == true);
     }
 
-    private QueryOutcome<IReadOnlyList<TRow>> Evaluate(ClusterState state, TRequest request, ListFilter<TRow> filter, WatchSet? watches)
+    private QueryOutcome<IReadOnlyList<TRow>> Evaluate(
+        ClusterState state, TRequest request, ListFilter<TRow> filter, AclFilter<IReadOnlyList<TRow>> acl, WatchSet? watches)
     {
         QueryResult<IReadOnlyList<TRow>> found = find(state, request, watches);
         if (MayBeNotModified && request.IsUnmodified(found.Index)) return new(found.Index, Unset.List<TRow>(), NotModified: true);
-        Found?.Invoke(request, found.Value.Count);
-        IReadOnlyList<TRow> kept = NodeOf is null ? filter.Keep(found.Value) : filter.Keep(found.Value, state, NodeOf);
+        IReadOnlyList<TRow> kept = acl.Apply(found.Value, out bool isFiltered);
+        if (Narrow is not null) kept = Narrow(request, kept);
+        Found?.Invoke(request, kept.Count);
+        kept = NodeOf is null ? filter.Keep(kept) : filter.Keep(kept, state, NodeOf);
         if (NodeNameOf is not null) kept = DistanceSort.Apply(kept, request.Source, datacenter, state, NodeNameOf);
-        return new QueryOutcome<IReadOnlyList<TRow>>(found.Index, kept);
+        return new QueryOutcome<IReadOnlyList<TRow>>(found.Index, kept) { FilteredByAcls = isFiltered };
     }
 }

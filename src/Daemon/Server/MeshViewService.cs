@@ -42,7 +42,7 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
                 var rows = new List<ServiceInfo>();
                 foreach (GatewayService link in links.Value)
                 {
-                    QueryResult<IReadOnlyList<CheckServiceNode>> found = state.CheckServiceNodes(link.Service, tags: null, watches);
+                    QueryResult<IReadOnlyList<CheckServiceNode>> found = state.CheckServiceNodes(link.Service, watches);
                     index = Math.Max(index, found.Index);
                     rows.AddRange(found.Value.Select(one => new ServiceInfo(one.Node, one.Service, one.Checks, link)));
                     if (found.Value.Count == 0) rows.Add(new ServiceInfo(null, null, null, link));

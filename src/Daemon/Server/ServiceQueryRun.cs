@@ -12,7 +12,7 @@ internal static class ServiceQueryRun
     {
         IReadOnlyList<CheckServiceNode> found = connect || query.Connect
             ? state.CheckConnectServiceNodes(query.Service, null).Value
-            : state.CheckServiceNodes(query.Service, null, null).Value;
+            : state.CheckServiceNodes(query.Service, null).Value;
         CheckServiceNode[] kept = [.. found.Where(instance => IsWanted(instance, query))];
         Random.Shared.Shuffle(kept);
         return kept;

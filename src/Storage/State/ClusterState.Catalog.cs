@@ -26,30 +26,27 @@ public sealed partial class ClusterState
     }
 
     /// <summary>
-    /// Every service with the distinct tags of its instances, ordered by name; with <paramref name="nodeMeta"/> only
-    /// instances on nodes that have all the pairs. Without it the list is shared between states with the same instances.
+    /// Every service with the distinct tags of its instances, ordered by name. The list is shared between states with the same instances.
     /// </summary>
-    public QueryResult<IReadOnlyList<ServiceTags>> Services(IReadOnlyList<KeyValuePair<string, string>>? nodeMeta, WatchSet? watches)
+    public QueryResult<IReadOnlyList<ServiceTags>> Services(WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Services);
-        if (nodeMeta is null || nodeMeta.Count == 0)
-            return new QueryResult<IReadOnlyList<ServiceTags>>(IndexOf(IndexNames.Services), _lists.Services);
-        WatchRow(watches, "", IndexNames.Nodes);
-        var instances = new List<NodeService>();
-        foreach (Node node in ToList(Tables.Nodes.All()))
-        {
-            if (HasMeta(node, nodeMeta)) instances.AddRange(ServicesOn(node.Name));
-        }
+        return new QueryResult<IReadOnlyList<ServiceTags>>(IndexOf(IndexNames.Services), _lists.Services);
+    }
 
+    /// <summary>The same list, built only from the instances that <paramref name="matches"/> accepts.</summary>
+    public QueryResult<IReadOnlyList<ServiceTags>> MatchingServices(Func<Node, NodeService, bool> matches, WatchSet? watches)
+    {
+        WatchRow(watches, "", IndexNames.Services);
+        WatchRow(watches, "", IndexNames.Nodes);
+        IEnumerable<NodeService> instances =
+            from node in ToList(Tables.Nodes.All()) from service in ServicesOn(node.Name) where matches(node, service) select service;
         return new QueryResult<IReadOnlyList<ServiceTags>>(
             MaxIndex(IndexNames.Services, IndexNames.Nodes), CatalogLists.Group(instances));
     }
 
-    /// <summary>
-    /// Instances ordered by node, then service id. Tags must all be present, compared without case. Without tags the list
-    /// stays the same object until the service changes.
-    /// </summary>
-    public QueryResult<IReadOnlyList<ServiceInstance>> ServiceNodes(string service, IReadOnlyList<string>? tags, WatchSet? watches)
+    /// <summary>Instances ordered by node, then service ID. The list stays the same object until the service changes.</summary>
+    public QueryResult<IReadOnlyList<ServiceInstance>> ServiceNodes(string service, WatchSet? watches)
     {
         IndexRow? row = Row(IndexNames.ServicePrefix, service);
         IReadOnlyList<ServiceInstance> instances = row?.Instances ?? BuildInstances(service, row);
@@ -57,7 +54,6 @@ public sealed partial class ClusterState
         WatchRow(watches, WatchTable.Instances, IndexNames.ServicePrefix, service);
         bool exists = instances.Count > 0;
         ulong index = ServiceIndex(service, exists, withChecks: false, exists ? null : watches);
-        if (tags is { Count: > 0 }) instances = [.. instances.Where(i => HasTags(i.Service, tags))];
         return new QueryResult<IReadOnlyList<ServiceInstance>>(index, instances);
     }
 
@@ -136,12 +132,6 @@ public sealed partial class ClusterState
         if (Row(IndexNames.ServicePrefix, service) is { } row) return row.Value;
         return withChecks ? DumpIndex : MaxIndex(IndexNames.Nodes, IndexNames.Services);
     }
-
-    private static bool HasTags(NodeService service, IReadOnlyList<string> tags) =>
-        tags.All(tag => service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true);
-
-    private static bool HasMeta(Node node, IReadOnlyList<KeyValuePair<string, string>> pairs) =>
-        pairs.All(pair => node.Meta is not null && node.Meta.TryGetValue(pair.Key, out string value) && value == pair.Value);
 
     private static void WatchNode(WatchSet? watches, string name)
     {

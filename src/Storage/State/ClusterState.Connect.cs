@@ -30,7 +30,7 @@ public sealed partial class ClusterState
         ulong index = 0;
         foreach (string gateway in GatewaysTo(service, ServiceKinds.TerminatingGateway, watches, ref index))
         {
-            QueryResult<IReadOnlyList<ServiceInstance>> found = ServiceNodes(gateway, tags: null, watches);
+            QueryResult<IReadOnlyList<ServiceInstance>> found = ServiceNodes(gateway, watches);
             index = Math.Max(index, found.Index);
             instances.AddRange(found.Value);
         }

@@ -33,7 +33,7 @@ public sealed partial class ClusterState
     {
         foreach (string gateway in GatewaysTo(service, kind, watches, ref index))
         {
-            QueryResult<IReadOnlyList<CheckServiceNode>> found = CheckServiceNodes(gateway, tags: null, watches);
+            QueryResult<IReadOnlyList<CheckServiceNode>> found = CheckServiceNodes(gateway, watches);
             index = Math.Max(index, found.Index);
             instances.AddRange(found.Value);
         }

@@ -10,15 +10,13 @@ public sealed partial class ClusterState
 {
     /// <summary>
     /// Instances with their checks, ordered by node, then service id; of the checks those of the node come first, each
-    /// group ordered by id. Tags as in <see cref="ServiceNodes"/>. Without tags the list stays the same object until the
-    /// service, one of its nodes or one of the checks changes.
+    /// group ordered by id. The list stays the same object until the service, one of its nodes or one of the checks changes.
     /// </summary>
-    public QueryResult<IReadOnlyList<CheckServiceNode>> CheckServiceNodes(string service, IReadOnlyList<string>? tags, WatchSet? watches)
+    public QueryResult<IReadOnlyList<CheckServiceNode>> CheckServiceNodes(string service, WatchSet? watches)
     {
         IndexRow? row = Row(IndexNames.ServicePrefix, service);
         IReadOnlyList<CheckServiceNode> instances = row?.Health ?? BuildHealth(service, row);
         ulong index = ServiceIndex(service, instances.Count > 0, withChecks: true, watches);
-        if (tags is { Count: > 0 }) instances = [.. instances.Where(i => HasTags(i.Service, tags))];
         return new QueryResult<IReadOnlyList<CheckServiceNode>>(index, instances);
     }
 
@@ -52,14 +50,9 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), ChecksOf(service));
     }
 
-    /// <summary>Checks of a service on nodes with all these metadata pairs; its index rule differs from the plain form.</summary>
-    public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecks(
-        string service, IReadOnlyList<KeyValuePair<string, string>> nodeMeta, WatchSet? watches)
-    {
-        ulong index = ServiceIndex(service, exists: true, withChecks: true, watches);
-        return new QueryResult<IReadOnlyList<HealthCheck>>(
-            index, [.. ChecksOf(service).Where(check => FindNodeByName(check.Node) is { } node && HasMeta(node, nodeMeta))]);
-    }
+    /// <summary>The same checks with the service's index, which also moves when a node changes. For reads by node metadata.</summary>
+    public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecksWithNodes(string service, WatchSet? watches) =>
+        new(ServiceIndex(service, exists: true, withChecks: true, watches), ChecksOf(service));
 
     /// <summary>Ordered by node, then id.</summary>
     /// <param name="state">A <see cref="CheckStatus"/>, compared without case, or <c>any</c> in just this spelling.</param>

@@ -73,7 +73,7 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
         var instances = new List<CheckServiceNode>();
         foreach (string service in services)
         {
-            instances.AddRange(Take(state.CheckServiceNodes(service, tags: null, watches)));
+            instances.AddRange(Take(state.CheckServiceNodes(service, watches)));
             instances.AddRange(Take(state.CheckConnectServiceNodes(service, watches))
                 .Where(static instance => instance.Service.Kind.Length > 0));
         }

@@ -108,7 +108,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
     private void Map(RouteTable routes)
     {
         Routes = routes;
-        var rights = new AgentRights(Server.Tokens, Node);
+        var rights = new AgentRights(Server.Tokens, Server.Delivery, Node);
         Server.Map(routes);
         Api.Map(routes, rights);
         new EventEndpoint(Server.Services, Events, TimeProvider.System, rights).Map(routes);

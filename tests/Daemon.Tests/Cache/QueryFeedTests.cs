@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
@@ -15,9 +16,9 @@ public sealed class QueryFeedTests
     {
         int calls = 0;
         RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, AnswerAsync).AsServices();
-        using var views = new ServiceViews(new QueryFeed(services), "dc1", TimeProvider.System, NullLogger.Instance);
+        using var views = new ServiceViews(new QueryFeed(services), DeliveryAuthorizer.Open, "dc1", TimeProvider.System, NullLogger.Instance);
         using var stop = new CancellationTokenSource();
-        var view = new ServiceView(views, ViewKey.Of(new ServiceSpecificRequest { ServiceName = "web" }, "dc1"));
+        var view = new ServiceView(views, ViewKey.Of(new ServiceSpecificRequest { ServiceName = "web" }, "dc1"), permissionsVersion: null);
         Task<FeedEnd> following = views.Feed.FollowAsync(view, stop.Token);
         Assert.False(following.IsCompleted);
         await stop.CancelAsync();

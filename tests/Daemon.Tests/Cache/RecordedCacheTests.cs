@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Calls;
@@ -36,7 +37,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
     public RecordedCacheTests()
     {
         _cache = Caches.Of(_servers.Services, _time);
-        _views = new ServiceViews(new QueryFeed(_servers.Services), "dc1", _time, NullLogger.Instance);
+        _views = new ServiceViews(new QueryFeed(_servers.Services), DeliveryAuthorizer.Open, "dc1", _time, NullLogger.Instance);
     }
 
     public async Task InitializeAsync() => _agent = await HttpTestServer.StartAsync(

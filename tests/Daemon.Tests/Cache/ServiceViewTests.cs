@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Calls;
@@ -17,7 +18,7 @@ public sealed class ServiceViewTests : IDisposable
     private readonly ScriptedFeed _feed = new();
     private readonly ServiceViews _views;
 
-    public ServiceViewTests() => _views = new ServiceViews(_feed, "dc1", _time, NullLogger.Instance, capacity: 16);
+    public ServiceViewTests() => _views = new ServiceViews(_feed, DeliveryAuthorizer.Open, "dc1", _time, NullLogger.Instance, capacity: 16);
 
     public void Dispose() => _views.Dispose();
 
@@ -55,7 +56,7 @@ public sealed class ServiceViewTests : IDisposable
         }
 
         Assert.Equal("gone", (await waiting.WaitAsync(s_patience)).Error);
-        ServiceView view = _views.Open(new ServiceSpecificRequest { ServiceName = "web" });
+        ServiceView view = _views.Open(new ServiceSpecificRequest { ServiceName = "web" }, caller: null, out _);
         Assert.Equal(5UL, view.State!.Index);
         TimeSpan age = view.Age;
         _time.Advance(TimeSpan.FromMilliseconds(1));
@@ -81,7 +82,7 @@ public sealed class ServiceViewTests : IDisposable
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(50);
         (await _feed.NextAsync()).End(new FeedEnd(FeedEndKind.Reset, "reset"));
         Subscription second = await _feed.NextAsync();
-        ServiceView view = _views.Open(new ServiceSpecificRequest { ServiceName = "web" });
+        ServiceView view = _views.Open(new ServiceSpecificRequest { ServiceName = "web" }, caller: null, out _);
         Assert.Null(view.State);
         Task<RpcResult<ServiceState>> late = AskAsync(index: 50);
         second.View.Replace(20, []);
@@ -177,7 +178,7 @@ public sealed class ServiceViewTests : IDisposable
     {
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(5);
         await _feed.NextAsync();
-        for (int i = 0; i < 100; i++) _views.Open(new ServiceSpecificRequest { ServiceName = $"s{i}" });
+        for (int i = 0; i < 100; i++) _views.Open(new ServiceSpecificRequest { ServiceName = $"s{i}" }, caller: null, out _);
         Assert.InRange(_views.Count, 1, 16);
         Assert.False(waiting.IsCompleted);
     }
@@ -205,7 +206,7 @@ public sealed class ServiceViewTests : IDisposable
     private Task<RpcResult<ServiceState>> AskAsync(string service = "web", ulong index = 0, TimeSpan wait = default)
     {
         var request = new ServiceSpecificRequest { ServiceName = service, MinQueryIndex = index, MaxQueryTime = wait };
-        return _views.WaitAsync(_views.Open(request), request).AsTask();
+        return _views.WaitAsync(_views.Open(request, caller: null, out _), request).AsTask();
     }
 
     private async Task AdvanceUntilAsync(Func<bool> condition)

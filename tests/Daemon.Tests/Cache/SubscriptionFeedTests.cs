@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Cache.Views.Subscriptions;
@@ -35,7 +36,7 @@ public sealed class SubscriptionFeedTests : IDisposable
         _streams = new ServerStreams(_servers, new TcpDialer(), TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
         RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, AskAsync).AsServices();
         var feed = new SubscriptionFeed(_streams, new QueryFeed(services));
-        _views = new ServiceViews(feed, "dc1", TimeProvider.System, NullLogger.Instance);
+        _views = new ServiceViews(feed, DeliveryAuthorizer.Open, "dc1", TimeProvider.System, NullLogger.Instance);
     }
 
     public void Dispose()
@@ -123,7 +124,7 @@ public sealed class SubscriptionFeedTests : IDisposable
     private Task<RpcResult<ServiceState>> AskAsync(ulong index)
     {
         var request = new ServiceSpecificRequest { ServiceName = "consul", Token = Token, MinQueryIndex = index };
-        return _views.WaitAsync(_views.Open(request), request).AsTask();
+        return _views.WaitAsync(_views.Open(request, caller: null, out _), request).AsTask();
     }
 
     /// <summary>The server's end of an HTTP/2 connection, frame by frame.</summary>

@@ -88,7 +88,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         _acl = acl;
         Services = Routed(new RpcLimiter(OwnLimit, Metrics));
         PortServices = Routed(limiter: null);
-        _cache = Caches.Of(Services);
+        Delivery = new DeliveryAuthorizer(Tokens, Datacenter, deniesWhenDown: false, TimeProvider.System);
+        _cache = Caches.Of(Services, authorizer: Delivery);
 
         RpcServices Routed(RpcLimiter? limiter) =>
             new(new RoutedMethods(Local, leader, OtherDatacenters, Acl, limiter),
@@ -123,6 +124,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     /// <summary>What callers may do: everything, unless there is access control.</summary>
     public ITokenResolver Tokens { get; } = OpenAccess.Instance;
+
+    public DeliveryAuthorizer Delivery { get; }
 
     /// <summary>Bounds what the HTTP interface asks.</summary>
     public RateLimiter OwnLimit { get; } = new(-1, 0);
@@ -294,10 +297,10 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         var memory = new AnswerMemory();
         new CatalogEndpoint(Services, _cache, memory).Map(routes);
         new HealthEndpoint(Services, _cache, views: null, memory).Map(routes);
-        new InternalUiEndpoint(Services, history: null, new AgentRights(Tokens, "n1")).Map(routes);
+        new InternalUiEndpoint(Services, history: null, new AgentRights(Tokens, Delivery, "n1")).Map(routes);
         new MeshUiEndpoint(Services, Datacenter, ["consul.", ""]).Map(routes);
         new IntentionEndpoint(Services, _cache).Map(routes);
-        new AuthorizeEndpoint(_cache, new AgentRights(Tokens, "n1")).Map(routes);
+        new AuthorizeEndpoint(_cache, new AgentRights(Tokens, Delivery, "n1")).Map(routes);
         new FederationEndpoint(Services).Map(routes);
         new CoordinateEndpoint(Services, () => CoordinatesDisabled).Map(routes);
         new ConfigEntryEndpoint(Services).Map(routes);

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Server.Rights;
 using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Tests.Config;
@@ -49,9 +51,11 @@ internal sealed class SubscriptionPort : IProtocolHandlers, IAsyncDisposable
     {
         var others = new FakeRoutes();
         var timers = new TimerWheel();
+        AgentConfig config = ConfigSetup.Server(hcl).Config;
+        ITokenResolver tokens = config.Acl.Enabled
+            ? new StoredTokens(config, store, static () => "", TimeProvider.System, NullLogger.Instance) : OpenAccess.Instance;
         var server = new GrpcServer(
-            ConfigSetup.Server(hcl).Config, store, awaitState, others, new TcpDialer(), OpenAccess.Instance, timers, NoMetrics.Instance,
-            NullLogger.Instance);
+            config, store, awaitState, others, new TcpDialer(), tokens, timers, NoMetrics.Instance, NullLogger.Instance);
         return Task.FromResult(new SubscriptionPort(server, timers) { Others = others });
     }
 

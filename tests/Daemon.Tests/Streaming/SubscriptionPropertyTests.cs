@@ -51,7 +51,7 @@ public sealed class SubscriptionPropertyTests
         foreach (SubscribedView view in views)
         {
             IReadOnlyList<CheckServiceNode> expected = view.Topic == SubscriptionTopic.ServiceHealth
-                ? store.Current.CheckServiceNodes(view.Service, null, null).Value
+                ? store.Current.CheckServiceNodes(view.Service, null).Value
                 : store.Current.CheckConnectServiceNodes(view.Service, null).Value;
             string wanted = SubscribedView.Describe(expected);
             for (int i = 0; i < 3000 && view.Text != wanted; i++) await Task.Delay(10);

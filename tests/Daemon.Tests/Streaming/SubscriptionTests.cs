@@ -104,13 +104,19 @@ public sealed class SubscriptionTests : IAsyncLifetime
         Assert.Equal($"+n1/w1@{Index} EndOfSnapshot@{Index}", await next.ReadAsync(2));
     }
 
-    [Fact]
-    public async Task Change_of_a_token_ends_its_streams_and_no_others()
+    [Theory]
+    [InlineData(Secret, "")]
+    [InlineData("", Secret)]
+    public async Task Change_of_a_token_ends_its_streams_and_no_others(string changed, string unchanged)
     {
-        var token = new AclToken { AccessorId = "11111111-5bf3-8935-a041-37f00f63a2c6", SecretId = Secret };
-        await SetTokenAsync(token);
-        using Subscriber subscriber = _port.Subscribe(new SubscribeRequest(SubscriptionTopic.ServiceHealth, "web", Secret));
-        using Subscriber other = _port.Subscribe("web");
+        var named = new AclToken { AccessorId = "11111111-5bf3-8935-a041-37f00f63a2c6", SecretId = Secret };
+        var anonymous = new AclToken { AccessorId = AclToken.AnonymousId, SecretId = AclToken.AnonymousSecret };
+        await SetTokenAsync(named);
+        await SetTokenAsync(anonymous);
+        AclToken token = changed == Secret ? named : anonymous;
+        await using SubscriptionPort port = await SubscriptionPort.OpenAsync(_server.Store, "acl { enabled = true }");
+        using Subscriber subscriber = port.Subscribe(new SubscribeRequest(SubscriptionTopic.ServiceHealth, "web", changed));
+        using Subscriber other = port.Subscribe(new SubscribeRequest(SubscriptionTopic.ServiceHealth, "web", unchanged));
         await subscriber.ReadAsync(2);
         await other.ReadAsync(2);
         await SetTokenAsync(token with { Description = "changed" });

@@ -77,7 +77,7 @@ public sealed class CatalogCommandTests : IDisposable
         Assert.Null(_bed.Register("new", Id1));
         Assert.Null(_bed.State.FindNode("old"));
         Assert.Equal((1ul, 2ul), (_bed.State.FindNode("new")!.CreateIndex, _bed.State.FindNode("new")!.ModifyIndex));
-        Assert.Empty(_bed.State.ServiceNodes("web", null, null).Value);
+        Assert.Empty(_bed.State.ServiceNodes("web", null).Value);
         Assert.Equal("new", _bed.State.FindNode("aaaaaaaa")!.Name);
     }
 
@@ -102,7 +102,7 @@ public sealed class CatalogCommandTests : IDisposable
         _bed.Register("n1", Id1, StateTestBed.Service("web"), StateTestBed.Check("n1", "serfHealth", CheckStatus.Critical));
         Assert.Null(_bed.Register("n1", Id2));
         Assert.Equal((Id2, 1ul), (_bed.State.FindNode("n1")!.Id, _bed.State.FindNode("n1")!.CreateIndex));
-        Assert.Single(_bed.State.ServiceNodes("web", null, null).Value);
+        Assert.Single(_bed.State.ServiceNodes("web", null).Value);
         Assert.Null(_bed.State.FindNode(Id1));
     }
 
@@ -217,8 +217,8 @@ public sealed class CatalogCommandTests : IDisposable
         Assert.Equal([3, 0, 3], _bed.Rows("service.web", "service_last_extinction", "checks"));
         _bed.Apply(new DeregisterRequest { Node = "n2", ServiceId = "web" });
         Assert.Equal([0, 4], _bed.Rows("service.web", "service_last_extinction"));
-        Assert.Equal(4ul, _bed.State.CheckServiceNodes("web", null, null).Index);
-        Assert.Equal(4ul, _bed.State.CheckServiceNodes("never", null, null).Index);
+        Assert.Equal(4ul, _bed.State.CheckServiceNodes("web", null).Index);
+        Assert.Equal(4ul, _bed.State.CheckServiceNodes("never", null).Index);
     }
 
     [Fact]

@@ -24,7 +24,7 @@ public sealed class CatalogDumpTests
         {
             Apply(bed, op, Nodes[node], Ids[id], choice);
             IReadOnlyList<CheckServiceNode> all = Dump(bed.State);
-            IEnumerable<CheckServiceNode> expected = Services.SelectMany(name => bed.State.CheckServiceNodes(name, null, null).Value)
+            IEnumerable<CheckServiceNode> expected = Services.SelectMany(name => bed.State.CheckServiceNodes(name, null).Value)
                 .OrderBy(static one => $"{one.Node.Name}\0{one.Service.Id}".ToLowerInvariant(), StringComparer.Ordinal);
             Assert.Equal(expected, all, HaveSameParts);
             Assert.All(all, one => Assert.Same(before.FirstOrDefault(old => HaveSameParts(old, one)) ?? one, one));

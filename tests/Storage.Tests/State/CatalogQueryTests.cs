@@ -16,11 +16,11 @@ public sealed class CatalogQueryTests : IDisposable
         _bed.Register("b", service: StateTestBed.Service("web-2", "web"), checks: StateTestBed.Check("b", "zz"));
         _bed.Register("A", service: StateTestBed.Service("web-9", "web"));
         _bed.Register("b", service: StateTestBed.Service("Web-1", "web"), checks: StateTestBed.Check("b", "aa", serviceId: "Web-1"));
-        IReadOnlyList<CheckServiceNode> health = _bed.State.CheckServiceNodes("WEB", null, null).Value;
+        IReadOnlyList<CheckServiceNode> health = _bed.State.CheckServiceNodes("WEB", null).Value;
         Assert.Equal(["A/web-9", "b/Web-1", "b/web-2"], health.Select(static i => i.Node.Name + "/" + i.Service.Id));
         Assert.Equal(["zz", "aa"], health[1].Checks.Select(static c => c.CheckId));
         Assert.Equal(["zz"], health[2].Checks.Select(static c => c.CheckId));
-        Assert.Equal(health.Select(static i => i.Service), _bed.State.ServiceNodes("web", null, null).Value.Select(static i => i.Service));
+        Assert.Equal(health.Select(static i => i.Service), _bed.State.ServiceNodes("web", null).Value.Select(static i => i.Service));
         Assert.Equal(["A", "b"], _bed.State.Nodes(null).Value.Select(static n => n.Name));
     }
 
@@ -28,13 +28,13 @@ public sealed class CatalogQueryTests : IDisposable
     public void Answers_are_shared_until_the_service_changes()
     {
         _bed.Register("n1", service: StateTestBed.Service("web"));
-        IReadOnlyList<CheckServiceNode> first = _bed.State.CheckServiceNodes("web", null, null).Value;
-        IReadOnlyList<ServiceTags> list = _bed.State.Services(null, null).Value;
+        IReadOnlyList<CheckServiceNode> first = _bed.State.CheckServiceNodes("web", null).Value;
+        IReadOnlyList<ServiceTags> list = _bed.State.Services(null).Value;
         _bed.Kv(KvsOp.Set, "a", "1");
-        Assert.Same(first, _bed.State.CheckServiceNodes("web", null, null).Value);
-        Assert.Same(list, _bed.State.Services(null, null).Value);
+        Assert.Same(first, _bed.State.CheckServiceNodes("web", null).Value);
+        Assert.Same(list, _bed.State.Services(null).Value);
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c"));
-        Assert.Single(_bed.State.CheckServiceNodes("web", null, null).Value[0].Checks);
+        Assert.Single(_bed.State.CheckServiceNodes("web", null).Value[0].Checks);
     }
 
     [Fact]
@@ -42,28 +42,18 @@ public sealed class CatalogQueryTests : IDisposable
     {
         _bed.Register("n1", service: StateTestBed.Service("i", "old"));
         _bed.Register("n1", service: StateTestBed.Service("j", "other"), checks: StateTestBed.Check("n1", "c", serviceId: "i"));
-        Assert.Single(_bed.State.CheckServiceNodes("old", null, null).Value[0].Checks);
+        Assert.Single(_bed.State.CheckServiceNodes("old", null).Value[0].Checks);
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c", serviceId: "j"));
-        Assert.Empty(_bed.State.CheckServiceNodes("old", null, null).Value[0].Checks);
+        Assert.Empty(_bed.State.CheckServiceNodes("old", null).Value[0].Checks);
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c"));
-        Assert.Single(_bed.State.CheckServiceNodes("old", null, null).Value[0].Checks);
+        Assert.Single(_bed.State.CheckServiceNodes("old", null).Value[0].Checks);
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c", serviceId: "j"));
-        Assert.Empty(_bed.State.CheckServiceNodes("old", null, null).Value[0].Checks);
+        Assert.Empty(_bed.State.CheckServiceNodes("old", null).Value[0].Checks);
         ulong index = _bed.State.IndexOf("service.old");
         _bed.Register("n1", service: StateTestBed.Service("i", "new"));
-        Assert.Empty(_bed.State.ServiceNodes("old", null, null).Value);
-        Assert.Empty(_bed.State.CheckServiceNodes("old", null, null).Value);
+        Assert.Empty(_bed.State.ServiceNodes("old", null).Value);
+        Assert.Empty(_bed.State.CheckServiceNodes("old", null).Value);
         Assert.Equal(index, _bed.State.IndexOf("service.old"));
-    }
-
-    [Fact]
-    public void Tags_must_all_match_without_case()
-    {
-        _bed.Register("n1", service: StateTestBed.Service("web", "web", "A", "b"));
-        Assert.Single(_bed.State.ServiceNodes("web", ["a", "B"], null).Value);
-        QueryResult<IReadOnlyList<CheckServiceNode>> none = _bed.State.CheckServiceNodes("web", ["a", "c"], null);
-        Assert.Empty(none.Value);
-        Assert.Equal(_bed.State.IndexOf("service.web"), none.Index);
     }
 
     [Fact]
@@ -77,10 +67,10 @@ public sealed class CatalogQueryTests : IDisposable
             Service = StateTestBed.Service("web-2", "web", "b", "c"),
         });
         _bed.Register("n1", service: StateTestBed.Service("db"));
-        IReadOnlyList<ServiceTags> all = _bed.State.Services(null, null).Value;
+        IReadOnlyList<ServiceTags> all = _bed.State.Services(null).Value;
         Assert.Equal(["db", "web"], all.Select(static s => s.Service));
         Assert.Equal(["a", "b", "c"], all[1].Tags);
-        QueryResult<IReadOnlyList<ServiceTags>> some = _bed.State.Services([new("k", "v")], null);
+        QueryResult<IReadOnlyList<ServiceTags>> some = _bed.State.MatchingServices(static (node, _) => node.Name == "n2", null);
         Assert.Equal(["b", "c"], Assert.Single(some.Value).Tags);
     }
 
@@ -111,8 +101,8 @@ public sealed class CatalogQueryTests : IDisposable
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c"));
         _bed.Register("n2");
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c", CheckStatus.Warning));
-        Assert.Equal(2ul, _bed.State.ServiceNodes("none", null, null).Index);
-        Assert.Equal(3ul, _bed.State.CheckServiceNodes("none", null, null).Index);
+        Assert.Equal(2ul, _bed.State.ServiceNodes("none", null).Index);
+        Assert.Equal(3ul, _bed.State.CheckServiceNodes("none", null).Index);
         Assert.Equal(3ul, _bed.State.NodeDump(null).Index);
         Assert.Equal("c", Assert.Single(_bed.State.NodeInfo("N1", null).Value!.Checks).CheckId);
     }
@@ -133,7 +123,7 @@ public sealed class CatalogQueryTests : IDisposable
         Assert.Equal(["c2"], _bed.State.ChecksInState("WARNING", null).Value.Select(static c => c.CheckId));
         Assert.Equal(["c2"], _bed.State.ChecksInState(CheckStatus.Warning, null).Value.Select(static c => c.CheckId));
         Assert.Equal(["c1", "c3"], _bed.State.ServiceChecks("web", null).Value.Select(static c => c.CheckId));
-        Assert.Equal(["c1"], _bed.State.ServiceChecks("web", [new("k", "v")], null).Value.Select(static c => c.CheckId));
+        Assert.Equal(["c1", "c3"], _bed.State.ServiceChecksWithNodes("web", null).Value.Select(static c => c.CheckId));
         Assert.Equal(["c1", "c2"], _bed.State.NodeChecks("n1", null).Value.Select(static c => c.CheckId));
     }
 }

@@ -36,8 +36,8 @@ public sealed class SnapshotTests : IDisposable
         other.Store.Restore(new SlowStream(_bed.Snapshot()));
         Assert.Equal(_bed.Snapshot(), other.Snapshot());
         Assert.Null(other.Get("old"));
-        Assert.Equal(_bed.State.CheckServiceNodes("web", null, null).Index, other.State.CheckServiceNodes("web", null, null).Index);
-        Assert.Single(other.State.CheckServiceNodes("web", null, null).Value[0].Checks);
+        Assert.Equal(_bed.State.CheckServiceNodes("web", null).Index, other.State.CheckServiceNodes("web", null).Index);
+        Assert.Single(other.State.CheckServiceNodes("web", null).Value[0].Checks);
         Assert.Equal("n1", other.State.FindNode("aaaaaaaa")!.Name);
         other.Index = _bed.Index;
         foreach (StateTestBed bed in new[] { _bed, other }) bed.Register("n1", NodeId, checks: StateTestBed.Check("n1", "c", CheckStatus.Critical));

@@ -248,13 +248,13 @@ public sealed class StateStoreTests : IDisposable
                 state.KvList(System.Text.Encoding.UTF8.GetBytes(key), watches);
                 break;
             case ["service", var name]:
-                state.ServiceNodes(name, null, watches);
+                state.ServiceNodes(name, watches);
                 break;
             case ["service-checks", var name]:
                 state.ServiceChecks(name, watches);
                 break;
             case ["health", var name]:
-                state.CheckServiceNodes(name, null, watches);
+                state.CheckServiceNodes(name, watches);
                 break;
             case ["node", var name]:
                 state.NodeServices(name, watches);
@@ -266,7 +266,7 @@ public sealed class StateStoreTests : IDisposable
                 state.Nodes(watches);
                 break;
             case ["services"]:
-                state.Services(null, watches);
+                state.Services(watches);
                 break;
             case ["session"]:
                 state.Session(StateTestBed.SessionId, watches);

@@ -17,6 +17,9 @@ internal sealed class KeptLeaf
 
     public DateTimeOffset AskedAt { get; set; }
 
+    /// <summary>The token's permissions at the last request; null if they were unknown. Guarded by the owner's lock.</summary>
+    public string? PermissionsVersion { get; set; }
+
     /// <summary>Joins the fetch that goes on, or begins one.</summary>
     public Task<RpcResult<IssuedCert>> FetchAsync(Func<Task<RpcResult<IssuedCert>>> fetch)
     {

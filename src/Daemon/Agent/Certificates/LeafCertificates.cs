@@ -1,4 +1,5 @@
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
@@ -28,7 +29,40 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     /// <summary>The certificate with its key.</summary>
     public async ValueTask<CacheAnswer<IssuedCert>> GetAsync(LeafRequest request)
     {
+        KeptLeaf leaf = await OpenAuthorizedAsync(request);
+        CacheAnswer<IssuedCert> answer = await ReadAsync(leaf, request);
+        if (request.MinIndex == 0 || answer.Result.Error is not null) return answer;
+        KeptLeaf current = await OpenAuthorizedAsync(request);
+        return current == leaf ? answer : await ReadAsync(current, request with { MinIndex = 0 });
+    }
+
+    /// <summary>Takes a certificate that came another way, to renew it as all others.</summary>
+    public void Keep(LeafRequest request, IssuedCert certificate)
+    {
         KeptLeaf leaf = Open(request);
+        lock (leaf.Gate) leaf.Life.Accept(certificate, AuthorityOf(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
+    }
+
+    /// <summary>
+    /// Returns the request's entry. A service's entry is replaced if the token's permissions have changed and do not include
+    /// <c>service:write</c>; the CA then decides about a new certificate. Other changes keep it, so editing a policy rotates nothing.
+    /// </summary>
+    private async ValueTask<KeptLeaf> OpenAuthorizedAsync(LeafRequest request)
+    {
+        ResolvedToken? caller = request.Service.Length == 0 ? null : await cache.Authorizer.ResolveAsync(request.Token, request.Datacenter);
+        lock (_gate)
+        {
+            KeptLeaf leaf = Open(request);
+            if (caller is null || caller.PermissionsVersion == leaf.PermissionsVersion) return leaf;
+            if (!caller.Authorizer.MayWrite(AccessResource.Service, request.Service))
+                _leaves[request.Key] = leaf = new KeptLeaf { AskedAt = leaf.AskedAt };
+            leaf.PermissionsVersion = caller.PermissionsVersion;
+            return leaf;
+        }
+    }
+
+    private async ValueTask<CacheAnswer<IssuedCert>> ReadAsync(KeptLeaf leaf, LeafRequest request)
+    {
         bool waits = request.MinIndex > 0;
         lock (leaf.Gate)
         {
@@ -49,13 +83,6 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
                 lock (leaf.Gate) leaf.Waiting--;
             }
         }
-    }
-
-    /// <summary>Takes a certificate that came another way, to renew it as all others.</summary>
-    public void Keep(LeafRequest request, IssuedCert certificate)
-    {
-        KeptLeaf leaf = Open(request);
-        lock (leaf.Gate) leaf.Life.Accept(certificate, AuthorityOf(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
     }
 
     private async ValueTask<RpcResult<IssuedCert>> FollowAsync(KeptLeaf leaf, LeafRequest request)
@@ -97,9 +124,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 
     /// <summary>An old certificate is better than none, but not for who has lost the right to it.</summary>
     private bool MayStay(string error, IssuedCert present) =>
-        !error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal)
-        && !error.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal)
-        && present.ValidBefore.ToUtc() > time.GetUtcNow().UtcDateTime;
+        !AccessErrors.IsRefusal(error) && present.ValidBefore.ToUtc() > time.GetUtcNow().UtcDateTime;
 
     private Task PauseAsync(LeafRequest request) => Suppressed(Task.Delay(s_pauseAfterError, time, request.Cancellation));
 

@@ -37,12 +37,22 @@ internal sealed class CacheCore(CacheLimits limits)
     public int Expired { get; private set; }
 
     /// <summary>The entry of a request that has come, a new one when there is none.</summary>
-    public CacheEntry Open<TState>(in CacheKey key, TState state, Func<CacheKey, TState, CacheEntry> create, TimeSpan now)
+    /// <param name="permissionsVersion">The token's current permissions; null if unknown. An entry with other ones is replaced.</param>
+    public CacheEntry Open<TState>(
+        in CacheKey key, TState state, Func<CacheKey, TState, CacheEntry> create, TimeSpan now, string? permissionsVersion = null)
     {
         DropExpired(now);
-        if (!_entries.TryGetValue(key, out CacheEntry? entry))
+        if (_entries.TryGetValue(key, out CacheEntry? entry) && permissionsVersion is not null
+            && permissionsVersion != entry.PermissionsVersion)
+        {
+            Drop(entry);
+            entry = null;
+        }
+
+        if (entry is null)
         {
             entry = create(key, state);
+            entry.PermissionsVersion = permissionsVersion;
             entry.Place = _order.AddFirst(entry);
             _entries.Add(key, entry);
         }
@@ -106,7 +116,7 @@ internal sealed class CacheCore(CacheLimits limits)
     }
 
     /// <summary>A fetch failed; the last good answer stays.</summary>
-    /// <param name="isRefused">The token is none any more: what it once allowed to see is shown to nobody.</param>
+    /// <param name="isRefused">ACLs denied the fetch, so the cached result must be evicted.</param>
     /// <param name="chance">From 0 to 1, at random.</param>
     /// <returns>Whether to go on with the next fetch.</returns>
     public bool Failed(CacheEntry entry, bool isRefused, TimeSpan now, double chance)

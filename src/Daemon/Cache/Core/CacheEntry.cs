@@ -28,6 +28,10 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     internal LinkedListNode<CacheEntry>? Place;
     internal FetchBucket Bucket;
+
+    /// <summary>The version of the token's permissions when the entry was created; null if it was unknown.</summary>
+    internal string? PermissionsVersion;
+
     internal long Bytes;
     internal int Failures;
 
@@ -56,7 +60,7 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     /// <summary>Whether the answer will do because no newer one can be had.</summary>
     public bool SatisfiesOnError(in CacheDemand demand, TimeSpan now) =>
-        Value is not null && !_rules.Blocks && demand.StaleIfError > TimeSpan.Zero
+        Value is not null && !IsDropped && !_rules.Blocks && demand.StaleIfError > TimeSpan.Zero
         && now - FetchedAt <= demand.MaxAge + demand.StaleIfError;
 
     /// <summary>How old the answer may be by now.</summary>

@@ -8,6 +8,9 @@ namespace Consul.Fast.Daemon.Cache.Core;
 /// </param>
 internal sealed record CacheRules(string Name, bool Blocks, bool Refreshes)
 {
+    /// <summary>The result is the same for every token, so no token is authorized on delivery.</summary>
+    public bool IsPublic { get; init; }
+
     /// <summary>Kept up to date.</summary>
     public static CacheRules Refreshed(string name) => new(name, Blocks: true, Refreshes: true);
 

@@ -14,17 +14,14 @@ internal static class InstanceFilter
         keeps = null;
         if (!FilterExpression.TryParse(request.Filter, out FilterExpression? expression, out error)) return false;
         if (expression is not null && !expression.TryBind(FilterSelectors.CheckServiceNode, out keeps, out error)) return false;
-        // Tags do not count over the mesh.
-        IReadOnlyList<string>? tags = request.Connect ? null : request.RequiredTags;
+        bool byTags = request.SelectsByTags;
         SortedMap<string>? meta = request.NodeMetaFilters;
-        if (tags is not { Count: > 0 } && meta is not { Count: > 0 }) return true;
+        if (!byTags && meta is not { Count: > 0 }) return true;
         Predicate<CheckServiceNode>? passes = keeps;
-        keeps = instance => HasTags(instance.Service, tags) && HasMeta(instance.Node, meta) && (passes is null || passes(instance));
+        keeps = instance => (!byTags || request.HasRequiredTags(instance.Service)) && HasMeta(instance.Node, meta)
+            && (passes is null || passes(instance));
         return true;
     }
-
-    private static bool HasTags(NodeService service, IReadOnlyList<string>? wanted) =>
-        wanted is null || wanted.All(tag => service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true);
 
     private static bool HasMeta(Node node, SortedMap<string>? wanted) => wanted is null
         || wanted.All(pair => node.Meta is { } meta && meta.TryGetValue(pair.Key, out string value) && value == pair.Value);

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Calls;
@@ -24,6 +25,7 @@ internal sealed class ServiceView
     private readonly Lock _gate = new();
     private readonly ServiceEvents _events = new();
     private readonly ServiceViews _views;
+    private readonly string? _permissionsVersion;
     private readonly CancellationTokenSource _stop;
     private readonly CancellationToken _stopping;
     private TaskCompletionSource<string?> _news = NewNews();
@@ -48,9 +50,10 @@ internal sealed class ServiceView
     private ServiceState? _withheld;
     private bool _isReadingLeader;
 
-    public ServiceView(ServiceViews views, in ViewKey key)
+    public ServiceView(ServiceViews views, in ViewKey key, string? permissionsVersion)
     {
         _views = views;
+        _permissionsVersion = permissionsVersion;
         Key = key;
         Name = $"{(int)key.Topic} {key.Datacenter.Length} {key.Datacenter} {key.Token.Length} {key.Token} {key.Service}";
         _stop = CancellationTokenSource.CreateLinkedTokenSource(views.Stopping);
@@ -84,6 +87,9 @@ internal sealed class ServiceView
             }
         }
     }
+
+    /// <summary>Whether the view was created under the token's current permissions, or those are unknown.</summary>
+    public bool IsValidFor(ResolvedToken? caller) => caller is null || caller.PermissionsVersion == _permissionsVersion;
 
     public void Touch() => Volatile.Write(ref _askedAt, _views.Now.Ticks);
 

@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Net.Text;
+using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache.Views;
@@ -21,16 +23,20 @@ internal sealed class ServiceViews : IDisposable
 
     private readonly ConcurrentDictionary<ViewKey, ServiceView> _views = new();
     private readonly CancellationTokenSource _stop = new();
+    private readonly DeliveryAuthorizer _authorizer;
     private readonly string _datacenter;
     private readonly int _capacity;
     private readonly long _start;
     private readonly ITimer _sweeper;
 
     /// <param name="feed">Keeps them up to date.</param>
+    /// <param name="authorizer">Checks that a token's permissions are still those that its view was created with.</param>
     /// <param name="datacenter">The agent's own.</param>
     /// <param name="capacity">Views kept, unless more than that have requests waiting.</param>
-    public ServiceViews(IViewFeed feed, string datacenter, TimeProvider time, ILogger logger, int capacity = DefaultCapacity)
+    public ServiceViews(
+        IViewFeed feed, DeliveryAuthorizer authorizer, string datacenter, TimeProvider time, ILogger logger, int capacity = DefaultCapacity)
     {
+        _authorizer = authorizer;
         Feed = feed;
         Time = time;
         Logger = logger;
@@ -53,22 +59,25 @@ internal sealed class ServiceViews : IDisposable
 
     internal TimeSpan Now => Time.GetElapsedTime(_start);
 
-    /// <summary>The view that answers a request; a new one when there is none.</summary>
-    public ServiceView Open(ServiceSpecificRequest request) => Open(request, out _);
+    /// <summary>Resolves a request's token for <see cref="Open"/>. A token with an error must not be served from a view.</summary>
+    public ValueTask<ResolvedToken?> ResolveAsync(ServiceSpecificRequest request) =>
+        _authorizer.ResolveAsync(request.Token, request.Datacenter);
 
-    /// <param name="isNew">It was not there before, however quickly it has its first state.</param>
-    public ServiceView Open(ServiceSpecificRequest request, out bool isNew)
+    /// <summary>Returns the view for a request. It is new if there was none, or if the token's permissions have changed.</summary>
+    /// <param name="isNew">The view did not exist before, however quickly it gets its first state.</param>
+    public ServiceView Open(ServiceSpecificRequest request, ResolvedToken? caller, out bool isNew)
     {
         ViewKey key = ViewKey.Of(request, _datacenter);
-        isNew = !_views.TryGetValue(key, out ServiceView? view);
-        if (view is not null)
+        isNew = !_views.TryGetValue(key, out ServiceView? view) || !view.IsValidFor(caller);
+        if (!isNew)
         {
-            view.Touch();
+            view!.Touch();
             return view;
         }
 
+        if (view is not null) Drop(view);
         if (_views.Count >= _capacity) MakeRoom();
-        var made = new ServiceView(this, key);
+        var made = new ServiceView(this, key, caller?.PermissionsVersion);
         view = _views.GetOrAdd(key, made);
         if (ReferenceEquals(view, made)) view.Start();
         else made.Stop();
@@ -84,9 +93,16 @@ internal sealed class ServiceViews : IDisposable
         {
             RpcResult<ServiceState> found = await view.WaitAsync(request.MinQueryIndex, limit, request.Cancellation);
             bool wasDropped = found.Error == RpcErrors.Canceled && !Stopping.IsCancellationRequested;
-            if (!wasDropped || request.Cancellation.IsCancellationRequested) return found;
-            // Dropped in the moment when this request came for it.
-            view = Open(request);
+            if (found.Error is not null && (!wasDropped || request.Cancellation.IsCancellationRequested)) return found;
+            ResolvedToken? caller = await ResolveAsync(request);
+            if (caller?.Error is not null) return await ReadFromLeaderAsync(view.Key, request.Cancellation);
+            if (!wasDropped)
+            {
+                if (view.IsValidFor(caller)) return found;
+                request = (ServiceSpecificRequest)request.CopyWithoutBlocking();
+            }
+
+            view = Open(request, caller, out _);
         }
     }
 
@@ -103,6 +119,13 @@ internal sealed class ServiceViews : IDisposable
     internal void Drop(ServiceView view)
     {
         if (_views.TryRemove(KeyValuePair.Create(view.Key, view))) view.Stop();
+    }
+
+    /// <summary>Lets the servers decide about a token that this agent can no longer resolve.</summary>
+    private async ValueTask<RpcResult<ServiceState>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation)
+    {
+        RpcResult<IReadOnlyList<CheckServiceNode>> found = await Feed.ReadFromLeaderAsync(key, cancellation);
+        return found.Error is { } error ? RpcResult<ServiceState>.Fail(error) : ServiceState.Create(found.Meta.Index, found.Value);
     }
 
     private void DropIdle()

@@ -78,7 +78,6 @@ internal static class CatalogMethods
             "NodeServices", NodeServicesCodec.Write,
             static (ref reader) => reader.TryReadNil() ? null : NodeServicesCodec.Read(ref reader), missing: null))
     {
-        // As in Consul, here the id of a service stands for its name.
         Access = new("node:read, service:read") { Filter = static (filter, found) => Calls.NodeServices.Filter(filter, found) },
     };
 

@@ -70,8 +70,10 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         if (limit > WaitMax) limit = WaitMax;
         limit *= 1 + (Random.Shared.NextDouble() / 16);
         NodeService? service = await exchange.WaitAsync(() => FindChangedAsync(id, known, limit, caller, exchange.Aborted), asleep: null);
-        if (service is null) exchange.NotFound($"unknown service ID: {id}");
-        else if (!caller.MayRead(AccessResource.Service, service.Service)) exchange.Error(AccessErrors.PermissionDenied);
+        (string? error, Authorizer current) = await rights.ReauthorizeAsync(exchange, caller);
+        if (error is not null) exchange.Error(error);
+        else if (service is null) exchange.NotFound($"unknown service ID: {id}");
+        else if (!current.MayRead(AccessResource.Service, service.Service)) exchange.Error(AccessErrors.PermissionDenied);
         else Answer(exchange, service);
     }
 

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Telemetry.Logging;
@@ -10,6 +11,9 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>Telemetry of the agent: <c>/v1/agent/metrics</c> and the log stream <c>/v1/agent/monitor</c>.</summary>
 internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLogging logging, AgentRights rights, ILogger logger)
 {
+    /// <summary>A log stream does not resolve its token for every line, because a failed resolution logs a line itself.</summary>
+    private static readonly TimeSpan s_reauthorizeInterval = TimeSpan.FromSeconds(1);
+
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/metrics", "GET", rights.Reads(AccessResource.Agent, MetricsAsync));
@@ -58,8 +62,16 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
         {
             await using Stream stream = await exchange.BeginStreamAsync(StatusCodes.Status200OK, contentType: null);
             await stream.FlushAsync(gone);
+            long authorizedAt = Stopwatch.GetTimestamp();
             while (await subscription.Lines.WaitToReadAsync(gone))
             {
+                if (Stopwatch.GetElapsedTime(authorizedAt) >= s_reauthorizeInterval)
+                {
+                    (_, Authorizer current) = await rights.ReauthorizeAsync(exchange, earlier: Authorizer.AllowAll);
+                    if (!current.MayRead(AccessResource.Agent, rights.Node)) break;
+                    authorizedAt = Stopwatch.GetTimestamp();
+                }
+
                 while (subscription.Lines.TryRead(out byte[]? line)) await stream.WriteAsync(line, gone);
                 await stream.FlushAsync(gone);
             }

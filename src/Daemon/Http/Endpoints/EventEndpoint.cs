@@ -61,6 +61,14 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         if (!exchange.TryParseWait(wait)) return;
         string name = exchange.Query.Get("name") ?? "";
         UserEvent[] found = await exchange.WaitAsync(() => FindAsync(name, caller, wait), asleep: []);
+        (string? error, Authorizer current) = await rights.ReauthorizeAsync(exchange, caller);
+        if (error is not null)
+        {
+            exchange.Error(error);
+            return;
+        }
+
+        found = [.. found.Where(received => current.MayRead(AccessResource.Event, received.Content.Name))];
         exchange.SetHeader("X-Consul-Index", IndexOf(found).ToString(CultureInfo.InvariantCulture));
         exchange.Json(found, WriteList);
     }

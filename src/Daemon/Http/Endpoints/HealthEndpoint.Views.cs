@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
@@ -16,7 +17,13 @@ internal sealed partial class HealthEndpoint
         && !request.RequireConsistent && !request.Ingress && request.Source.Node.Length == 0;
 
     /// <summary>Completes in place when the view has what is asked for.</summary>
-    private ValueTask ViewAsync(HttpExchange exchange, ServiceSpecificRequest request)
+    private async ValueTask ViewAsync(HttpExchange exchange, ServiceSpecificRequest request)
+    {
+        ResolvedToken? caller = await views!.ResolveAsync(request);
+        await (caller?.Error is null ? ReadViewAsync(exchange, request, caller) : AskAsync(exchange, request));
+    }
+
+    private ValueTask ReadViewAsync(HttpExchange exchange, ServiceSpecificRequest request, ResolvedToken? caller)
     {
         if (!InstanceFilter.TryCreate(request, out Predicate<CheckServiceNode>? keeps, out string error))
         {
@@ -24,7 +31,7 @@ internal sealed partial class HealthEndpoint
             return default;
         }
 
-        ServiceView view = views!.Open(request, out bool isNew);
+        ServiceView view = views!.Open(request, caller, out bool isNew);
         if (!exchange.TryWake(request, out ValueTask<RpcResult<ServiceState>> next))
         {
             if (view.State is { } state && state.Index > request.MinQueryIndex)

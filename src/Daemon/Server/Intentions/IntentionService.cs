@@ -27,7 +27,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
             IntentionMethods.Apply,
             (request, caller) => ApplyAsync(request, caller.Authorizer).MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
         .Serve(IntentionMethods.Get, GetAsync)
-        .Serve(IntentionMethods.List, ListAsync)
+        .ServeNarrowed(IntentionMethods.List, ListAsync)
         .Serve(IntentionMethods.Match, MatchAsync)
         .Serve(IntentionMethods.Check, (request, caller) => new(Check(request.Check, caller.Authorizer)));
 
@@ -49,8 +49,6 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         if (Fault(request.Exact) is { } fault) return RpcResult<IndexedIntentions>.Fail(fault);
         RpcResult<Intention?> found = await queries.RunAsync(request, request, Find);
         if (found.Error is { } error) return RpcResult<IndexedIntentions>.Fail(error);
-        // The rights may have changed while the query waited.
-        if (request.MinQueryIndex > 0) caller = await server.Tokens.ResolveAsync(request.Token);
         return IntentionRights.MayRead(caller.Authorizer, found.Value!)
             ? RpcResult<IndexedIntentions>.Ok(new IndexedIntentions("", [found.Value!]), found.Meta)
             : RpcResult<IndexedIntentions>.Fail(AccessErrors.PermissionDenied);
@@ -84,20 +82,22 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         return missing.Count == 0 ? null : ErrorList.Format(missing);
     }
 
-    private ValueTask<RpcResult<IndexedIntentions>> ListAsync(IntentionListRequest request)
+    private ValueTask<RpcResult<IndexedIntentions>> ListAsync(IntentionListRequest request, AclFilter<IndexedIntentions> acl)
     {
         if (!ListFilter<Intention>.TryCreate(request, FilterSelectors.Intention, out ListFilter<Intention> filter, out string error))
             return new(RpcResult<IndexedIntentions>.Fail(error));
         return queries.RunAsync(
             request,
-            (request.Legacy, Filter: filter),
+            (request.Legacy, Filter: filter, Acl: acl),
             static (state, a, watches) =>
             {
                 QueryResult<IReadOnlyList<Intention>> found = a.Legacy ? state.OldIntentions(watches) : state.Intentions(watches);
                 bool isNew = !a.Legacy && state.HasIntentionEntries(watches);
                 string origin = isNew ? IndexedIntentions.FromEntries : IndexedIntentions.FromTable;
+                IndexedIntentions visible = a.Acl.Apply(new IndexedIntentions(origin, found.Value), out bool isFiltered);
                 // Never nil, as Consul leaves it.
-                return new QueryOutcome<IndexedIntentions>(found.Index, new IndexedIntentions(origin, [.. a.Filter.Keep(found.Value)]));
+                visible = visible with { Intentions = [.. a.Filter.Keep(visible.Intentions!)] };
+                return new QueryOutcome<IndexedIntentions>(found.Index, visible) { FilteredByAcls = isFiltered };
             });
     }
 

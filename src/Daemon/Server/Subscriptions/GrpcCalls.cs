@@ -13,7 +13,7 @@ namespace Consul.Fast.Daemon.Server.Subscriptions;
 /// <param name="awaitState">Waits until the state may be shown, and tells why it may not.</param>
 internal sealed class GrpcCalls(
     StateStore store, string datacenter, Func<CancellationToken, ValueTask<string?>> awaitState, DatacenterSubscriptions others,
-    ITokenResolver tokens, IMetrics metrics, ILogger logger) : IHttp2Service
+    ITokenResolver tokens, TokenGuard guard, IMetrics metrics, ILogger logger) : IHttp2Service
 {
     private const string Service = "subscribe.StateChangeSubscription";
 
@@ -74,15 +74,29 @@ internal sealed class GrpcCalls(
             return await others.PassAsync(request.Datacenter, await FrameForOthersAsync(request, stream.Body), stream, stream.Gone);
         if (FaultOf(request) is { } refused) return refused;
         if (await awaitState(stream.Gone) is { } unready) return new GrpcStatus(GrpcCode.Unavailable, unready);
-        using EventSubscription subscription = _events.Subscribe(request.Topic, request.Key, request.Index);
-        using TokenGuard? guard = TokenGuard.Start(store, request.Token, subscription);
-        await using CancellationTokenRegistration end =
-            stream.Gone.UnsafeRegister(static state => ((EventSubscription)state!).End(), subscription);
-        // The guard watches already, so that no change is missed.
         ResolvedToken caller = await tokens.ResolveAsync(request.Token);
         if (caller.Error is { } unresolved) return new GrpcStatus(GrpcCode.Unknown, unresolved);
-        await SendAsync(subscription, caller.Authorizer, stream);
+        using EventSubscription subscription = _events.Subscribe(request.Topic, request.Key, request.Index);
+        await using CancellationTokenRegistration end =
+            stream.Gone.UnsafeRegister(static state => ((EventSubscription)state!).End(), subscription);
+        if (tokens.IsEnabled) await SendGuardedAsync(subscription, request.Token, caller, stream);
+        else await SendAsync(subscription, request.Token, caller, stream);
         return Reset;
+    }
+
+    private async ValueTask SendGuardedAsync(EventSubscription subscription, string secret, ResolvedToken caller, Http2Stream output)
+    {
+        using var stop = new CancellationTokenSource();
+        Task watching = guard.WatchAsync(secret, caller, subscription, stop.Token);
+        try
+        {
+            await SendAsync(subscription, secret, caller, output);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await watching;
+        }
     }
 
     /// <summary>A token of this datacenter alone does not travel.</summary>
@@ -129,13 +143,15 @@ internal sealed class GrpcCalls(
     }
 
     /// <summary>Sends events until there will be no more.</summary>
-    private static async ValueTask SendAsync(EventSubscription subscription, Authorizer rights, Http2Stream output)
+    private async ValueTask SendAsync(EventSubscription subscription, string secret, ResolvedToken caller, Http2Stream output)
     {
         do
         {
             while (subscription.Take() is { } told)
             {
-                byte[] messages = EventRights.Shown(rights, told);
+                // The guard runs concurrently and does not see an expiry, so every delivery is checked as well.
+                if (!await guard.IsUnchangedAsync(secret, caller)) return;
+                byte[] messages = EventRights.Shown(caller.Authorizer, told);
                 if (messages.Length > 0 && !await output.WriteAsync(messages)) return;
             }
         }

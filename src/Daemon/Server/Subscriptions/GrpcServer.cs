@@ -34,7 +34,8 @@ internal sealed class GrpcServer : IDisposable
         _timers = timers;
         _logger = logger;
         _others = new DatacenterSubscriptions(others, dialer);
-        _calls = new GrpcCalls(store, config.Node.Datacenter, awaitState, _others, tokens, metrics, logger);
+        var guard = new TokenGuard(store, tokens, config.Acl.TokenTtl);
+        _calls = new GrpcCalls(store, config.Node.Datacenter, awaitState, _others, tokens, guard, metrics, logger);
     }
 
     /// <summary>Services that somebody subscribed to.</summary>

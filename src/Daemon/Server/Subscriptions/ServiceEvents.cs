@@ -197,7 +197,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         _watches.Clear();
         return topic.Kind == SubscriptionTopic.ServiceHealthConnect
             ? state.CheckConnectServiceNodes(topic.Service, _watches)
-            : state.CheckServiceNodes(topic.Service, tags: null, _watches);
+            : state.CheckServiceNodes(topic.Service, _watches);
     }
 
     /// <summary>All instances and the end of the snapshot, as one run of messages.</summary>

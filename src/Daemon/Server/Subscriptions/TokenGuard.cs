@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -5,67 +6,51 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
 /// <summary>
-/// Ends a subscription when its token changes, or a policy or role that the token has: what a subscriber may see is settled when it
-/// begins. A token that is not stored here has nothing to watch.
+/// Ends a subscription when its token's permissions change, so that the subscriber discards what it has received and subscribes again.
+/// Thread safe.
 /// </summary>
-internal sealed class TokenGuard : IDisposable
+/// <param name="tokenTtl">How often a token is polled that this server does not store, and therefore cannot watch.</param>
+internal sealed class TokenGuard(StateStore store, ITokenResolver tokens, TimeSpan tokenTtl)
 {
-    /// <summary>The watches want an end; this one only makes it look again.</summary>
-    private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
+    /// <summary>A watch needs a timeout. When it expires, the guard only checks again.</summary>
+    private static readonly TimeSpan s_watchTimeout = TimeSpan.FromHours(1);
 
-    private readonly CancellationTokenSource _stop = new();
+    private static readonly TimeSpan s_pollIntervalMin = TimeSpan.FromSeconds(1);
 
-    private TokenGuard()
+    /// <summary>Whether the token still has the permissions that the subscription started with.</summary>
+    public async ValueTask<bool> IsUnchangedAsync(string secret, ResolvedToken subscriber) =>
+        (await tokens.ResolveAsync(secret)).PermissionsVersion == subscriber.PermissionsVersion;
+
+    /// <summary>Runs until <paramref name="stop"/> fires or the permissions change. In both cases the subscription ends.</summary>
+    public async Task WatchAsync(string secret, ResolvedToken subscriber, EventSubscription subscription, CancellationToken stop)
     {
-    }
-
-    /// <returns>Ends the watch; null when there is none.</returns>
-    public static TokenGuard? Start(StateStore store, string secret, EventSubscription subscription)
-    {
-        if (secret.Length == 0) return null;
-        var watches = new WatchSet();
-        ClusterState state = store.Current;
-        if (RightsOf(state, secret, watches) is not { } rights) return null;
-        var guard = new TokenGuard();
-        _ = guard.RunAsync(store, secret, rights, subscription, watches, state.Version);
-        return guard;
-    }
-
-    public void Dispose() => _stop.Cancel();
-
-    private async Task RunAsync(
-        StateStore store, string secret, List<(string Id, ulong Index)> rights, EventSubscription subscription, WatchSet watches,
-        ulong version)
-    {
-        while (await store.Watches.WaitAsync(watches, version, WaitMax, _stop.Token) != WakeReason.Cancelled)
+        try
         {
-            watches.Clear();
-            version = store.Current.Version;
-            if (RightsOf(store.Current, secret, watches) is { } present && present.SequenceEqual(rights)) continue;
+            while (await WaitForChangeAsync(secret, subscriber, stop)) continue;
+        }
+        finally
+        {
             subscription.End();
-            return;
         }
     }
 
-    /// <summary>What decides the rights, each in its version; null for a token that does not exist.</summary>
-    private static List<(string Id, ulong Index)>? RightsOf(ClusterState state, string secret, WatchSet watches)
+    /// <returns>Whether to check again.</returns>
+    private async ValueTask<bool> WaitForChangeAsync(string secret, ResolvedToken subscriber, CancellationToken stop)
     {
-        if (state.AclTokenBySecret(secret, watches).Value is not { } token) return null;
-        var rights = new List<(string Id, ulong Index)> { (token.AccessorId, token.ModifyIndex) };
-        AddPolicies(token.Policies);
-        foreach (AclLink link in token.Roles ?? [])
-        {
-            if (state.AclRole(link.Id, watches).Value is not { } role) continue;
-            rights.Add((role.Id, role.ModifyIndex));
-            AddPolicies(role.Policies);
-        }
+        var watches = new WatchSet();
+        ulong version = store.Current.Version;
+        bool isStored = WatchToken(store.Current, secret, watches);
+        if (!await IsUnchangedAsync(secret, subscriber)) return false;
+        TimeSpan timeout = isStored ? s_watchTimeout : tokenTtl > s_pollIntervalMin ? tokenTtl : s_pollIntervalMin;
+        return await store.Watches.WaitAsync(watches, version, timeout, stop) != WakeReason.Cancelled;
+    }
 
-        return rights;
-
-        void AddPolicies(IReadOnlyList<AclLink>? links)
-        {
-            foreach (AclLink link in links ?? [])
-                if (state.AclPolicy(link.Id, watches).Value is { } policy) rights.Add((policy.Id, policy.ModifyIndex));
-        }
+    /// <summary>Watches the token with its roles and policies. Returns false if the token is not stored.</summary>
+    private static bool WatchToken(ClusterState state, string secret, WatchSet watches)
+    {
+        if (state.AclTokenBySecret(secret.Length == 0 ? AclToken.AnonymousSecret : secret, watches).Value is not { } token) return false;
+        IEnumerable<AclLink> ofRoles = (token.Roles ?? []).SelectMany(role => state.AclRole(role.Id, watches).Value?.Policies ?? []);
+        foreach (AclLink policy in ofRoles.Concat(token.Policies ?? [])) state.AclPolicy(policy.Id, watches);
+        return true;
     }
 }

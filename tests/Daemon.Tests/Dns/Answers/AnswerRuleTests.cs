@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Dns.Wire;
+using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Tests.Harness;
@@ -190,8 +191,7 @@ public sealed class AnswerRuleTests
         var servers = new FakeServers(static request => request.MinQueryIndex > 0
             ? ("no news", TimeSpan.Zero, null)
             : (null, TimeSpan.Zero, Enumerable.Range(1, 2).Select(Instance).ToArray()));
-        using var cache = new AgentCache(
-            servers.Services, "dc1", CacheLimits.Default, TimeProvider.System, NoMetrics.Instance, NullLogger.Instance);
+        using AgentCache cache = Caches.Of(servers.Services);
         Responder responder = servers.ResponderOf(new DnsConfig { UseCache = true }, cache);
         for (int i = 0; i < 5; i++) Assert.Equal(2, (await FakeServers.AskAsync(responder, s_web)).Answers.Length);
         Assert.Single(servers.Known, static index => index == 0);
