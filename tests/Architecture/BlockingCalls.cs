@@ -50,6 +50,7 @@ internal static class BlockingCalls
         // Fetches what certificates point to unless its policy forbids that.
         ["X509Chain"] = (Chains, "a TLS stream with ChainPolicies", ["Build"]),
         ["File"] = (Files, Disk, ["*"]),
+        ["TextFile"] = (Files, Disk, ["*"]),
         ["Directory"] = (Files, Disk, ["*"]),
         ["RandomAccess"] = (Files, Disk, ["*"]),
         ["FileStream"] = (Files, Disk, [".ctor", "Flush"]),
@@ -107,7 +108,8 @@ internal static class BlockingCalls
     {
         for (INamedTypeSymbol? owner = type; owner is not null; owner = owner.BaseType)
         {
-            bool isPlatform = owner.ContainingNamespace.ToDisplayString().StartsWith("System", StringComparison.Ordinal);
+            bool isPlatform = owner.Name == "TextFile"
+                || owner.ContainingNamespace.ToDisplayString().StartsWith("System", StringComparison.Ordinal);
             if (!isPlatform || !s_types.TryGetValue(owner.Name, out (string Kind, string Instead, string[] Members) rule)) continue;
             bool isWhole = rule.Members[0] == "*" && !rule.Members.Contains("-" + member);
             if (isWhole || rule.Members.Contains(member)) return (rule.Kind, rule.Instead);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
@@ -101,7 +102,7 @@ internal static class PeersRecovery
     {
         try
         {
-            using JsonDocument document = JsonDocument.Parse(File.ReadAllText(peers));
+            using JsonDocument document = JsonDocument.Parse(TextFile.ReadUtf8(peers));
             List<RaftServer> servers = [];
             foreach (JsonElement peer in document.RootElement.EnumerateArray())
             {
@@ -114,6 +115,10 @@ internal static class PeersRecovery
         catch (JsonException e)
         {
             throw Damage(peers, $"line {e.LineNumber + 1}, column {e.BytePositionInLine + 1}: invalid JSON");
+        }
+        catch (InvalidTextException ex)
+        {
+            throw Damage(peers, ex.Message);
         }
         catch (InvalidOperationException)
         {

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Json;
 using Microsoft.Extensions.Logging;
 
@@ -35,10 +36,10 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     /// <summary>The keys of a file. Null with the reason when they cannot be used.</summary>
     public static Keyring? Read(string path, out string fault)
     {
-        byte[] content;
+        ReadOnlyMemory<byte> content;
         try
         {
-            content = File.ReadAllBytes(path);
+            content = TextFile.ReadUtf8(path);
         }
         catch (Exception e) when (GoErrors.IsFileFault(e))
         {

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Net.Tls;
 
@@ -177,7 +178,7 @@ internal sealed class PemFiles(TlsSettings settings)
         error = null;
         try
         {
-            text = File.ReadAllText(path);
+            text = TextFile.ReadPem(path);
             return true;
         }
         catch (Exception exception) when (exception is IOException or UnauthorizedAccessException or ArgumentException)

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
@@ -10,7 +11,7 @@ internal static class IntroTokenFile
     {
         try
         {
-            string token = File.ReadAllText(path).Trim();
+            string token = TextFile.Read(path).Trim();
             return token.Length > 0 ? RpcResult<string>.Ok(token) : RpcResult<string>.Fail($"{path} is empty");
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault))

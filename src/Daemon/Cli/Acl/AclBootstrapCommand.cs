@@ -29,7 +29,7 @@ internal sealed class AclBootstrapCommand : AclCommand
         ByteArrayContent? body = null;
         if (arguments is [var source])
         {
-            (string secret, string? error) = await PolicyFlags.LoadAsync(source == "-" ? source : "@" + source, context);
+            (string secret, string? error) = await TextInput.ReadStringAsync(source == "-" ? source : "@" + source, context);
             if (error is not null) return context.Fail($"Error reading bootstrap token: {error}");
             body = Body(secret.Trim(), Write);
         }

@@ -48,12 +48,12 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
         }
 
         string type = arguments[0];
-        (string token, string? unread) = await PolicyFlags.LoadAsync(arguments[1], context);
+        (string token, string? unread) = await TextInput.ReadStringAsync(arguments[1], context);
         if (unread is not null) return context.Fail($"Error! {unread}");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         if (PathOf(type) is not { } path) return context.Fail("Unknown token type");
-        using var body = new ByteArrayContent(Encode(token));
+        using var body = new ByteArrayContent(Encode(token.Trim()));
         Reply reply = await client.PutAsync("/v1/agent/token/" + path, body: body);
         if (reply.Error is not null) return context.Fail($"Failed to set ACL token \"{type}\": {reply.Error}");
         context.Out.WriteLine($"ACL token \"{type}\" set successfully");

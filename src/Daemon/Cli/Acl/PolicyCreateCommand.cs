@@ -56,9 +56,9 @@ internal sealed class PolicyCreateCommand : AclCommand
 
     private async Task<(string Rules, string? Error)> RulesAsync(ConsulClient client, CommandContext context)
     {
-        if (_fromToken.Value.Length == 0) return await PolicyFlags.LoadAsync(_policy.Rules.Value, context);
+        if (_fromToken.Value.Length == 0) return await TextInput.ReadStringAsync(_policy.Rules.Value, context);
         if (_policy.Rules.Value.Length > 0) return ("", "Cannot specify both -rules and -from-token");
-        (string token, string? error) = await PolicyFlags.LoadAsync(_fromToken.Value, context);
+        (string token, string? error) = await TextInput.ReadStringAsync(_fromToken.Value, context);
         if (error is not null) return ("", $"Invalid -from-token value: {error}");
         (string rules, error) = await new LegacyRules(client, Shared.Resolve(context)).ReadAsync(token.Trim(), _tokenSecret.Value);
         if (error is not null) return ("", error);

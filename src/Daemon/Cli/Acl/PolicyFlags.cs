@@ -1,5 +1,3 @@
-using System.Text;
-using Consul.Fast.Daemon.Cli.Kv;
 using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
@@ -16,11 +14,4 @@ internal sealed class PolicyFlags(FlagSet flags)
 
     public Flag<string> Rules { get; } = flags.String(
         "rules", "The policy rules; with '@' in front the path of a file that holds them, and '-' for those on standard input");
-
-    /// <summary>A text that is given, that a file holds, or that comes on standard input.</summary>
-    public static async Task<(string Text, string? Error)> LoadAsync(string given, CommandContext context)
-    {
-        (byte[] data, string? error) = await KvData.ReadAsync(given, context);
-        return (Encoding.UTF8.GetString(data), error);
-    }
 }

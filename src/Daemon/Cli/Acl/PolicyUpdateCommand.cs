@@ -42,7 +42,7 @@ internal sealed class PolicyUpdateCommand : AclCommand
             (string id, string? unknown) = _id.Value.Length > 0
                 ? await finder.FindAsync(Kind, _id.Value) : await finder.FindNamedAsync(Kind, _policy.Name.Value);
             if (unknown is not null) return context.Fail($"Error determining policy ID: {unknown}");
-            (string rules, string? unread) = await PolicyFlags.LoadAsync(_policy.Rules.Value, context);
+            (string rules, string? unread) = await TextInput.ReadStringAsync(_policy.Rules.Value, context);
             if (unread is not null) return context.Fail($"Error loading data source: {unread}");
             AclPolicy? present = new();
             if (!_noMerge.Value)

@@ -3,6 +3,7 @@ using System.Text;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
@@ -53,7 +54,7 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
     {
         try
         {
-            return File.ReadAllText(path);
+            return TextFile.ReadPem(path);
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault) || fault is ArgumentException)
         {

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Cli.Client;
@@ -100,7 +101,7 @@ internal sealed class ClientTls
             foreach (string file in files)
             {
                 path = file;
-                roots.ImportFromPem(File.ReadAllText(file));
+                roots.ImportFromPem(TextFile.ReadPem(file));
             }
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault))
@@ -138,9 +139,9 @@ internal sealed class ClientTls
         string key = "";
         try
         {
-            string certificate = File.ReadAllText(path);
+            string certificate = TextFile.ReadPem(path);
             path = settings.ClientKey;
-            key = File.ReadAllText(path);
+            key = TextFile.ReadPem(path);
             if (!PemEncoding.TryFind(certificate, out _)) error = $"tls: failed to find any PEM data in {settings.ClientCert}";
             else if (!PemEncoding.TryFind(key, out _)) error = $"tls: failed to find any PEM data in {path}";
             else Show(WithIssuers(certificate, key), options);

@@ -239,7 +239,7 @@ internal sealed class ConsulClient : IDisposable
         {
             try
             {
-                string content = File.ReadAllText(settings.TokenFile).Trim();
+                string content = TextFile.Read(settings.TokenFile).Trim();
                 if (content.Length > 0) (token, source) = (content, $"the token in {settings.TokenFile}");
             }
             catch (Exception fault) when (GoErrors.IsFileFault(fault))

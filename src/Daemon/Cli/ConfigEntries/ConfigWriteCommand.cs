@@ -2,7 +2,6 @@ using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Cli.Kv;
 using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
@@ -43,7 +42,8 @@ internal sealed class ConfigWriteCommand : ClientCommand
     {
         if (arguments is not [var source])
             return context.Fail("Must provide exactly one positional argument to specify the config entry to write");
-        (byte[] data, string? unread) = await KvData.ReadAsync(source is "-" or ['@', ..] ? source : "@" + source, context);
+        (ReadOnlyMemory<byte> data, string? unread) =
+            await TextInput.ReadArgumentAsync(source is "-" or ['@', ..] ? source : "@" + source, context);
         if (unread is not null) return context.Fail("Failed to load data: " + unread);
         if (!TryDecode(data, out IConfigEntry? entry, out string error))
             return context.Fail("Failed to decode config entry input: " + error);
@@ -58,7 +58,7 @@ internal sealed class ConfigWriteCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    private static bool TryDecode(byte[] data, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
+    private static bool TryDecode(ReadOnlyMemory<byte> data, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;
         return FileSource.TryParseRaw(data, out ConfigObject? written, out error) && EntryDecoder.TryDecode(written, out entry, out error);

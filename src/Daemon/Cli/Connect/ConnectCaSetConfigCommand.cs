@@ -2,7 +2,6 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Connect;
@@ -40,16 +39,8 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         if (_configFile.Value.Length == 0) return context.Fail("The -config-file flag is required");
-        byte[] file;
-        try
-        {
-            file = await File.ReadAllBytesAsync(_configFile.Value);
-        }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault))
-        {
-            return context.Fail($"Error reading config file: {GoErrors.File("open", _configFile.Value, fault)}");
-        }
-
+        (ReadOnlyMemory<byte> file, string? unread) = TextInput.ReadFile(_configFile.Value);
+        if (unread is not null) return context.Fail($"Error reading config file: {unread}");
         if (!TryRead(file, out CAConfiguration configuration, out string error)) return context.Fail($"Error parsing config file: {error}");
         using var body = new MemoryStream();
         await using (var writer = new Utf8JsonWriter(body, JsonLayout.Compact))
@@ -60,10 +51,10 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    private static bool TryRead(byte[] file, out CAConfiguration configuration, out string error)
+    private static bool TryRead(ReadOnlyMemory<byte> file, out CAConfiguration configuration, out string error)
     {
         configuration = new CAConfiguration();
-        if (!JsonInput.TryParse(file, out JsonElement root, out error)) return false;
+        if (!JsonInput.TryParseWhole(file, out JsonElement root, out error)) return false;
         JsonFields fields = new JsonFields(root, "api.CAConfig").Lenient();
         configuration = RecordInput.CAConfiguration(fields);
         error = fields.Finish() ?? "";

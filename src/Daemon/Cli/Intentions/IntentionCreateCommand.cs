@@ -2,7 +2,6 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -123,9 +122,16 @@ internal sealed class IntentionCreateCommand : IntentionCommand
         var intentions = new List<Intention>();
         foreach (string path in paths)
         {
-            (byte[] text, string? unread) = await ReadAsync(path, context);
+            (ReadOnlyMemory<byte> text, string? unread) =
+                path == "-" ? await TextInput.ReadStandardInputAsync(context) : TextInput.ReadFile(path);
             if (unread is not null) return ([], unread);
-            if (!JsonInput.TryParse(text, out JsonElement root, out string error)) return ([], error);
+            if (!JsonInput.TryParseWhole(text, out JsonElement root, out string error))
+            {
+                // Consul reads the first value and ignores the rest.
+                if (!JsonInput.TryParse(text, out root, out _)) return ([], error);
+                context.Error.WriteLine($"Warning: {path}: ignoring the text after the first intention: {error}");
+            }
+
             JsonFields fields = new JsonFields(root, "api.Intention").Lenient();
             Intention intention = Read(fields);
             if (fields.Finish() is { } fault) return ([], fault);
@@ -149,21 +155,6 @@ internal sealed class IntentionCreateCommand : IntentionCommand
         Action = fields.String("Action"),
         Meta = fields.StringMap("Meta"),
     };
-
-    private static async Task<(byte[] Text, string? Fault)> ReadAsync(string path, CommandContext context)
-    {
-        try
-        {
-            if (path != "-") return (await File.ReadAllBytesAsync(path), null);
-            using var input = new MemoryStream();
-            await context.In.CopyToAsync(input, context.Cancellation);
-            return (input.ToArray(), null);
-        }
-        catch (Exception fault) when (GoErrors.IsFileFault(fault) || fault is ArgumentException)
-        {
-            return ([], GoErrors.File("open", path, fault));
-        }
-    }
 
     private static string SideOf(string space, string name) => space is "" or Intention.DefaultNamespace ? name : $"{space}/{name}";
 

@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary>Data given as a literal, as <c>@file</c>, or as <c>-</c> for standard input.</summary>
+/// <summary>A raw value given as a literal, <c>@file</c> or <c>-</c>. The bytes are unchanged; text uses <see cref="TextInput"/>.</summary>
 internal static class KvData
 {
     /// <summary>The bytes meant by <paramref name="argument"/>, or the text of the fault.</summary>

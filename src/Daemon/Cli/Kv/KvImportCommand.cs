@@ -28,7 +28,7 @@ internal sealed class KvImportCommand : KvCommand
         if (arguments.Length == 0) return context.Fail("Error! Missing DATA argument");
         if (TooMany(arguments, 1) is { } fault) return context.Fail("Error! " + fault);
         if (arguments[0].Length == 0) return context.Fail("Error! Empty DATA argument");
-        (byte[] data, string? unread) = await KvData.ReadAsync(arguments[0], context);
+        (ReadOnlyMemory<byte> data, string? unread) = await TextInput.ReadArgumentAsync(arguments[0], context);
         if (unread is not null) return context.Fail("Error! " + unread);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;

@@ -10,7 +10,7 @@ internal readonly record struct KvImportEntry(string Key, ulong Flags, string Va
     private const string TypeName = "impexp.Entry";
 
     /// <summary>Reads a whole document: false with the first fault, in the words that users know.</summary>
-    public static bool TryReadAll(byte[] data, out List<KvImportEntry> entries, out string error)
+    public static bool TryReadAll(ReadOnlyMemory<byte> data, out List<KvImportEntry> entries, out string error)
     {
         entries = [];
         if (!JsonInput.TryParseWhole(data, out JsonElement root, out error)) return false;

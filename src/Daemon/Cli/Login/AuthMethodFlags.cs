@@ -1,6 +1,4 @@
-using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Cli.Kv;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
@@ -74,9 +72,9 @@ internal sealed class AuthMethodFlags
 
     private async Task<(FreeMap? Config, string Error)> ReadConfigAsync(CommandContext context)
     {
-        (byte[] data, string? unread) = await KvData.ReadAsync(_config.Value, context);
+        (ReadOnlyMemory<byte> data, string? unread) = await TextInput.ReadArgumentAsync(_config.Value, context);
         if (unread is not null) return (null, $"Error loading configuration file: {unread}");
-        if (!JsonInput.TryParse(data, out JsonElement root, out string error))
+        if (!JsonInput.TryParseWhole(data, out JsonElement root, out string error))
             return (null, $"Error parsing JSON configuration file: {error}");
         return root.ValueKind == JsonValueKind.Object
             ? (JsonFreeMap.Read(root), "")
@@ -89,9 +87,8 @@ internal sealed class AuthMethodFlags
         string authority = _authority.Value;
         if (authority.Length > 0)
         {
-            (byte[] data, string? unread) = await KvData.ReadAsync(authority, context);
+            (authority, string? unread) = await TextInput.ReadStringAsync(authority, context);
             if (unread is not null) return (null, $"Invalid '-kubernetes-ca-cert' value: {unread}");
-            authority = Encoding.UTF8.GetString(data);
             if (authority.Length == 0) return (null, "Kubernetes CA Cert is empty");
         }
 

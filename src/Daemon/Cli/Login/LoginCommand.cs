@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Login;
@@ -48,7 +49,7 @@ internal sealed class LoginCommand : ClientCommand
         string bearer;
         try
         {
-            bearer = (await File.ReadAllTextAsync(_bearerFile.Value)).Trim();
+            bearer = TextFile.Read(_bearerFile.Value).Trim();
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault))
         {

@@ -61,7 +61,7 @@ internal sealed class HclLexer(string text)
             char c = Current;
             if (c == '\n') NewLine();
             else if (c is ' ' or '\t' or '\r' || (c == '\ufeff' && _position == 0)) _position++;
-            else if (c == '#' || (c == '/' && Following == '/')) SkipLine();
+            else if (c == '#' || (c == '/' && Following == '/')) SkipLineComment();
             else if (c == '/' && Following == '*') SkipBlockComment();
             else return;
         }
@@ -77,6 +77,12 @@ internal sealed class HclLexer(string text)
     private void SkipLine()
     {
         while (_position < text.Length && Current != '\n') _position++;
+    }
+
+    /// <summary>A CR also ends the comment. Otherwise a comment would hide the rest of a text with CR-only line endings.</summary>
+    private void SkipLineComment()
+    {
+        while (_position < text.Length && Current is not ('\n' or '\r')) _position++;
     }
 
     private void SkipBlockComment()

@@ -3,6 +3,7 @@ using System.Text;
 using Consul.Fast.Daemon.Config.Hcl;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 
@@ -82,10 +83,14 @@ internal static class FileSource
             return null;
         }
 
-        byte[] text;
+        ReadOnlyMemory<byte> text;
         try
         {
-            text = File.ReadAllBytes(file);
+            text = TextFile.ReadUtf8(file);
+        }
+        catch (InvalidTextException ex)
+        {
+            throw new ConfigException($"failed to parse {file}: {ex.Message}", ex);
         }
         catch (Exception e) when (GoErrors.IsFileFault(e))
         {

@@ -1,0 +1,45 @@
+using System.Text;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
+
+namespace Consul.Fast.Daemon.Cli;
+
+/// <summary>Reads the text input of commands through <see cref="TextDecoder"/>. Results are valid UTF-8.</summary>
+internal static class TextInput
+{
+    /// <summary>Reads a literal, <c>@file</c>, or <c>-</c> for standard input.</summary>
+    public static async Task<(ReadOnlyMemory<byte> Text, string? Error)> ReadArgumentAsync(string argument, CommandContext context)
+    {
+        if (argument == "-") return await ReadStandardInputAsync(context);
+        if (!argument.StartsWith('@')) return (Encoding.UTF8.GetBytes(argument), null);
+        (ReadOnlyMemory<byte> text, string? error) = ReadFile(argument[1..]);
+        return (text, error is null ? null : "Failed to read file: " + error);
+    }
+
+    /// <inheritdoc cref="ReadArgumentAsync"/>
+    public static async Task<(string Text, string? Error)> ReadStringAsync(string argument, CommandContext context)
+    {
+        (ReadOnlyMemory<byte> text, string? error) = await ReadArgumentAsync(argument, context);
+        return (Encoding.UTF8.GetString(text.Span), error);
+    }
+
+    public static (ReadOnlyMemory<byte> Text, string? Error) ReadFile(string path)
+    {
+        try
+        {
+            return (TextFile.ReadUtf8(path), null);
+        }
+        catch (Exception ex) when (GoErrors.IsFileFault(ex) || ex is ArgumentException)
+        {
+            return (default, GoErrors.File("open", path, ex));
+        }
+    }
+
+    public static async Task<(ReadOnlyMemory<byte> Text, string? Error)> ReadStandardInputAsync(CommandContext context)
+    {
+        using var input = new MemoryStream();
+        await context.In.CopyToAsync(input, context.Cancellation);
+        return TextDecoder.TryDecode(input.ToArray(), out ReadOnlyMemory<byte> text, out string error)
+            ? (text, null) : (default, "standard input: " + error);
+    }
+}

@@ -1,0 +1,140 @@
+using System.Text;
+using Consul.Fast.Daemon.Access.Rules;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Tests.Cli;
+using Consul.Fast.Daemon.Tests.Config;
+using Consul.Fast.Net.Text;
+
+namespace Consul.Fast.Daemon.Tests.Text;
+
+/// <summary>User-supplied files have the same meaning in every supported encoding and with every line ending.</summary>
+public sealed class TextFileTests : IDisposable
+{
+    private const string AclConfig = "# ACLs\ndata_dir = \"/tmp/x\"\nacl {\n  // deny by default\n  enabled = true\n}\n";
+
+    private static readonly Func<string, byte[]>[] s_encoders =
+    [
+        static text => Encoding.UTF8.GetBytes("\ufeff" + text),
+        static text => Encoding.UTF8.GetBytes(text.Replace('\n', '\r')),
+        static text => Encoding.Unicode.GetBytes(text),
+        static text => Encoding.Unicode.GetBytes("\ufeff" + text),
+        static text => Encoding.BigEndianUnicode.GetBytes("\ufeff" + text.Replace('\n', '\r')),
+        static text => Encoding.UTF32.GetBytes("\ufeff" + text),
+    ];
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory();
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    [Fact]
+    public void Config_file_enables_acls_in_every_encoding() =>
+        Assert.All(s_encoders, encode => Assert.True(Load(encode(AclConfig)).Acl.Enabled));
+
+    [Theory]
+    [InlineData("# ACLs\rdata_dir = \"/tmp/x\"\racl { enabled = true }\r\n")]
+    [InlineData("data_dir = \"/tmp/x\"\n# ACLs\racl { enabled = true }\nlog_level = \"info\"\n")]
+    [InlineData("data_dir = \"/tmp/x\"\r\n// ACLs\r\nacl { enabled = true }\r\n")]
+    public void Comment_does_not_hide_settings_with_mixed_line_endings(string text) =>
+        Assert.True(Load(Encoding.UTF8.GetBytes(text)).Acl.Enabled);
+
+    [Fact]
+    public void Comment_does_not_hide_policy_rules_with_cr_line_endings() => Assert.Equal(
+        ["key_prefix", "operator"],
+        RulesText.Read("\ufeff# keys\rkey_prefix \"\" { policy = \"deny\" }\r// Raft\roperator = \"read\"\r").Select(static item => item.Keys[0]));
+
+    [Fact]
+    public void Syntax_error_names_its_line_with_cr_line_endings() =>
+        Assert.Equal("failed to parse source: At 3:5: illegal character ?", ConfigSetup.ParseRefusal("# a\r\rb = ?\r"));
+
+    [Fact]
+    public void Invalid_bytes_are_reported_with_line_and_column()
+    {
+        Assert.Equal("line 2, column 4: not UTF-8 (byte 0xE9); save the file as UTF-8", ReadError(Encoding.Latin1.GetBytes("a\rcafé\r")));
+        const string Mixed = "line 2, column 3: the text begins as UTF-16 and continues in another encoding; save the file as UTF-8";
+        Assert.Equal(Mixed, ReadError([.. Encoding.Unicode.GetBytes("\ufeffé\nbc"), 0, 0xd8, (byte)'d', 0]));
+        Assert.Equal(Mixed, ReadError([.. Encoding.Unicode.GetBytes("\ufeffé\nbc"), (byte)'d']));
+
+        string ReadError(byte[] content) => Assert.Throws<InvalidTextException>(() => TextFile.Read(Save(content))).Message;
+    }
+
+    [Fact]
+    public void Crlf_and_a_cr_inside_a_value_are_preserved()
+    {
+        const string Text = "a = \"x\ry\"\r\nb = 1\r\n";
+        Assert.Equal(Text, TextFile.Read(Save(Encoding.UTF8.GetBytes(Text))));
+    }
+
+    [Fact]
+    public void Pem_comments_may_use_any_encoding() =>
+        Assert.Equal("# caf\ufffd\n-----BEGIN", TextFile.ReadPem(Save(Encoding.Latin1.GetBytes("# café\n-----BEGIN"))));
+
+    [Theory]
+    [InlineData("acl policy create -name p -rules @FILE", "# c\nkey \"café\" {\n policy = \"deny\"\n}\n")]
+    [InlineData("acl policy create -name p -rules -", "# c\noperator = \"read\"\n")]
+    [InlineData("acl bootstrap FILE", "secret\n")]
+    [InlineData("acl set-agent-token agent @FILE", "secret\n")]
+    [InlineData("acl auth-method create -name m -type jwt -config @FILE", "{\n\"BoundIssuer\": \"café\"\n}\n")]
+    [InlineData("intention create -file FILE", "{\n\"SourceName\": \"a\", \"DestinationName\": \"b\", \"Action\": \"deny\"\n}\n")]
+    [InlineData("intention create -file -", "{\n\"SourceName\": \"a\", \"DestinationName\": \"b\", \"Action\": \"deny\"\n}\n")]
+    [InlineData("connect ca set-config -config-file FILE", "{\n\"Provider\": \"consul\"\n}\n")]
+    [InlineData("config write FILE", "# c\nKind = \"service-defaults\"\nName = \"web\"\n")]
+    [InlineData("config write -", "# c\nKind = \"service-defaults\"\nName = \"web\"\n")]
+    [InlineData("services register FILE", "# c\nservice {\n name = \"web\"\n}\n")]
+    [InlineData("kv import @FILE", "[\n{\"key\": \"café\", \"value\": \"YQ==\"}\n]\n")]
+    [InlineData("login -method m -token-sink-file FILE.sink -bearer-token-file FILE", "a.b.c\n")]
+    [InlineData("kv put -token-file FILE k v", "secret\n")]
+    public async Task Command_sends_the_same_requests_for_every_encoding(string command, string text)
+    {
+        using var agent = new StubAgent { Otherwise = (500, "stub") };
+        await RunAsync(agent, command, Encoding.UTF8.GetBytes(text));
+        string[] expected = [.. agent.Requests];
+        Assert.NotEmpty(expected);
+        foreach (Func<string, byte[]> encode in s_encoders)
+        {
+            agent.Requests.Clear();
+            await RunAsync(agent, command, encode(text));
+            Assert.Equal(expected, agent.Requests);
+        }
+
+        CliRun rejected = await RunAsync(agent, command, Encoding.Latin1.GetBytes("\n café"));
+        Assert.Equal(1, rejected.Exit);
+        Assert.Contains("line 2, column 5: not UTF-8 (byte 0xE9)", rejected.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("acl auth-method create -name m -type jwt -config @FILE")]
+    [InlineData("intention create -file FILE")]
+    [InlineData("connect ca set-config -config-file FILE")]
+    public async Task Json_error_names_line_and_column(string command)
+    {
+        using var agent = new StubAgent();
+        CliRun run = await RunAsync(agent, command, "{\r\"a\": 1,\r}\r"u8.ToArray());
+        Assert.Contains("line 3, column 1: a comma before", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("kv put k @FILE")]
+    [InlineData("kv put k -")]
+    public async Task Raw_values_are_not_decoded(string command)
+    {
+        using var agent = new StubAgent { Otherwise = (200, "true") };
+        await RunAsync(agent, command, "a\0b\rc"u8.ToArray());
+        Assert.Equal("PUT /v1/kv/k a\0b\rc", Assert.Single(agent.Requests));
+    }
+
+    private Task<CliRun> RunAsync(StubAgent agent, string command, byte[] content)
+    {
+        string file = Save(content);
+        string[] args = [.. command.Split(' ').Select(word => word.Replace("FILE", file, StringComparison.Ordinal))];
+        return CliRun.Of(args, new() { ["CONSUL_HTTP_ADDR"] = agent.Address }, content);
+    }
+
+    private AgentConfig Load(byte[] content) => new ConfigSetup().Load($"-config-file={Save(content)}").Config;
+
+    private string Save(byte[] content)
+    {
+        string file = Path.Combine(_folder.FullName, "input.hcl");
+        File.WriteAllBytes(file, content);
+        return file;
+    }
+}
