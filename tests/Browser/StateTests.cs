@@ -28,6 +28,17 @@ public sealed class StateTests(Stage stage)
         }
     }
 
+    [BrowserTheory]
+    [InlineData("a;touch ran;'", @"kv put 'a;touch ran;'\''/name' value")]
+    [InlineData("-http-addr=x", "kv put -- '-http-addr=x/name' value")]
+    [InlineData("a\u202eb", @"kv put $'a\342\200\256b/name' value")]
+    public async Task Suggested_command_quotes_the_name(string folder, string expected)
+    {
+        using Proxy proxy = stage.NewProxy();
+        await using Tab tab = await stage.OpenAsync($"dc1/kv/{Uri.EscapeDataString(folder)}/", proxy);
+        await tab.Sees(expected);
+    }
+
     [BrowserFact]
     public async Task Empty_screen_says_how_to_fill_it()
     {

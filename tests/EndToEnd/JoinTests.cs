@@ -18,7 +18,7 @@ public sealed class JoinTests
     {
         int port = Ports.Free();
         using Agent client = Client("c1", """{"retry_interval":"50ms"}""", $"-retry-join=127.0.0.1:{port}");
-        await Until.True(() => client.Output.Contains("Join cluster failed, will retry: cluster=LAN retry_interval=50ms error=\"1 error occurred:\n\t* Failed to join 127.0.0.1:"), "a failed attempt");
+        await Until.True(() => client.Output.Contains("Join cluster failed, will retry: cluster=LAN retry_interval=50ms error=\"1 error occurred:\\n\\t* Failed to join 127.0.0.1:"), "a failed attempt");
         Assert.Contains($"(LAN) joining: lan_addresses=[127.0.0.1:{port}]\n", client.Output.Text);
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [$"-serf-lan-port={port}"] });
         await UntilKnows(client, "the server among the client's members", "c1", "n1");
@@ -55,8 +55,8 @@ public sealed class JoinTests
         using Agent client = Client("c1", "{}", $"-join=127.0.0.1:{port}", "-join=a b");
         Assert.Equal(1, await client.WaitForExit());
         Assert.Contains(
-            $"[ERROR] agent: 2 errors occurred:\n\t* Failed to join 127.0.0.1:{port}: dial tcp 127.0.0.1:{port}: connect: connection refused\n"
-            + "\t* Failed to resolve a b: lookup a b: no such host\n", client.Output.Text);
+            $"[ERROR] agent: 2 errors occurred:\\n\\t* Failed to join 127.0.0.1:{port}: dial tcp 127.0.0.1:{port}: connect: connection refused\\n"
+            + "\\t* Failed to resolve a b: lookup a b: no such host", client.Output.Text);
         Assert.DoesNotContain("Consul agent running!", client.Output.Text);
         using Agent wan = Client("c2", "{}", "-join-wan=127.0.0.1");
         Assert.Equal(1, await wan.WaitForExit());

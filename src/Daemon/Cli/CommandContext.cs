@@ -5,13 +5,27 @@ namespace Consul.Fast.Daemon.Cli;
 /// <summary>What a command may touch of the process around it; tests give their own.</summary>
 internal sealed class CommandContext
 {
-    /// <summary>Standard output as text. Flushed at every write, so that it keeps its order with <see cref="RawOut"/>.</summary>
-    public required TextWriter Out { get; init; }
+    /// <summary>
+    /// Standard output as text, with control characters escaped. Flushed at every write to keep its order with <see cref="RawOut"/>.
+    /// </summary>
+    public required TextWriter Out
+    {
+        get => new TerminalWriter(field, IsOutputTerminal);
+        init;
+    }
 
     /// <summary>Standard output as bytes, for values that need not be text.</summary>
     public required Stream RawOut { get; init; }
 
-    public required TextWriter Error { get; init; }
+    /// <summary>Standard error, with control characters escaped.</summary>
+    public required TextWriter Error
+    {
+        get => new TerminalWriter(RawError, IsErrorTerminal);
+        init => RawError = value;
+    }
+
+    /// <summary>Standard error without escaping, for cursor movement.</summary>
+    public TextWriter RawError { get; private init; } = TextWriter.Null;
 
     public required Stream In { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -29,6 +30,6 @@ internal sealed class InfoCommand() : ClientCommand(ClientFlagSets.Client)
     private static string[] ReadLines(JsonElement self) =>
     [
         .. self.Members("Stats").SelectMany(static section => section.Value.Members()
-            .Select(static item => $"\t{item.Name} = {item.Value.Text()}").Prepend(section.Name + ":")),
+            .Select(static item => "\t" + TerminalText.Escape($"{item.Name} = {item.Value.Text()}")).Prepend(section.Name + ":")),
     ];
 }

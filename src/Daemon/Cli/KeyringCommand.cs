@@ -5,6 +5,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
@@ -113,7 +114,8 @@ internal sealed class KeyringCommand : ClientCommand
         string name = pool.Flag("WAN") ? "WAN" : pool.Text("Datacenter") + " (LAN)";
         if (pool.Text("Segment") is { Length: > 0 } segment) name += $" [{segment}]";
         var text = new StringBuilder($"\n{name}:");
-        foreach (JsonProperty message in pool.Members("Messages")) text.Append($"\n  ===> {message.Name}: {message.Value.Text()}");
+        foreach (JsonProperty message in pool.Members("Messages"))
+            text.Append("\n  ===> ").Append(TerminalText.Escape($"{message.Name}: {message.Value.Text()}"));
         ulong nodes = pool.Number("NumNodes");
         foreach (JsonProperty key in pool.Members(field)) text.Append($"\n  {key.Name} [{key.Value.Number()}/{nodes}]");
         return text.ToString();

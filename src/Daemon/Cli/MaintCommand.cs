@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli;
@@ -85,11 +86,11 @@ internal sealed class MaintCommand : ClientCommand
         foreach (JsonProperty check in checks.Members())
         {
             string id = check.Value.Text("CheckID");
-            string reason = check.Value.Text("Notes");
+            string reason = TerminalText.Escape(check.Value.Text("Notes"));
             if (id == NodeCheck) reasons.Add($"Node:\n  Name:   {node}\n  Reason: {reason}\n");
             else if (id.StartsWith(ServiceCheckPrefix, StringComparison.Ordinal))
             {
-                reasons.Add($"Service:\n  ID:     {check.Value.Text("ServiceID")}\n  Reason: {reason}\n");
+                reasons.Add($"Service:\n  ID:     {TerminalText.Escape(check.Value.Text("ServiceID"))}\n  Reason: {reason}\n");
             }
         }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 
@@ -33,6 +34,7 @@ internal sealed class MonitorCommand : ClientCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         await using var interrupts = new Interrupts(context.Cancellation);
+        Decoder utf8 = Encoding.UTF8.GetDecoder();
         bool isRead = true;
         bool isLineOpen = false;
         try
@@ -53,7 +55,9 @@ internal sealed class MonitorCommand : ClientCommand
 
         bool Show(ReadOnlyMemory<byte> lines)
         {
-            context.RawOut.Write(lines.Span);
+            // Consul and earlier versions do not escape their log lines.
+            char[] text = new char[Encoding.UTF8.GetMaxCharCount(lines.Length)];
+            context.Out.Write(text, 0, utf8.GetChars(lines.Span, text, flush: false));
             isLineOpen = lines.Span[^1] != '\n';
             return isRead = context.IsOutputRead();
         }

@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Text;
+
 namespace Consul.Fast.Daemon.Cli;
 
 /// <summary>Adds completion to the files that a user's shells read, and removes it. Packages bring files of their own.</summary>
@@ -33,17 +35,23 @@ internal sealed class ShellFiles(string home, string program)
 
     private IEnumerable<(string File, string[] Lines)> Targets()
     {
+        // Quoted twice, because the shell evaluates the completion command again when it runs it.
+        string command = ShellText.Quote(program);
         if (s_bash.Select(name => Path.Combine(home, name)).FirstOrDefault(File.Exists) is { } bash)
-            yield return (bash, [$"complete -C {program} {Name}"]);
+            yield return (bash, [ShellText.Command($"complete -C {command} {Name}")]);
         string zsh = Path.Combine(home, ".zshrc");
         if (File.Exists(zsh))
-            yield return (zsh, ["autoload -U +X bashcompinit && bashcompinit", $"complete -o nospace -C {program} {Name}"]);
+        {
+            yield return (
+                zsh, ["autoload -U +X bashcompinit && bashcompinit", ShellText.Command($"complete -o nospace -C {command} {Name}")]);
+        }
+
         string fish = Path.Combine(home, ".config", "fish");
         if (Directory.Exists(fish))
         {
             yield return (
                 Path.Combine(fish, "completions", $"{Name}.fish"),
-                [$"complete -c {Name} -f -a '(env COMP_LINE=(commandline -cp) {program})'"]);
+                [ShellText.Command($"complete -c {Name} -f -a {$"(env COMP_LINE=(commandline -cp) {command})"}")]);
         }
     }
 

@@ -13,7 +13,7 @@ internal static class StatusLine
     /// <param name="status">Called while the work runs, from another thread.</param>
     public static async Task<T> ShowAsync<T>(this CommandContext context, Task<T> work, Func<string> status)
     {
-        if (context.IsErrorTerminal) await ShowAsync(context.Error, work, status);
+        if (context.IsErrorTerminal) await ShowAsync(context.RawError, work, status);
         return await work;
     }
 

@@ -1,17 +1,19 @@
 using System.Text;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
 /// <summary>Columns of text, left-aligned.</summary>
 internal static class TextTable
 {
-    /// <summary>Two blanks between columns, values trimmed, no trailing blanks; no newline at the end.</summary>
+    /// <summary>Two blanks between columns, values trimmed and escaped, no trailing blanks; no newline at the end.</summary>
     public static string Columns(IReadOnlyList<string[]> rows)
     {
+        rows = [.. rows.Select(static row => Array.ConvertAll(row, static cell => TerminalText.Escape(cell.Trim())))];
         int[] widths = new int[rows.Max(static row => row.Length)];
         foreach (string[] row in rows)
         {
-            for (int i = 0; i < row.Length; i++) widths[i] = Math.Max(widths[i], row[i].Trim().Length);
+            for (int i = 0; i < row.Length; i++) widths[i] = Math.Max(widths[i], row[i].Length);
         }
 
         return string.Join('\n', rows.Select(row => Line(row, widths)));
@@ -23,7 +25,7 @@ internal static class TextTable
         for (int i = 0; i < row.Length; i++)
         {
             if (i > 0) line.Append("  ");
-            line.Append(row[i].Trim().PadRight(widths[i]));
+            line.Append(row[i].PadRight(widths[i]));
         }
 
         return line.ToString().TrimEnd();

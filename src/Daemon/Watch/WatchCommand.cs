@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Telemetry.Logging;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Watch;
 
@@ -124,6 +125,7 @@ internal sealed class WatchCommand : ClientCommand
 
         void ReportError(string error, TimeSpan retry) => context.Error.WriteLine(
             $"{DateTime.UtcNow:yyyy-MM-ddTHH:mm:ss.fffZ} [ERROR] watch.watch: Watch errored: "
-            + $"type={plan.Type} error={LogValue.FormatForText(error)} retry={LogValue.FormatForText(retry)}");
+            + $"type={plan.Type} error={TerminalText.Escape(LogValue.FormatForText(error))} "
+            + $"retry={LogValue.FormatForText(retry)}");
     }
 }

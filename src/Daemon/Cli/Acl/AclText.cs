@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
@@ -142,7 +143,7 @@ internal sealed class AclText(bool meta)
         foreach (AclNodeIdentity node in nodes ?? []) Line(indent + "   ", $"{node.NodeName} (Datacenter: {node.Datacenter})");
     }
 
-    private void Line(string label, string value) => _text.Append(label).Append(value).Append('\n');
+    private void Line(string label, string value) => _text.Append(label).Append(TerminalText.Escape(value)).Append('\n');
 
     /// <summary>As Go prints a time: <c>2026-11-23 03:06:48.242606965 +0000 UTC</c>.</summary>
     private static string Time(GoTime time)

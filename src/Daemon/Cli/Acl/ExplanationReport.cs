@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 
@@ -17,7 +18,8 @@ internal sealed record ExplanationReport(
     {
         string name = Question.Segment.Length > 0 ? " on " + GoText.Quote(Question.Segment) : "";
         var text = new StringBuilder();
-        text.Append($"Token:       {Token.AccessorId}{(Token.Description.Length > 0 ? $" ({Token.Description})" : "")}\n");
+        string description = Token.Description.Length > 0 ? $" ({TerminalText.Escape(Token.Description)})" : "";
+        text.Append($"Token:       {Token.AccessorId}{description}\n");
         text.Append($"Question:    {Question.Resource}:{Question.Access}{name} in {Datacenter}\n");
         text.Append($"Answer:      {(Explained.IsAllowed ? "allowed" : "denied")}\n\n");
         if (Explained.Rules.Count == 0) text.Append($"No rule of the token matches, so the default policy decides: {DefaultPolicy}\n");

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Catalog;
 
@@ -24,7 +25,7 @@ internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagSets
         if (client is null) return ExitCode.Error;
         Reply reply = await client.GetAsync("/v1/catalog/datacenters");
         if (!reply.TryRead(ReadNames, out string[]? names, out string error)) return context.Fail($"Error listing datacenters: {error}");
-        foreach (string name in names) context.Out.WriteLine(name);
+        foreach (string name in names) context.Out.WriteLine(TerminalText.Escape(name));
         return ExitCode.Success;
     }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Catalog;
 
@@ -73,13 +74,14 @@ internal sealed class CatalogServicesCommand : ClientCommand
 
     private static void AddTags(SortedDictionary<string, SortedSet<string>> services, string name, IEnumerable<JsonElement> tags)
     {
+        name = TerminalText.Escape(name);
         if (!services.TryGetValue(name, out SortedSet<string>? all))
         {
             all = new SortedSet<string>(StringComparer.Ordinal);
             services.Add(name, all);
         }
 
-        foreach (JsonElement tag in tags) all.Add(tag.Text());
+        foreach (JsonElement tag in tags) all.Add(TerminalText.Escape(tag.Text()));
     }
 
     private static string TagTable(SortedDictionary<string, SortedSet<string>> services)

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.ConfigEntries;
 
@@ -33,7 +34,7 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
         Reply reply = await client.GetAsync($"{Path}/{QueryText.EscapePath(Kind)}", query);
         if (!reply.TryRead(static entries => entries.Items().Select(NameOf).ToList(), out List<string>? names, out string error))
             return context.Fail($"Error listing config entries for kind {GoText.Quote(Kind)}: {error}");
-        foreach (string name in names) context.Out.WriteLine(name);
+        foreach (string name in names) context.Out.WriteLine(TerminalText.Escape(name));
         return ExitCode.Success;
     }
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
@@ -79,7 +80,7 @@ internal sealed class AnswerDiffCommand : ClientCommand
             answers++;
             foreach (string difference in AnswerComparison.Find(one.Body, two.Body, rules, names[0], names[1]))
             {
-                if (_limit.Value == 0 || differences < _limit.Value) context.Out.WriteLine($"{path}: {difference}");
+                if (_limit.Value == 0 || differences < _limit.Value) context.Out.WriteLine(TerminalText.Escape($"{path}: {difference}"));
                 differences++;
             }
         }

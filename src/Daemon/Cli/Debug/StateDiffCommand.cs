@@ -60,7 +60,8 @@ internal sealed class StateDiffCommand : FlagCommand
 
         int limit = _limit.Value is 0 or > int.MaxValue ? int.MaxValue : (int)_limit.Value;
         StateComparison comparison = StateComparison.Of(states[0], states[1], _ignoreIndexes.Value, limit);
-        foreach (StateDifference difference in comparison.Shown) context.Out.WriteLine(Describe(difference, arguments));
+        foreach (StateDifference difference in comparison.Shown)
+            context.Out.WriteLine(TerminalText.Escape(Describe(difference, arguments)));
         if (comparison.Count > comparison.Shown.Count) context.Out.WriteLine($"{comparison.Count - comparison.Shown.Count} more");
         if (comparison.Count > 0) return ExitCode.Findings;
         context.Out.WriteLine("The states are the same");

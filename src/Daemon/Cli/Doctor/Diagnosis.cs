@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -39,7 +40,7 @@ internal sealed class Diagnosis
         {
             foreach (Finding finding in area.Take(ShownInArea))
             {
-                text.Append($"{finding.Severity.ToUpperInvariant(),-8}  {finding.Area}: {finding.Message}\n");
+                text.Append($"{finding.Severity.ToUpperInvariant(),-8}  {finding.Area}: {TerminalText.Escape(finding.Message)}\n");
                 if (finding.Remedy.Length > 0) text.Append($"          $ {finding.Remedy}\n");
             }
 
@@ -47,7 +48,7 @@ internal sealed class Diagnosis
             if (more > 0) text.Append($"          {more} more like this; -format=json lists them\n");
         }
 
-        foreach ((string area, string reason) in _unseen) text.Append($"UNSEEN    {area}: {reason}\n");
+        foreach ((string area, string reason) in _unseen) text.Append($"UNSEEN    {area}: {TerminalText.Escape(reason.TrimEnd())}\n");
         string[] fine = [.. _seen.Where(area => !_findings.Exists(each => each.Area == area))];
         if (fine.Length > 0) text.Append($"OK        {string.Join(", ", fine)}\n");
         return text.ToString().TrimEnd('\n');

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -121,7 +122,7 @@ internal static class ServerExamination
         else if (server is { InRaft: true, Answers: false })
         {
             string rest = isTight ? ", and the next loss stops all writes" : "";
-            string remedy = isLost ? "" : $"consul-fast operator raft remove-peer -id={server.Id}";
+            string remedy = isLost ? "" : ShellText.Command($"consul-fast operator raft remove-peer -id={server.Id}");
             string choice = isLost ? "Start it" : "Start it, or remove it if it is gone for good";
             string message = $"{name} does not answer ({server.Error}){rest}. {choice}";
             diagnosis.Critical("quorum", message, remedy);

@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -32,7 +34,9 @@ internal static class ServiceExamination
         {
             diagnosis.Critical(
                 Area, $"the agent of {node.Name} has failed, and {Count(node.Services)} registered. Start it, or let the node go",
-                $"consul-fast force-leave {node.Name}");
+                node.Name.StartsWith('-')
+                    ? ShellText.Command($"consul-fast force-leave -- {node.Name}")
+                    : ShellText.Command($"consul-fast force-leave {node.Name}"));
             return;
         }
 
@@ -43,7 +47,7 @@ internal static class ServiceExamination
                 string since = check.Output.Length > 0 ? $": {FirstLine(check.Output)}" : "";
                 diagnosis.Warn(
                     Area, $"{check.ServiceId} on {node.Name} is in maintenance mode{since}",
-                    $"consul-fast maint -disable -service={check.ServiceId} -http-addr={node.Address}:8500");
+                    ShellText.Command($"consul-fast maint -disable -service={check.ServiceId} -http-addr={node.HttpAddress}"));
                 continue;
             }
 
@@ -51,14 +55,15 @@ internal static class ServiceExamination
             string reason = isSilent ? "nothing reports to its check" : "its check fails";
             diagnosis.Warn(
                 Area, $"{check.ServiceId} on {node.Name} is critical, {reason} {GoText.Quote(check.Name)}: {FirstLine(check.Output)}",
-                $"consul-fast services deregister -id={check.ServiceId} -http-addr={node.Address}:8500");
+                ShellText.Command($"consul-fast services deregister -id={check.ServiceId} -http-addr={node.HttpAddress}"));
         }
 
         if (node.Checks.Length > 0 || node.IsExternal) return;
+        string body = $"{{\"Node\":\"{GoJsonEncoder.Instance.Encode(node.Name)}\"}}";
         diagnosis.Warn(
             Area, $"{node.Name} has no agent and no checks, and {Count(node.Services)} registered through the catalog: "
                 + "they stay healthy whatever happens",
-            $"curl -X PUT -d '{{\"Node\":{GoText.Quote(node.Name)}}}' http://127.0.0.1:8500/v1/catalog/deregister");
+            ShellText.Command($"curl -X PUT -d {body} http://127.0.0.1:8500/v1/catalog/deregister"));
     }
 
     private static string Count(string[] services) =>
@@ -80,5 +85,8 @@ internal static class ServiceExamination
 
     private sealed record Check(string Id, string Name, string Status, string Output, string ServiceId, string Type);
 
-    private sealed record Node(string Name, string Address, bool IsExternal, string[] Services, Check[] Checks);
+    private sealed record Node(string Name, string Address, bool IsExternal, string[] Services, Check[] Checks)
+    {
+        public string HttpAddress => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]:8500" : $"{Address}:8500";
+    }
 }

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using System.Threading.Channels;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Execution;
 
@@ -45,22 +46,23 @@ internal sealed class ExecutionReport(CommandContext context, Progress progress)
 
     private void Show(ExecutionNews news)
     {
+        string node = TerminalText.Escape(news.Node);
         switch (news.Step)
         {
             case ExecutionStep.Acknowledged:
                 _acknowledged++;
-                progress.Tell($"==> {news.Node}: acknowledged");
+                progress.Tell($"==> {node}: acknowledged");
                 break;
             case ExecutionStep.Running:
-                progress.Tell($"==> {news.Node}: heartbeat received");
+                progress.Tell($"==> {node}: heartbeat received");
                 break;
             case ExecutionStep.Output:
-                context.RawOut.Write(Marked(news.Node, news.Output));
+                context.RawOut.Write(Marked(node, news.Output));
                 break;
             default:
                 _ended++;
                 _failed |= news.ExitCode != 0;
-                context.Out.WriteLine($"==> {news.Node}: finished with exit code {news.ExitCode}");
+                context.Out.WriteLine($"==> {node}: finished with exit code {news.ExitCode}");
                 break;
         }
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
 
@@ -26,7 +27,7 @@ internal abstract class IntentionCommand(string verb) : ClientCommand(ClientFlag
             1 => "1 permission",
             _ => $"{permissions} permissions",
         };
-        return $"{Side(intention, "Source")} => {Side(intention, "Destination")} ({detail})";
+        return TerminalText.Escape($"{Side(intention, "Source")} => {Side(intention, "Destination")} ({detail})");
     }
 
     /// <summary>The name of a side, with its namespace unless that is the only one.</summary>

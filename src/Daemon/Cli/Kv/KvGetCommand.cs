@@ -1,5 +1,7 @@
+using System.Text;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
@@ -60,9 +62,13 @@ internal sealed class KvGetCommand : KvCommand
             return context.Fail($"Error querying Consul agent: {error}");
         }
 
-        foreach (string name in names) context.Out.WriteLine(name);
+        foreach (string name in names) WriteKey(name, "\n", context);
         return ExitCode.Success;
     }
+
+    /// <summary>Escapes the key only on a terminal, because scripts pass key names on to other commands.</summary>
+    private static void WriteKey(string key, string suffix, CommandContext context) =>
+        context.RawOut.Write(Encoding.UTF8.GetBytes((context.IsOutputTerminal ? TerminalText.Escape(key) : key) + suffix));
 
     private int WritePairs(Reply reply, string key, CommandContext context)
     {
@@ -82,7 +88,7 @@ internal sealed class KvGetCommand : KvCommand
         {
             KvPair pair = pairs[i];
             if (_detailed.Value) context.Out.Write((i > 0 ? "\n" : "") + pair.DetailHead());
-            else if (_recurse.Value) context.Out.Write(pair.Key + ":");
+            else if (_recurse.Value) WriteKey(pair.Key, ":", context);
             context.RawOut.Write(pair.Shown(_base64.Value));
             context.Out.Write('\n');
         }

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Json;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
@@ -66,7 +67,7 @@ internal sealed class KvImportCommand : KvCommand
         var query = new QueryText().AddIf(entry.Flags != 0, "flags", entry.Flags.ToString());
         Reply reply = await client.PutAsync(PathOf(key), query, new ByteArrayContent(value));
         if (reply.Error is not null) return $"Error! Failed writing data for key {key}: {reply.Error}";
-        context.Out.WriteLine($"Imported: {key}");
+        context.Out.WriteLine($"Imported: {TerminalText.Escape(key)}");
         return null;
     }
 

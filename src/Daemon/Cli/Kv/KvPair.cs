@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
@@ -24,7 +25,7 @@ internal sealed record KvPair(string Key, ulong Flags, byte[] Value, ulong Creat
 
     /// <summary>All fields, one per line, up to the value's label; the value follows as bytes.</summary>
     public string DetailHead() =>
-        Field("CreateIndex", CreateIndex.ToString()) + Field("Flags", Flags.ToString()) + Field("Key", Key)
+        Field("CreateIndex", CreateIndex.ToString()) + Field("Flags", Flags.ToString()) + Field("Key", TerminalText.Escape(Key))
         + Field("LockIndex", LockIndex.ToString()) + Field("ModifyIndex", ModifyIndex.ToString())
         + Field("Session", Session.Length == 0 ? "-" : Session)
         + (Value.Length == 0 ? "Value" : "Value".PadRight(LabelWidth));

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 
@@ -17,8 +18,8 @@ internal abstract class AuthMethodCommand : ObjectCommand
     {
         output.WriteLine($"Name:          {method.Text("Name")}");
         output.WriteLine($"Type:          {method.Text("Type")}");
-        if (method.Text("DisplayName") is { Length: > 0 } shown) output.WriteLine($"DisplayName:   {shown}");
-        output.WriteLine($"Description:   {method.Text("Description")}");
+        if (method.Text("DisplayName") is { Length: > 0 } shown) output.WriteLine($"DisplayName:   {TerminalText.Escape(shown)}");
+        output.WriteLine($"Description:   {TerminalText.Escape(method.Text("Description"))}");
         if (method.Text("MaxTokenTTL") is { Length: > 0 } time) output.WriteLine($"MaxTokenTTL:   {time}");
         if (method.Text("TokenLocality") is { Length: > 0 } locality) output.WriteLine($"TokenLocality: {locality}");
         if (hasIndexes)

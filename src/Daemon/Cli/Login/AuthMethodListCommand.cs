@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
@@ -30,8 +31,8 @@ internal sealed class AuthMethodListCommand : AuthMethodCommand
         {
             output.WriteLine($"{method.Text("Name")}:");
             output.WriteLine($"   Type:         {method.Text("Type")}");
-            if (method.Text("DisplayName") is { Length: > 0 } shown) output.WriteLine($"   DisplayName:  {shown}");
-            output.WriteLine($"   Description:  {method.Text("Description")}");
+            if (method.Text("DisplayName") is { Length: > 0 } shown) output.WriteLine($"   DisplayName:  {TerminalText.Escape(shown)}");
+            output.WriteLine($"   Description:  {TerminalText.Escape(method.Text("Description"))}");
             if (hasIndexes) WriteIndexes(output, method, "   ");
         }
     }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Login;
@@ -39,10 +40,10 @@ internal abstract class BindingRuleCommand : ObjectCommand
     protected static void WriteFields(TextWriter output, JsonElement rule, bool hasIndexes, string indent)
     {
         output.WriteLine($"{indent}AuthMethod:   {rule.Text("AuthMethod")}");
-        output.WriteLine($"{indent}Description:  {rule.Text("Description")}");
+        output.WriteLine($"{indent}Description:  {TerminalText.Escape(rule.Text("Description"))}");
         output.WriteLine($"{indent}BindType:     {rule.Text("BindType")}");
-        output.WriteLine($"{indent}BindName:     {rule.Text("BindName")}");
-        output.WriteLine($"{indent}Selector:     {rule.Text("Selector")}");
+        output.WriteLine($"{indent}BindName:     {TerminalText.Escape(rule.Text("BindName"))}");
+        output.WriteLine($"{indent}Selector:     {TerminalText.Escape(rule.Text("Selector"))}");
         if (hasIndexes) WriteIndexes(output, rule, indent);
     }
 

@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
@@ -71,7 +72,8 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
             Line(text, "         ", $"{GoText.Quote(pair.Name)}: {GoText.Quote(pair.Value.Text())}");
     }
 
-    private static void Line(StringBuilder text, string label, string value) => text.Append(label).Append(value).Append('\n');
+    private static void Line(StringBuilder text, string label, string value) =>
+        text.Append(label).Append(TerminalText.Escape(value)).Append('\n');
 
     private static string Flag(JsonElement element, string name) => element.Flag(name) ? "true" : "false";
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
@@ -89,6 +90,7 @@ internal static class SnapshotReport
 
     private static void AppendBlock(StringBuilder text, List<string[]> rows)
     {
+        rows = rows.ConvertAll(static row => Array.ConvertAll(row, TerminalText.Escape));
         int columns = rows[0].Length;
         int[] widths = [.. Enumerable.Range(0, columns - 1).Select(column => rows.Max(row => row[column].Length) + Padding)];
         for (int i = 0; i < rows.Count; i++)

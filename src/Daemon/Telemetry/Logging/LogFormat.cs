@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Consul.Fast.Daemon.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
@@ -12,7 +13,7 @@ internal static class LogFormat
 {
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary><c>2026-11-23T02:43:01.092Z [INFO]  agent: message: key=value</c>.</summary>
+    /// <summary><c>2026-11-23T02:43:01.092Z [INFO]  agent: message: key=value</c>, with control characters escaped.</summary>
     public static byte[] Text(in LogEvent entry)
     {
         var line = new StringBuilder(160);
@@ -24,13 +25,10 @@ internal static class LogFormat
             AppendPair(line, ref separator, key, LogTemplate.Find(entry.Values, placeholder));
         }
 
-        if (entry.Exception is not null)
-        {
-            AppendPair(line, ref separator, "error", entry.Exception);
-            if (entry.Level >= LogLevel.Error && entry.Exception.StackTrace is { } trace) line.Append('\n').Append(trace);
-        }
-
-        return Encoding.UTF8.GetBytes(line.Append('\n').ToString());
+        if (entry.Exception is not null) AppendPair(line, ref separator, "error", entry.Exception);
+        // A stack trace may span lines, because it contains only method names.
+        string trace = entry is { Level: >= LogLevel.Error, Exception.StackTrace: { } frames } ? frames + "\n" : "";
+        return Encoding.UTF8.GetBytes($"{TerminalText.Escape(line.ToString())}\n{trace}");
     }
 
     /// <summary><c>{"@level":"info","@message":"…","@module":"agent","@timestamp":"…","key":"value"}</c>.</summary>

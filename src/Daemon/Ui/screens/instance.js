@@ -4,6 +4,7 @@ import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
 import { onPulse } from '../core/pulse.js';
 import { onRights, writing } from '../core/rights.js';
+import { shell } from '../core/shell.js';
 import { turns } from '../core/turns.js';
 import { watch } from '../core/watch.js';
 import { go, link } from '../core/place.js';
@@ -45,7 +46,7 @@ export function show(host, { dc, signal, names }) {
   /** An agent that lives would register its instance again. */
   function removal() {
     const serf = item.Checks.find(check => check.CheckID === 'serfHealth');
-    if (serf?.Status === 'passing') return [h('p', { class: 'soft' }, `The agent on ${node} keeps this instance registered. Remove it there:`), h('pre', { class: 'command' }, `consul-fast services deregister -id=${id}`)];
+    if (serf?.Status === 'passing') return [h('p', { class: 'soft' }, `The agent on ${node} keeps this instance registered. Remove it there:`), h('pre', { class: 'command' }, shell`consul-fast services deregister -id=${id}`)];
     return [
       h('p', { class: 'soft' }, serf ? `The agent on ${node} does not answer.` : `No agent looks after ${node}.`, ' The instance stays in the catalog until somebody removes it.'),
       h('button', { onclick: remove, ...removing() }, 'Remove')];

@@ -7,6 +7,7 @@ import { bind } from '../core/keys.js';
 import { go, here, keyLink, link, note, onMove } from '../core/place.js';
 import { onPulse, pulse } from '../core/pulse.js';
 import { onRights } from '../core/rights.js';
+import { shell } from '../core/shell.js';
 import { catchUp, sleep } from '../core/watch.js';
 import { count } from '../core/words.js';
 import { empty, none, notice } from '../parts/notice.js';
@@ -128,7 +129,7 @@ export function show(host, { dc, signal }) {
     if (!list.items) return notice('loading');
     const shown = select();
     if (!shown.length && text) return scope && !found?.done ? notice('loading') : noMatch();
-    if (!shown.length) return none(dc, 'key', 'No keys here', `consul-fast kv put ${folder}name value`, folder);
+    if (!shown.length) return none(dc, 'key', 'No keys here', folder.startsWith('-') ? shell`consul-fast kv put -- ${folder + 'name'} value` : shell`consul-fast kv put ${folder + 'name'} value`, folder);
     return h('row-list', {
       class: marking ? 'keys marking' : 'keys', 'aria-label': 'Keys', 'aria-multiselectable': marking ? 'true' : null, items: shown, keyOf: item => item.key, row, chosen: value.key, stamp: [draftCount(), marked.size],
       link: item => item.folder ? keyLink(dc, item.key) : keyLink(dc, item.key, '/edit'),
