@@ -1,39 +1,24 @@
-using System.Text;
+using System.Text.RegularExpressions;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Request targets without their secrets, for logs.</summary>
-internal static class LogUrl
+/// <summary>Removes secrets from request targets, for logs and reports.</summary>
+internal static partial class LogUrl
 {
-    private const string Hidden = "<hidden>";
-
-    private static readonly string[] SecretPaths =
-    [
-        "/v1/acl/create/", "/v1/acl/update/", "/v1/acl/destroy/", "/v1/acl/info/", "/v1/acl/clone/", "/v1/acl/list/",
-    ];
-
-    /// <summary>Hides the values of <c>token</c> parameters and the ids of the older ACL endpoints.</summary>
+    /// <summary>Hides token secrets, session IDs and prepared query IDs in the path and the query, also when they are escaped.</summary>
     public static string Redact(string target)
     {
         int question = target.IndexOf('?');
         string path = question < 0 ? target : target[..question];
-        foreach (string prefix in SecretPaths)
-        {
-            if (path.Length <= prefix.Length || !path.StartsWith(prefix, StringComparison.Ordinal)) continue;
-            int end = path.IndexOf('/', prefix.Length);
-            path = prefix + Hidden + (end < 0 ? "" : path[end..]);
-        }
-
-        if (question < 0) return path;
-        string query = target[(question + 1)..];
-        if (!query.Contains("token=", StringComparison.Ordinal)) return path + target[question..];
-        var result = new StringBuilder(path).Append('?');
-        foreach (string pair in query.Split('&'))
-        {
-            if (result[^1] != '?') result.Append('&');
-            result.Append(pair.StartsWith("token=", StringComparison.Ordinal) ? "token=" + Hidden : pair);
-        }
-
-        return result.ToString();
+        string decoded = Uri.UnescapeDataString(path);
+        string redacted = SecretInPath().Replace(decoded, "$1" + Secrets.Hidden);
+        return Secrets.Redact(redacted == decoded ? target : redacted + target[path.Length..]);
     }
+
+    /// <summary>Not anchored, because a target may be an absolute URL or contain repeated slashes.</summary>
+    [GeneratedRegex(
+        "(?<1>/v1/+(?:acl/+(?:create|update|destroy|info|clone|list)|session/+(?:destroy|info|renew))/+)[^/]+"
+        + "|(?<1>/v1/+query/+)" + Secrets.UuidPattern)]
+    private static partial Regex SecretInPath();
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Names;
 
@@ -25,6 +26,8 @@ internal sealed class JoinAddresses(Func<int> defaultPort, HostLookup? lookup = 
 
     private async Task<ResolvedJoin> ResolveAsync(string text, CancellationToken cancellation)
     {
+        // Cloud auto-join settings may hold credentials, which must not reach a DNS server.
+        if (RetryJoin.ProviderFault(text) is { } unsupported) return Failed(Secrets.RedactJoinAddress(text), unsupported);
         int slash = text.IndexOf('/', StringComparison.Ordinal);
         if (slash == 0) return Failed(text, "empty node name provided");
         string? node = slash < 0 ? null : text[..slash];

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Node;
 using Microsoft.Extensions.Logging;
 
@@ -23,7 +24,7 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
     /// <summary>Tries all addresses. One that answers is success.</summary>
     public async Task<JoinOutcome> JoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation)
     {
-        logger.Joining(name, texts);
+        logger.Joining(name, [.. texts.Select(Secrets.RedactJoinAddress)]);
         JoinOutcome outcome = await TryAsync(texts, cancellation).ConfigureAwait(false);
         if (outcome.Error is null) logger.Joined(name, outcome.Joined);
         else logger.JoinFailed(name, outcome.Joined, outcome.Error);

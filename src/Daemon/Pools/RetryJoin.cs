@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -52,15 +53,16 @@ internal sealed class RetryJoin(RetryJoinOptions options, JoinAttempt join, Time
         foreach (string text in options.Addresses)
         {
             if (ProviderFault(text) is not { } fault) yield return text;
-            else logger.CannotDiscover(options.Name, text, fault);
+            else logger.CannotDiscover(options.Name, Secrets.RedactJoinAddress(text), fault);
         }
     }
 
+    /// <summary>Returns null for an address, and the error for cloud auto-join settings. The error contains no credentials.</summary>
     public static string? ProviderFault(string text)
     {
         int start = text.IndexOf(ProviderMark, StringComparison.Ordinal);
-        if (start < 0) return null;
-        string provider = text[(start + ProviderMark.Length)..].Split((char[]?)null, 2)[0].Trim('"');
+        if (start < 0) return Secrets.HasJoinSettings(text) ? "discover: no provider" : null;
+        string provider = string.Concat(text[(start + ProviderMark.Length)..].TrimStart('"').TakeWhile(char.IsAsciiLetterOrDigit));
         if (provider.Length == 0) return "discover: no provider";
         return Providers.Contains(provider)
             ? $"discover: provider {provider} is not supported, write addresses or a DNS name instead"

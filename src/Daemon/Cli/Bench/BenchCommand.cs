@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
+using Consul.Fast.Daemon.Http;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
@@ -129,7 +130,7 @@ internal sealed class BenchCommand : ClientCommand
             {
                 "get" => "reading one key",
                 "put" => string.Create(CultureInfo.InvariantCulture, $"writing keys of {value.Length} bytes"),
-                _ => $"reading {_path.Value}",
+                _ => $"reading {LogUrl.Redact(_path.Value)}",
             },
             Connections = (int)_connections.Value,
             Duration = GoDuration.ToTimeSpan(_duration.Value),

@@ -31,6 +31,7 @@ internal sealed class OperatorTopCommand : OperatorCommand
           clients, tokens and paths with most of them. On a server the calls of other
           agents are among them. Tokens are shown by their accessor. Requests that wait
           for a change count when they end. Each agent knows its own clients only.
+          Secrets, and names that your token may not read, are shown as <hidden>.
 
               $ consul operator top
               $ consul operator top -seconds=30 -limit=3 -http-addr=10.0.0.1:8500

@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Config.Templates;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 
@@ -124,7 +125,11 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
 
     /// <summary>All texts of a list, of those with a template the words that come out.</summary>
     public IReadOnlyList<string> ExpandAll(string path) => [.. Strings(path).Where(static text => text.Length > 0).SelectMany(text =>
-        text.Contains("{{", StringComparison.Ordinal) ? Expand(path, text) : [text])];
+        IsAddressTemplate(text) ? Expand(path, text) : [text])];
+
+    /// <summary>Cloud auto-join settings are not evaluated: their credentials would become addresses or appear in an error.</summary>
+    private static bool IsAddressTemplate(string text) =>
+        text.IndexOf("{{", StringComparison.Ordinal) is >= 0 and int start && !Secrets.HasJoinSettings(text[..start]);
 
     private object? Raw(string path)
     {

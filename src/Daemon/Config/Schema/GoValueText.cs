@@ -19,8 +19,9 @@ internal static class GoValueText
     };
 
     /// <summary>The error of a value that is not of the type a key needs.</summary>
-    public static string Mismatch(object value, string path, string type) =>
-        $"'{path}' expected type '{type}', got unconvertible type '{TypeOf(value)}', value: '{Of(value)}'";
+    /// <param name="shown">The text that replaces a secret value; null to show the value.</param>
+    public static string Mismatch(object value, string path, string type, string? shown = null) =>
+        $"'{path}' expected type '{type}', got unconvertible type '{TypeOf(value)}', value: '{shown ?? Of(value)}'";
 
     /// <summary>The sort of a value: <c>map</c> for any map.</summary>
     public static string KindOf(object value) => value switch

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Config.Schema;
 
@@ -109,7 +110,8 @@ internal sealed class SourceDecoder
     {
         if (value is not List<object?> items)
         {
-            string remedy = value is string text ? $" (write [\"{text}\"])" : "";
+            string remedy = value is string text
+                ? $" (write [\"{(IsSecret(path) ? Secrets.Hidden : Secrets.RedactJoinAddress(text))}\"])" : "";
             _faults.Add($"'{path}': source data must be an array or slice, got {GoValueText.KindOf(value)}{remedy}");
             return null;
         }
@@ -152,9 +154,12 @@ internal sealed class SourceDecoder
 
     private object? Mismatch(object value, string path, string type)
     {
-        _faults.Add(GoValueText.Mismatch(value, path, type) + Remedy(value, type, GoValueText.Of(value)));
+        string found = type == "string" && IsSecret(path) ? Secrets.Hidden : GoValueText.Of(value);
+        _faults.Add(GoValueText.Mismatch(value, path, type, found) + Remedy(value, type, found));
         return null;
     }
+
+    private static bool IsSecret(string path) => path == "encrypt" || Secrets.IsSecretName(path);
 
     /// <summary>Quotes too many or too few are the usual reason.</summary>
     private static string Remedy(object value, string type, string found) => (type, value) switch

@@ -6,15 +6,16 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/agent/top</c>: who asks this agent how much, counted for some seconds. Secrets are never shown.</summary>
+/// <summary><c>/v1/agent/top</c>: counts requests for some seconds. Shows no secrets, and only names that the caller may read.</summary>
 internal sealed class AgentTopEndpoint(RequestWatch watch, AgentRights rights)
 {
     private const int SecondsMax = 60;
     private const int RowsMax = 100;
 
-    public void Map(RouteTable routes) => routes.Add("/v1/agent/top", "GET", rights.Reads(AccessResource.Operator, TopAsync));
+    public void Map(RouteTable routes) =>
+        routes.Add("/v1/agent/top", "GET", rights.Reads(AccessResource.Operator, exchange => TopAsync(exchange, routes)));
 
-    private async ValueTask TopAsync(HttpExchange exchange)
+    private async ValueTask TopAsync(HttpExchange exchange, RouteTable routes)
     {
         int seconds = 5;
         if (exchange.Query.Get("seconds") is { Length: > 0 } text
@@ -30,7 +31,15 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentRights rights)
             return;
         }
 
-        (IReadOnlyList<Tally.Use> clients, IReadOnlyList<Tally.Use> secrets, IReadOnlyList<Tally.Use> paths) = look.Top(RowsMax);
+        // Authorizes again, because the token may have been revoked or narrowed while the requests were counted.
+        HttpHandler report = rights.Asks((_, viewer) => ReportAsync(exchange, look, seconds, new TopPaths(routes, viewer)));
+        await rights.Reads(AccessResource.Operator, report)(exchange);
+    }
+
+    private async ValueTask ReportAsync(HttpExchange exchange, RequestLook look, int seconds, TopPaths visible)
+    {
+        (IReadOnlyList<Tally.Use> clients, IReadOnlyList<Tally.Use> secrets, IReadOnlyList<Tally.Use> paths) =
+            look.Top(RowsMax, visible.Redact);
         var tokens = new List<TopRow>();
         if (rights.AreAsked) foreach (Tally.Use use in secrets) tokens.Add(Row(await NameAsync(use.Name), use));
         exchange.Json(new TopReport(seconds, look.Requests, Rows(clients), tokens, Rows(paths)), RecordJson.Write);

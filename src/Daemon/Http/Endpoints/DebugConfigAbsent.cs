@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Text;
 using static Consul.Fast.Daemon.Http.Endpoints.DebugConfigJson;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -21,7 +22,7 @@ internal static class DebugConfigAbsent
             ("ClaimAssertions", settings.ClaimAssertions), ("Enabled", settings.Authorizes))),
         ("DNSSANs", settings.DnsSans), ("Enabled", settings.Enabled),
         ("IPSANs", settings.IpSans.Select(static address => address.ToString())), ("IntroToken", Hidden),
-        ("IntroTokenFile", settings.IntroTokenFile), ("ServerAddresses", settings.ServerAddresses));
+        ("IntroTokenFile", settings.IntroTokenFile), ("ServerAddresses", settings.ServerAddresses.Select(Secrets.RedactJoinAddress)));
 
     public static DebugGroup Telemetry(TelemetryConfig telemetry) => new(
     [

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Storage.Records;
 using static Consul.Fast.Daemon.Http.Endpoints.DebugConfigJson;
 
@@ -25,8 +26,14 @@ internal static partial class DebugConfigDefinitions
     private static DebugGroup ServiceDefinition(ServiceDefinition service) =>
         new([.. ServiceDefinitionFields(service).Settings, ("EnterpriseMeta", Group())]);
 
-    private static DebugGroup CheckType(CheckType check) =>
-        CheckTypeFields(check with { H2PingUseTls = check.H2PingUseTls ?? check.H2Ping.Length > 0 });
+    private static DebugGroup CheckType(CheckType check) => CheckTypeFields(check with
+    {
+        H2PingUseTls = check.H2PingUseTls ?? check.H2Ping.Length > 0,
+        Header = check.Header is { } headers ? SortedMap<IReadOnlyList<string>?>.Create(headers.Select(RedactHeader)) : null,
+    });
+
+    private static KeyValuePair<string, IReadOnlyList<string>?> RedactHeader(KeyValuePair<string, IReadOnlyList<string>?> header) =>
+        Secrets.IsSecretName(header.Key) ? new(header.Key, [Hidden]) : header;
 
     private static ServiceDefinition Effective(ServiceDefinition service, int outputMaxSize) => service with
     {

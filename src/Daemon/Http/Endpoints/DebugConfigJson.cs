@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
 /// The dump of the configuration in <c>agent/self</c>, under the names that tools look for: keys in order, durations and
-/// addresses as texts, secrets hidden.
+/// addresses as texts, secrets hidden. Credentials in URLs are removed from every string.
 /// </summary>
 internal static class DebugConfigJson
 {
@@ -190,10 +190,10 @@ internal static class DebugConfigJson
         new("RejoinAfterLeave", static c => c.Join.RejoinAfterLeave),
         new("RetryJoinIntervalLAN", static c => c.Join.RetryIntervalLan),
         new("RetryJoinIntervalWAN", static c => c.Join.RetryIntervalWan),
-        new("RetryJoinLAN", static c => c.Join.RetryLan),
+        new("RetryJoinLAN", static c => c.Join.RetryLan.Select(Secrets.RedactJoinAddress)),
         new("RetryJoinMaxAttemptsLAN", static c => c.Join.RetryMaxLan),
         new("RetryJoinMaxAttemptsWAN", static c => c.Join.RetryMaxWan),
-        new("RetryJoinWAN", static c => c.Join.RetryWan),
+        new("RetryJoinWAN", static c => c.Join.RetryWan.Select(Secrets.RedactJoinAddress)),
         new("Revision", static _ => ""),
         new("SegmentLimit", static _ => 64),
         new("SegmentName", static _ => ""),
@@ -213,8 +213,8 @@ internal static class DebugConfigJson
         new("Services", static c => c.ServiceDefinitions.Select(d => DebugConfigDefinitions.Service(d, c.Checks.OutputMaxSize))),
         new("SessionTTLMin", static c => c.Server.SessionTtlMin),
         new("SkipLeaveOnInt", static c => c.Node.SkipLeaveOnInterrupt),
-        new("StartJoinAddrsLAN", static c => c.Join.StartLan),
-        new("StartJoinAddrsWAN", static c => c.Join.StartWan),
+        new("StartJoinAddrsLAN", static c => c.Join.StartLan.Select(Secrets.RedactJoinAddress)),
+        new("StartJoinAddrsWAN", static c => c.Join.StartWan.Select(Secrets.RedactJoinAddress)),
         new("SyncCoordinateIntervalMin", static c => c.Checks.SyncCoordinateIntervalMin),
         new("SyncCoordinateRateTarget", static c => c.Checks.SyncCoordinateRateTarget),
         new("TLSCipherSuites", static c => c.Tls.CipherSuites),
@@ -270,7 +270,7 @@ internal static class DebugConfigJson
                 writer.WriteNullValue();
                 break;
             case string text:
-                writer.WriteStringValue(text);
+                writer.WriteStringValue(Secrets.Redact(text));
                 break;
             case bool flag:
                 writer.WriteBooleanValue(flag);
@@ -289,7 +289,7 @@ internal static class DebugConfigJson
                 break;
             case IEnumerable<string> list:
                 writer.WriteStartArray();
-                foreach (string item in list) writer.WriteStringValue(item);
+                foreach (string item in list) writer.WriteStringValue(Secrets.Redact(item));
                 writer.WriteEndArray();
                 break;
             case IEnumerable<DebugGroup> list:

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
@@ -9,5 +10,12 @@ internal readonly record struct LogEvent(
     DateTimeOffset Time, LogLevel Level, string Module, string? Message, LogTemplate? Template,
     IReadOnlyList<KeyValuePair<string, object?>> Values, Exception? Exception)
 {
-    public string Sentence => Template is null ? Message ?? "" : Template.RenderSentence(Values);
+    public string Sentence => Template is null ? Secrets.Redact(Message ?? "") : Template.RenderSentence(Values);
+
+    /// <summary>Returns the value of a <c>key=value</c> pair. IDs that grant access are shortened.</summary>
+    public object? GetValue(string key, string placeholder) => LogTemplate.Find(Values, placeholder) switch
+    {
+        string id when key is "session" or "prepared_query" => Secrets.ShortenId(id),
+        var value => value,
+    };
 }

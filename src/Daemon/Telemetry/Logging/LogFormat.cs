@@ -22,7 +22,7 @@ internal static class LogFormat
         char separator = ':';
         foreach ((string key, string placeholder) in entry.Template?.Pairs ?? [])
         {
-            AppendPair(line, ref separator, key, LogTemplate.Find(entry.Values, placeholder));
+            AppendPair(line, ref separator, key, entry.GetValue(key, placeholder));
         }
 
         if (entry.Exception is not null) AppendPair(line, ref separator, "error", entry.Exception);
@@ -45,10 +45,10 @@ internal static class LogFormat
                 + Zone(entry.Time, ":"));
             foreach ((string key, string placeholder) in entry.Template?.Pairs ?? [])
             {
-                WriteValue(writer, key, LogTemplate.Find(entry.Values, placeholder));
+                WriteValue(writer, key, entry.GetValue(key, placeholder));
             }
 
-            if (entry.Exception is not null) writer.WriteString("error", entry.Exception.ToString());
+            if (entry.Exception is not null) writer.WriteString("error", Secrets.Redact(entry.Exception.ToString()));
             writer.WriteEndObject();
         }
 
@@ -75,7 +75,7 @@ internal static class LogFormat
             case double number when double.IsFinite(number): writer.WriteNumber(key, number); break;
             case IEnumerable<string> list:
                 writer.WriteStartArray(key);
-                foreach (string item in list) writer.WriteStringValue(item);
+                foreach (string item in list) writer.WriteStringValue(LogValue.Format(item));
                 writer.WriteEndArray();
                 break;
             default: writer.WriteString(key, LogValue.Format(value)); break;

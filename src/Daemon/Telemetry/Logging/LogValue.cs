@@ -1,22 +1,24 @@
 using System.Collections;
 using System.Globalization;
+using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>How values appear in log lines.</summary>
+/// <summary>Formats the values in log lines, and removes credentials from them.</summary>
 internal static class LogValue
 {
     public static string Format(object? value) => value switch
     {
         null => "<nil>",
-        string text => text,
+        string text => Secrets.Redact(text),
         bool flag => flag ? "true" : "false",
         TimeSpan duration => GoDuration.Format(duration),
-        Exception exception => exception.Message,
+        Exception exception => Secrets.Redact(exception.Message),
+        Uri url => Secrets.Redact(url.ToString()),
         IFormattable number => number.ToString(null, CultureInfo.InvariantCulture),
         IEnumerable list => $"[{string.Join(", ", list.Cast<object?>().Select(Format))}]",
-        _ => value.ToString() ?? "",
+        _ => Secrets.Redact(value.ToString() ?? ""),
     };
 
     /// <summary>The value behind <c>key=</c>: quoted, not escaped, when it holds blanks; so are the items of lists.</summary>

@@ -70,8 +70,10 @@ internal sealed class RequestLook
     }
 
     /// <summary>By client address, by secret, and by method and path.</summary>
-    public (IReadOnlyList<Tally.Use> Clients, IReadOnlyList<Tally.Use> Secrets, IReadOnlyList<Tally.Use> Paths) Top(int count)
+    /// <param name="redactPath">Applied before ranking, so that hidden paths share one row.</param>
+    public (IReadOnlyList<Tally.Use> Clients, IReadOnlyList<Tally.Use> Secrets, IReadOnlyList<Tally.Use> Paths) Top(
+        int count, Func<string, string> redactPath)
     {
-        lock (_gate) return (_clients.Top(count), _tokens.Top(count), _paths.Top(count));
+        lock (_gate) return (_clients.Top(count), _tokens.Top(count), _paths.Rename(redactPath).Top(count));
     }
 }

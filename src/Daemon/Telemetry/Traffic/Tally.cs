@@ -6,25 +6,37 @@ namespace Consul.Fast.Daemon.Telemetry.Traffic;
 /// </summary>
 internal sealed class Tally
 {
+    /// <summary>Longer names are truncated.</summary>
+    public const int NameLengthMax = 1024;
+
     private const int NamesMax = 4096;
 
     private readonly Dictionary<string, Use> _uses = new(StringComparer.Ordinal);
 
-    public void Add(string name, double milliseconds)
+    public void Add(string name, double milliseconds, long requests = 1)
     {
+        if (name.Length > NameLengthMax) name = name[..NameLengthMax];
         if (!_uses.TryGetValue(name, out Use? use))
         {
             if (_uses.Count >= NamesMax) ForgetHalf();
             _uses.Add(name, use = new Use(name));
         }
 
-        use.Requests++;
+        use.Requests += requests;
         use.Milliseconds += milliseconds;
     }
 
     /// <summary>The most frequent first.</summary>
     public IReadOnlyList<Use> Top(int count) =>
         [.. _uses.Values.OrderByDescending(static use => use.Requests).ThenBy(static use => use.Name, StringComparer.Ordinal).Take(count)];
+
+    /// <summary>Returns a tally under new names. Entries that get the same name are summed.</summary>
+    public Tally Rename(Func<string, string> rename)
+    {
+        var renamed = new Tally();
+        foreach (Use use in _uses.Values) renamed.Add(rename(use.Name), use.Milliseconds, use.Requests);
+        return renamed;
+    }
 
     private void ForgetHalf()
     {

@@ -1,0 +1,85 @@
+using System.Text;
+using System.Text.RegularExpressions;
+
+namespace Consul.Fast.Daemon.Text;
+
+/// <summary>Removes credentials from text that is logged or displayed.</summary>
+internal static partial class Secrets
+{
+    public const string Hidden = "<hidden>";
+
+    /// <summary>A regular expression for a UUID.</summary>
+    public const string UuidPattern = "[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}";
+
+    private static readonly string[] s_secretParts =
+        ["token", "secret", "password", "passwd", "credential", "signature", "authorization", "cookie"];
+
+    /// <summary>The last three are API parameters that carry a session ID.</summary>
+    private static readonly string[] s_secretSuffixes = ["key", "auth", "jwt", "sig", "pwd", "acquire", "release", "session"];
+
+    /// <summary>The cloud auto-join settings that are known to hold no credentials.</summary>
+    private static readonly string[] s_publicJoinSettings =
+    [
+        "provider", "region", "zone", "zone_pattern", "tag_key", "tag_name", "tag_value", "addr_type", "address_type", "namespace",
+        "service", "domain", "project_name", "resource_group", "vm_scale_set", "datacenter",
+    ];
+
+    /// <summary>Whether a query parameter, HTTP header or setting with this name usually holds a credential.</summary>
+    public static bool IsSecretName(string name) =>
+        Array.Exists(s_secretParts, part => name.Contains(part, StringComparison.OrdinalIgnoreCase))
+        || Array.Exists(s_secretSuffixes, suffix => name.EndsWith(suffix, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Hides URL passwords, secret query parameters, and prepared query IDs in DNS names, anywhere in a text.</summary>
+    public static string Redact(string text)
+    {
+        if (text.Contains('@', StringComparison.Ordinal)) text = UserInfo().Replace(text, "://$1***@");
+        if (text.Contains('?', StringComparison.Ordinal)) text = RedactParameters(text);
+        return text.Contains(".query.", StringComparison.OrdinalIgnoreCase) ? QueryIdInName().Replace(text, Hidden) : text;
+    }
+
+    /// <summary>Shortens a session or prepared query ID to a prefix that identifies it but grants no access. Names are unchanged.</summary>
+    public static string ShortenId(string id) => Guid.TryParseExact(id, "D", out _) ? $"{id[..8]}-{Hidden}" : id;
+
+    /// <summary>Whether a join address consists of <c>key=value</c> settings for cloud auto-join.</summary>
+    public static bool HasJoinSettings(string address) => address.Contains('=', StringComparison.Ordinal);
+
+    /// <summary>Replaces the values of cloud auto-join settings with <c>hidden</c>, unless they are known to be public.</summary>
+    public static string RedactJoinAddress(string address) => !HasJoinSettings(address) ? address : JoinSetting().Replace(
+        address, static setting => (setting.Groups["key"].Value, setting.Groups["value"].Value) switch
+        {
+            ("", _) => "hidden",
+            // A value with an equals sign may have swallowed the next setting.
+            (var key, var value) when s_publicJoinSettings.Contains(key) && !HasJoinSettings(value) => setting.Value,
+            (var key, _) => key + "=hidden",
+        });
+
+    private static string RedactParameters(string text)
+    {
+        StringBuilder? redacted = null;
+        int copied = 0;
+        foreach (ValueMatch name in ParameterName().EnumerateMatches(text))
+        {
+            if (name.Index < copied || !IsSecretName(Uri.UnescapeDataString(text.AsSpan(name.Index + 1, name.Length - 2)))) continue;
+            int start = name.Index + name.Length;
+            (redacted ??= new StringBuilder()).Append(text, copied, start - copied).Append(Hidden);
+            int length = text.AsSpan(start).IndexOfAny("&\" \n");
+            copied = length < 0 ? text.Length : start + length;
+        }
+
+        return redacted?.Append(text, copied, text.Length - copied).ToString() ?? text;
+    }
+
+    /// <summary>Captures the user name only if a password follows, because a user name alone is often a token.</summary>
+    [GeneratedRegex(@"://((?>[^/?#\s:]*):)?[^/?#\s]*@")]
+    private static partial Regex UserInfo();
+
+    [GeneratedRegex(@"[?&;][^=?&;\s]+=")]
+    private static partial Regex ParameterName();
+
+    [GeneratedRegex(UuidPattern + @"(?=\.(?i:query)\.)")]
+    private static partial Regex QueryIdInName();
+
+    /// <summary>A setting with a plain or quoted value, or a stray word.</summary>
+    [GeneratedRegex("""(?<key>[A-Za-z_]+)\s*=\s*(?<value>"(?:[^"\\]|\\.)*"?|\S*)|\S+""")]
+    private static partial Regex JoinSetting();
+}
