@@ -7,16 +7,12 @@ namespace Consul.Fast.Architecture.Tests;
 /// <summary>A shell command with interpolated values is built by <c>ShellText.Command</c>, or in the web UI by the <c>shell</c> tag.</summary>
 public sealed partial class ShellQuotingTests
 {
-    /// <summary>Its address comes from the agent's own configuration.</summary>
-    private static readonly HashSet<string> s_exceptions = ["src/Daemon/Host/FirstSteps.cs"];
-
     [Fact]
-    public void Commands_in_the_binary_are_quoted() => Offences.OnlyKnown(
+    public void Commands_in_the_binary_are_quoted() => Offences.None(
         from file in Repository.Sources
         where file.Project.Length > 0
         from node in FindUnquoted(file)
-        select (file.Path, file.At(node, "a shell command with unquoted values: use ShellText.Command")),
-        s_exceptions);
+        select file.At(node, "a shell command with unquoted values: use ShellText.Command"));
 
     [Fact]
     public void Commands_in_the_web_ui_are_quoted() => Offences.None(

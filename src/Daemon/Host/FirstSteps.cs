@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Host;
 
@@ -22,5 +23,5 @@ internal static class FirstSteps
 
     /// <summary>A command that shows something at once, and works as it is written.</summary>
     public static string Command(string address) =>
-        address == UsualAddress ? "consul-fast members" : $"consul-fast members -http-addr={address}";
+        address == UsualAddress ? "consul-fast members" : ShellText.Command($"consul-fast members -http-addr={address}");
 }

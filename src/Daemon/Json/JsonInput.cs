@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Json;
 
 namespace Consul.Fast.Daemon.Json;
@@ -14,7 +14,7 @@ internal static class JsonInput
     public static bool TryParseWhole(ReadOnlyMemory<byte> saved, out JsonElement root, out string error)
     {
         root = default;
-        if (!SavedText.TryDecode(saved, out ReadOnlyMemory<byte> text, out error)) return false;
+        if (!TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out error)) return false;
         var scanner = new JsonScanner(text.Span);
         error = scanner.ScanWhole() is { } fault ? JsonFault.Describe(text.Span, scanner, fault) : "";
         return error.Length == 0 && TryParse(text, out root, out error);

@@ -1,6 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
@@ -63,11 +63,11 @@ public sealed class SavedFileTests
         ];
         Assert.All(saved, static bytes =>
         {
-            Assert.True(SavedText.TryDecode(bytes, out ReadOnlyMemory<byte> text, out string error), error);
+            Assert.True(TextDecoder.TryDecode(bytes, out ReadOnlyMemory<byte> text, out string error), error);
             Assert.Equal(Text, Encoding.UTF8.GetString(text.Span));
         });
-        Assert.False(SavedText.TryDecode(new byte[] { 0xff, 0xfe, (byte)'a', 0, 0, 0xd8 }, out _, out _));
-        Assert.True(SavedText.TryDecode(Array.Empty<byte>(), out _, out _));
+        Assert.False(TextDecoder.TryDecode(new byte[] { 0xff, 0xfe, (byte)'a', 0, 0, 0xd8 }, out _, out _));
+        Assert.True(TextDecoder.TryDecode(Array.Empty<byte>(), out _, out _));
     }
 
     [Theory]

@@ -10,7 +10,8 @@ namespace Consul.Fast.Daemon.Access.Rules;
 /// </summary>
 internal sealed class RulesHcl(string text)
 {
-    private readonly HclLexer _lexer = new(text);
+    // Stored rules must mean the same after an upgrade, and on the Consul servers of a mixed cluster.
+    private readonly HclLexer _lexer = new(text, crEndsComment: false);
     private HclToken _token;
     private int _depth;
 

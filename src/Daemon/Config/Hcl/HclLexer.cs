@@ -5,7 +5,10 @@ using Consul.Fast.Storage.Json;
 namespace Consul.Fast.Daemon.Config.Hcl;
 
 /// <summary>Cuts an HCL text (version 1 of the language) into tokens.</summary>
-internal sealed class HclLexer(string text)
+/// <param name="crEndsComment">
+/// Whether a CR ends a line comment as an LF does. Otherwise a comment hides the rest of a text with CR-only line endings, as in Consul.
+/// </param>
+internal sealed class HclLexer(string text, bool crEndsComment = true)
 {
     private int _position;
     private int _line = 1;
@@ -79,10 +82,9 @@ internal sealed class HclLexer(string text)
         while (_position < text.Length && Current != '\n') _position++;
     }
 
-    /// <summary>A CR also ends the comment. Otherwise a comment would hide the rest of a text with CR-only line endings.</summary>
     private void SkipLineComment()
     {
-        while (_position < text.Length && Current is not ('\n' or '\r')) _position++;
+        while (_position < text.Length && Current != '\n' && !(crEndsComment && Current == '\r')) _position++;
     }
 
     private void SkipBlockComment()

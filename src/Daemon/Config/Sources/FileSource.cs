@@ -30,12 +30,12 @@ internal static class FileSource
     }
 
     /// <summary>Parses and decodes one text.</summary>
-    /// <param name="saved">As it was saved; see <see cref="SavedText"/>.</param>
+    /// <param name="saved">As it was saved; see <see cref="TextDecoder"/>.</param>
     /// <param name="source">The name of the text in messages.</param>
     public static ConfigObject Parse(ReadOnlyMemory<byte> saved, bool json, string source)
     {
         ConfigObject? raw = null;
-        bool valid = SavedText.TryDecode(saved, out ReadOnlyMemory<byte> text, out string error)
+        bool valid = TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out string error)
             && TryRead(text.Span, json, out raw, out error);
         return valid ? SourceDecoder.Decode(raw!, source) : throw new ConfigException($"failed to parse {source}: {error}");
     }
@@ -44,7 +44,7 @@ internal static class FileSource
     public static bool TryParseRaw(ReadOnlyMemory<byte> saved, [NotNullWhen(true)] out ConfigObject? raw, out string error)
     {
         raw = null;
-        return SavedText.TryDecode(saved, out ReadOnlyMemory<byte> text, out error) && TryRead(text.Span, json: false, out raw, out error);
+        return TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out error) && TryRead(text.Span, json: false, out raw, out error);
     }
 
     /// <summary>JSON in an HCL text follows HCL where it is more generous.</summary>
