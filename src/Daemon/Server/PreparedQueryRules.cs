@@ -1,4 +1,5 @@
 using Consul.Fast.Net.Text;
+using Consul.Fast.Storage.Queries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 
@@ -18,7 +19,7 @@ internal static class PreparedQueryRules
             return $"Bad Token '{query.Token}', it looks like a query definition with a redacted token was submitted";
         if (query.Service.Service.Length == 0) return "Must provide a Service name to query";
         if (query.Service.Failover.NearestN < 0) return $"Bad NearestN '{query.Service.Failover.NearestN}', must be >= 0";
-        return ServiceMeta.CheckWanted(query.Service.NodeMeta) ?? CheckTtl(query.Dns.Ttl);
+        return ServiceMeta.CheckWanted(query.Service.NodeMeta) ?? CheckTtl(query.Dns.Ttl) ?? TemplateLimits.Check(query);
     }
 
     private static string? CheckTtl(string text)

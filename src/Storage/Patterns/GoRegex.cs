@@ -1,54 +1,67 @@
-using System.Text.RegularExpressions;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Storage.Patterns;
 
 /// <summary>
-/// A regular expression in RE2 syntax, run by an automaton in time linear in the text, whatever the pattern. Differences to
-/// RE2: word boundaries count letters of all scripts as word characters.
+/// A regular expression with the syntax and semantics of Go's <c>regexp</c> package. Thread safe.
 /// </summary>
+/// <remarks>
+/// Patterns come from untrusted callers, so this does not use .NET's engines. The backtracking engine takes exponential time. The
+/// non-backtracking engine builds automaton states without a memory bound and cannot be interrupted while it does. Here, compiling is
+/// linear in <see cref="Size"/>, and matching takes at most that many steps per character, each charged to an <see cref="IMatchBudget"/>.
+/// </remarks>
 public sealed class GoRegex
 {
-    private readonly Regex _regex;
+    /// <summary>The largest <see cref="Size"/>. It allows, for example, 3,000 alternatives of 63 characters.</summary>
+    public const int MaxSize = 200_000;
 
-    private GoRegex(Regex regex) => _regex = regex;
+    /// <summary>The deepest nesting of groups.</summary>
+    public const int MaxDepth = 200;
+
+    private static readonly PatternCache s_cache = new();
+
+    private readonly RegexProgram _program;
+
+    private GoRegex(RegexProgram program, int size) => (_program, Size) = (program, size);
+
+    /// <summary>The number of characters, class ranges and operators after counted repetitions are expanded.</summary>
+    public int Size { get; }
 
     /// <param name="error">Complete error text of a filter.</param>
     public static bool TryCompile(string pattern, out GoRegex? regex, out string error)
     {
-        if (TryParse(pattern, out regex, out error)) return true;
-        error = $"Failed to compile regular expression {GoText.Quote(pattern)}: {error}";
+        if (TryParse(pattern, out regex, out error, out bool exceedsLimit)) return true;
+        error = $"Failed to compile regular expression{(exceedsLimit ? "" : " " + GoText.Quote(pattern))}: {error}";
         return false;
     }
 
     /// <param name="error">What is wrong with the pattern.</param>
-    public static bool TryParse(string pattern, out GoRegex? regex, out string error)
+    public static bool TryParse(string pattern, out GoRegex? regex, out string error) => TryParse(pattern, out regex, out error, out _);
+
+    /// <param name="exceedsLimit">The error is about a limit that Go does not have, not about syntax.</param>
+    internal static bool TryParse(string pattern, out GoRegex? regex, out string error, out bool exceedsLimit)
     {
-        regex = null;
-        error = "";
-        var translator = new GoRegexTranslator(pattern);
-        if (!translator.TryTranslate(out string translated, out string fault))
+        (error, exceedsLimit) = ("", false);
+        regex = s_cache.Find(pattern);
+        if (regex is not null) return true;
+        var parser = new GoRegexParser(pattern);
+        if (parser.Parse() is not { } root)
         {
-            error = $"error parsing regexp: {fault}";
+            (error, exceedsLimit) = ($"error parsing regexp: {parser.Error}", parser.ExceedsLimit);
             return false;
         }
 
-        try
-        {
-            regex = new GoRegex(new Regex(translated, RegexOptions.NonBacktracking | RegexOptions.CultureInvariant));
-            return true;
-        }
-        catch (Exception e) when (e is ArgumentException or NotSupportedException)
-        {
-            // A rare combination that the engine does not take; the fault is the pattern's and goes to its author.
-            error = e.Message;
-            return false;
-        }
+        regex = new GoRegex(RegexCompiler.Compile(root, parser.Groups), parser.Size);
+        s_cache.Add(pattern, regex);
+        return true;
     }
 
-    public bool IsMatch(string text) => _regex.IsMatch(text);
+    /// <summary>Matches without a budget, for short texts.</summary>
+    public bool IsMatch(string text) => RegexMatcher.IsMatch(_program, text, budget: null);
 
-    /// <summary>What the first match has found: the whole, then each group, empty where it took no part. Null without a match.</summary>
-    public string[]? Match(string text) =>
-        _regex.Match(text) is { Success: true } match ? [.. match.Groups.Values.Select(static group => group.Value)] : null;
+    public bool IsMatch(string text, IMatchBudget budget) => RegexMatcher.IsMatch(_program, text, budget);
+
+    /// <summary>Finds the leftmost match.</summary>
+    /// <returns>The range of the match, then of each group; an empty range for a group that took no part. Null without a match.</returns>
+    public Range[]? Match(string text, IMatchBudget? budget = null) => RegexMatcher.Match(_program, text, budget);
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text;
 
 namespace Consul.Fast.Storage.Patterns;
@@ -7,8 +8,12 @@ namespace Consul.Fast.Storage.Patterns;
 /// <summary>A set of characters: <c>[a-z]</c>, <c>\d</c>, <c>[[:alpha:]]</c>, <c>\p{Lu}</c>.</summary>
 internal sealed class GoRegexClass
 {
-    private const int FirstAstral = 0x10000;
     private const int LastRune = 0x10ffff;
+
+    /// <summary>How far to look for the end of <c>[:name:]</c>. An unbounded search would make parsing quadratic.</summary>
+    private const int MaxPosixLength = 256;
+
+    private const uint AllCategories = (1u << ((int)UnicodeCategory.OtherNotAssigned + 1)) - 1;
 
     private static readonly Dictionary<string, string> s_posix = new(StringComparer.Ordinal)
     {
@@ -28,51 +33,76 @@ internal sealed class GoRegexClass
         ["xdigit"] = "09AFaf",
     };
 
+    /// <summary>The names of the general categories, in the order of <see cref="UnicodeCategory"/>.</summary>
     private static readonly string[] s_categories =
     [
-        "L", "Lu", "Ll", "Lt", "Lm", "Lo", "M", "Mn", "Mc", "Me", "N", "Nd", "Nl", "No", "P", "Pc", "Pd", "Ps", "Pe", "Pi", "Pf", "Po",
-        "S", "Sm", "Sc", "Sk", "So", "Z", "Zs", "Zl", "Zp", "C", "Cc", "Cf", "Co", "Cs",
+        "Lu", "Ll", "Lt", "Lm", "Lo", "Mn", "Mc", "Me", "Nd", "Nl", "No", "Zs", "Zl", "Zp", "Cc", "Cf", "Cs", "Co",
+        "Pc", "Pd", "Ps", "Pe", "Pi", "Pf", "Po", "Sm", "Sc", "Sk", "So",
     ];
 
+    /// <summary>Sorted and disjoint once the class is read.</summary>
     private readonly List<(int Low, int High)> _ranges = [];
-    private readonly StringBuilder _categories = new();
+
+    /// <summary>One bit for each <see cref="UnicodeCategory"/>.</summary>
+    private uint _categories;
     private bool _negated;
 
     private GoRegexClass()
     {
     }
 
-    /// <summary>What the dot stands for.</summary>
-    public static string Any(bool newline)
-    {
-        var any = new GoRegexClass { _negated = true };
-        if (!newline) any._ranges.Add(('\n', '\n'));
-        return any.Translate(ignoreCase: false);
-    }
+    public static GoRegexClass Any { get; } = new() { _negated = true };
+
+    public static GoRegexClass AnyButNewline { get; } = new() { _negated = true, _ranges = { ('\n', '\n') } };
+
+    /// <summary>The number of ranges as written.</summary>
+    public int Size { get; private set; }
 
     /// <param name="position">At <c>[</c> or the backslash of a named class; moved behind it.</param>
-    /// <returns>Null, or the fault.</returns>
-    public static string? TryRead(string pattern, ref int position, out GoRegexClass read)
+    /// <param name="maxSize">Reading stops early once <see cref="Size"/> exceeds this; the caller then rejects the pattern.</param>
+    /// <returns>Null, or the syntax error.</returns>
+    public static string? TryRead(string pattern, ref int position, int maxSize, out GoRegexClass read)
     {
         read = new GoRegexClass();
-        return pattern[position] == '\\' ? read.ReadNamed(pattern, ref position) : read.ReadBracket(pattern, ref position);
+        string? error = pattern[position] == '\\'
+            ? read.ReadNamed(pattern, ref position) : read.ReadBracket(pattern, ref position, maxSize);
+        read.Size = read._ranges.Count;
+        if (error is null && read.Size <= maxSize) read.MergeRanges();
+        return error;
     }
 
-    public string Translate(bool ignoreCase)
+    public bool Contains(int rune, bool ignoreCase) =>
+        _negated != (Lists(rune) || (ignoreCase && (Lists(CaseFolding.Fold(rune)) || Lists(CaseFolding.ToUpper(rune)))));
+
+    private bool Lists(int rune)
     {
-        var set = new StringBuilder();
-        foreach ((int low, int high) in _ranges.Where(r => r.Low < FirstAstral)) AppendRange(set, low, Math.Min(high, 0xffff));
-        set.Append(_categories);
-        // Halves of surrogate pairs are not characters of their own, so a negated set must not match them.
-        string basic = _negated ? $"[^{set}\\uD800-\\uDFFF]" : set.Length > 0 ? $"[{set}]" : "";
-        List<string> parts = [.. Astral().SelectMany(r => Pairs(r.Low, r.High))];
-        if (basic.Length > 0) parts.Insert(0, basic);
-        // An empty set matches nothing.
-        string alternatives = parts.Count == 0 ? "[^\\s\\S]" : string.Join('|', parts);
-        return $"(?{(ignoreCase ? "i" : "")}:{alternatives})";
+        ReadOnlySpan<(int Low, int High)> ranges = CollectionsMarshal.AsSpan(_ranges);
+        for (int low = 0, high = ranges.Length - 1; low <= high;)
+        {
+            int middle = (low + high) >> 1;
+            if (rune < ranges[middle].Low) high = middle - 1;
+            else if (rune > ranges[middle].High) low = middle + 1;
+            else return true;
+        }
+
+        return _categories != 0 && (_categories & (1u << (int)CharUnicodeInfo.GetUnicodeCategory(rune))) != 0;
     }
 
-    private string? ReadBracket(string pattern, ref int position)
+    private void MergeRanges()
+    {
+        _ranges.Sort();
+        int count = 0;
+        for (int i = 0; i < _ranges.Count; i++)
+        {
+            (int low, int high) = _ranges[i];
+            if (count == 0 || low > _ranges[count - 1].High) _ranges[count++] = (low, high);
+            else if (high > _ranges[count - 1].High) _ranges[count - 1] = (_ranges[count - 1].Low, high);
+        }
+
+        _ranges.RemoveRange(count, _ranges.Count - count);
+    }
+
+    private string? ReadBracket(string pattern, ref int position, int maxSize)
     {
         int start = position++;
         if (At(pattern, position) == '^')
@@ -84,7 +114,8 @@ internal sealed class GoRegexClass
         for (bool first = true; first || At(pattern, position) != ']'; first = false)
         {
             if (position >= pattern.Length) return Missing(pattern, start);
-            ReadOnlySpan<char> rest = pattern.AsSpan(position);
+            if (_ranges.Count > maxSize) return null;
+            ReadOnlySpan<char> rest = pattern.AsSpan(position, Math.Min(pattern.Length - position, MaxPosixLength));
             if (rest.Length > 2 && rest.StartsWith("[:") && rest[2..].IndexOf(":]") is >= 0 and int length)
             {
                 string name = rest[..(length + 4)].ToString();
@@ -183,9 +214,14 @@ internal sealed class GoRegexClass
             return true;
         }
 
-        if (!s_categories.Contains(name)) return false;
-        _categories.Append(complement ? "\\P{" : "\\p{").Append(name).Append('}');
-        return true;
+        uint categories = 0;
+        for (int i = 0; i < s_categories.Length && name.Length > 0; i++)
+        {
+            if (s_categories[i].StartsWith(name, StringComparison.Ordinal)) categories |= 1u << i;
+        }
+
+        _categories |= complement ? AllCategories & ~categories : categories;
+        return categories != 0;
     }
 
     private bool AddPosix(string name)
@@ -213,52 +249,6 @@ internal sealed class GoRegexClass
 
         if (negated) _ranges.Add((next, LastRune));
     }
-
-    /// <summary>The members beyond the basic plane.</summary>
-    private List<(int Low, int High)> Astral()
-    {
-        List<(int Low, int High)> members = [];
-        int next = FirstAstral;
-        IEnumerable<(int, int)> astral = _ranges.Where(r => r.High >= FirstAstral).Select(r => (Math.Max(r.Low, FirstAstral), r.High));
-        foreach ((int low, int high) in astral.Order())
-        {
-            if (!_negated) members.Add((low, high));
-            else if (low > next) members.Add((next, low - 1));
-            next = Math.Max(next, high + 1);
-        }
-
-        if (_negated && next <= LastRune) members.Add((next, LastRune));
-        return members;
-    }
-
-    /// <summary>Surrogate pairs for a range: a partial first row, whole rows, a partial last row.</summary>
-    private static IEnumerable<string> Pairs(int low, int high)
-    {
-        while (low <= high)
-        {
-            (int top, int bottom) = (Lead(low), Trail(low));
-            if (top == Lead(high) || bottom != 0xdc00)
-            {
-                int end = top == Lead(high) ? Trail(high) : 0xdfff;
-                yield return $"{Unit(top)}[{Unit(bottom)}-{Unit(end)}]";
-                low += end - bottom + 1;
-            }
-            else
-            {
-                int lastWhole = Trail(high) == 0xdfff ? Lead(high) : Lead(high) - 1;
-                yield return $"[{Unit(top)}-{Unit(lastWhole)}][\\uDC00-\\uDFFF]";
-                low += (lastWhole - top + 1) << 10;
-            }
-        }
-    }
-
-    private static int Lead(int rune) => 0xd800 + ((rune - FirstAstral) >> 10);
-
-    private static int Trail(int rune) => 0xdc00 + ((rune - FirstAstral) & 0x3ff);
-
-    private static void AppendRange(StringBuilder set, int low, int high) => set.Append(Unit(low)).Append('-').Append(Unit(high));
-
-    private static string Unit(int unit) => string.Create(CultureInfo.InvariantCulture, $"\\u{unit:X4}");
 
     private static char At(string pattern, int position) => position < pattern.Length ? pattern[position] : '\0';
 

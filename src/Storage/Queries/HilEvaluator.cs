@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.Queries;
 /// Fills texts in. Every part is computed, needed or not, so that a text which cannot be filled in once never can. Values become
 /// what an operation asks for where there is a way.
 /// </summary>
-internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables, Func<long, string> match)
+internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables, Func<long, string> match, TemplateBudget budget)
 {
     /// <exception cref="HilException">A name is unknown, or a value is not what it has to be.</exception>
     public string Fill(HilNode text) => (string)ConvertTo(typeof(string), Evaluate(text));
@@ -25,7 +25,7 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
     };
 
     private string Variable(HilVariable variable) => variables.TryGetValue(variable.Name, out string? value)
-        ? value
+        ? budget.Insert(value)
         : throw new HilException($"{variable.At}: unknown variable accessed: {variable.Name}");
 
     private string Index(HilIndex index)
@@ -48,7 +48,7 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         if (call.Arguments.Count != 1) throw new HilException($"{call.At}: match: expected 1 arguments, got {call.Arguments.Count}");
         object argument = Evaluate(call.Arguments[0]);
         if (argument is bool) throw Fault(call, "match: argument 1 should be type int, got type bool");
-        return match((long)ConvertTo(typeof(long), argument));
+        return budget.Insert(match((long)ConvertTo(typeof(long), argument)));
     }
 
     /// <summary>Both ends get the same type: that of the second if the first is a text.</summary>

@@ -59,13 +59,12 @@ internal sealed class HilParser
             }
             else if (c == '\\' && backslashes)
             {
-                HilPlace at = token.At with { Column = token.At.Column + token.Text[..i].EnumerateRunes().Count() };
                 c = next switch
                 {
                     '\\' or '"' => next.Value,
                     'n' => '\n',
-                    null => throw Fault(at, "unfinished backslash escape sequence"),
-                    _ => throw Fault(at, "invalid backslash escape sequence"),
+                    null => throw Fault(Locate(token, i), "unfinished backslash escape sequence"),
+                    _ => throw Fault(Locate(token, i), "invalid backslash escape sequence"),
                 };
                 i++;
             }
@@ -75,6 +74,9 @@ internal sealed class HilParser
 
         return text.ToString();
     }
+
+    private static HilPlace Locate(HilToken token, int offset) =>
+        token.At with { Column = token.At.Column + token.Text[..offset].EnumerateRunes().Count() };
 
     /// <summary>An expression and the bracket behind it.</summary>
     private HilNode Closed(string bracket)
@@ -195,4 +197,8 @@ internal sealed class HilParser
 }
 
 /// <summary>A text that cannot be filled in.</summary>
-internal sealed class HilException(string message) : Exception(message);
+internal sealed class HilException(string message) : Exception(message)
+{
+    /// <summary>The template may be valid, but exceeds one of the <see cref="TemplateLimits"/>.</summary>
+    public bool ExceedsLimit { get; init; }
+}

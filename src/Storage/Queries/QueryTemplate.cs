@@ -6,17 +6,22 @@ namespace Consul.Fast.Storage.Queries;
 /// <summary>Makes the query for a name from a prepared query that is a template.</summary>
 internal static class QueryTemplate
 {
-    /// <summary>What keeps a query from being a template, or null. Its own name, the shortest it is asked by, must fill it in.</summary>
-    public static string? Check(PreparedQuery query)
+    /// <summary>Validates a template for the state machine, which does not enforce the <see cref="TemplateLimits"/>.</summary>
+    /// <returns>The error, or null.</returns>
+    public static string? Check(PreparedQuery query) => TryFillOwnName(query) is { ExceedsLimit: false } error ? error.Message : null;
+
+    /// <summary>Expands a template for its own name, the shortest name that it matches.</summary>
+    /// <returns>The error, or null.</returns>
+    public static HilException? TryFillOwnName(PreparedQuery query)
     {
         try
         {
             Fill(query, query.Name, segment: "");
             return null;
         }
-        catch (HilException fault)
+        catch (HilException ex)
         {
-            return fault.Message;
+            return ex;
         }
     }
 
@@ -29,10 +34,8 @@ internal static class QueryTemplate
             throw new HilException($"Bad Template.Type '{query.Template.Type}'");
         var parsed = new Dictionary<string, HilNode>();
         Each(query.Service, (path, text) => Parse(parsed, path, text));
-        GoRegex? regex = null;
-        if (query.Template.Regexp.Length > 0 && !GoRegex.TryParse(query.Template.Regexp, out regex, out string fault))
-            throw new HilException($"Bad Regexp: {fault}");
-        string[] matches = regex?.Match(name) ?? [];
+        var budget = new TemplateBudget();
+        Range[] matches = query.Template.Regexp.Length == 0 ? [] : Compile(query.Template.Regexp).Match(name, budget) ?? [];
         var variables = new Dictionary<string, string>
         {
             ["name.full"] = name,
@@ -40,11 +43,14 @@ internal static class QueryTemplate
             ["name.suffix"] = name.StartsWith(query.Name, StringComparison.Ordinal) ? name[query.Name.Length..] : name,
             ["agent.segment"] = segment,
         };
-        var evaluator = new HilEvaluator(variables, place => place >= 0 && place < matches.Length ? matches[place] : "");
+        var evaluator = new HilEvaluator(variables, place => place >= 0 && place < matches.Length ? name[matches[place]] : "", budget);
         ServiceQuery filled = Each(query.Service, (path, text) => Fill(evaluator, parsed[path], path, text));
         if (query.Template.RemoveEmptyTags) filled = filled with { Tags = [.. (filled.Tags ?? []).Where(static tag => tag.Length > 0)] };
         return query with { Service = filled };
     }
+
+    private static GoRegex Compile(string pattern) => GoRegex.TryParse(pattern, out GoRegex? regex, out string error, out bool exceedsLimit)
+        ? regex! : throw new HilException($"Bad Regexp: {error}") { ExceedsLimit = exceedsLimit };
 
     private static string Fill(HilEvaluator evaluator, HilNode parsed, string path, string text)
     {
@@ -52,7 +58,7 @@ internal static class QueryTemplate
         {
             return evaluator.Fill(parsed);
         }
-        catch (HilException fault)
+        catch (HilException fault) when (!fault.ExceedsLimit)
         {
             throw new HilException($"Bad evaluation for '{text}' in Service{path}: {fault.Message}");
         }

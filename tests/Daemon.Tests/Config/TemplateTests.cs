@@ -38,6 +38,15 @@ public sealed class TemplateTests
     public void Template_gives(string template, string expected) => Assert.Equal(expected, new AddressTemplate(Host).Evaluate(template));
 
     [Theory]
+    [InlineData("{{ range $ }}", "", "{{ end }}", "template takes too many steps")]
+    [InlineData("{{ $x := join \"name\" $x $ }}", "{{ $x }}", "", "template expansion is too large")]
+    public void Expansion_is_bounded(string open, string middle, string close, string expected)
+    {
+        string template = "{{ $x := \"a\" }}" + string.Concat(Enumerable.Repeat(open, 30)) + middle + string.Concat(Enumerable.Repeat(close, 30));
+        Assert.StartsWith(expected, Assert.Throws<TemplateException>(() => new AddressTemplate(Host).Evaluate(template)).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("broadcast", "10.1.2.255")]
     [InlineData("first_usable", "10.1.2.1")]
     [InlineData("last_usable", "10.1.2.254")]

@@ -191,7 +191,7 @@ public class GoRegexTests
     public void Groups_are_found_by_number(string pattern, string text, string expected)
     {
         Assert.True(GoRegex.TryParse(pattern, out GoRegex? regex, out string error), error);
-        Assert.Equal(expected, string.Join('|', regex!.Match(text)!));
+        Assert.Equal(expected, string.Join('|', regex!.Match(text)!.Select(group => text[group])));
         Assert.Null(regex.Match(""));
     }
 }

@@ -9,6 +9,12 @@ namespace Consul.Fast.Daemon.Config.Templates;
 /// </summary>
 internal sealed class AddressTemplate(INetworkInterfaces interfaces)
 {
+    /// <summary>The longest result or intermediate string, in characters.</summary>
+    public const int MaxLength = 64 * 1024;
+
+    /// <summary>Commands and loop iterations. Nested loops multiply them.</summary>
+    public const int MaxSteps = 100_000;
+
     /// <exception cref="TemplateException">The text is no template or does not fit the interfaces.</exception>
     public string Evaluate(string text)
     {
@@ -33,6 +39,7 @@ internal sealed class AddressTemplate(INetworkInterfaces interfaces)
     {
         private readonly StringBuilder _result = new();
         private readonly Dictionary<string, object> _variables = new(StringComparer.Ordinal) { ["$"] = all };
+        private int _steps;
 
         public string Result => _result.ToString();
 
@@ -49,6 +56,8 @@ internal sealed class AddressTemplate(INetworkInterfaces interfaces)
                         break;
                     case BranchNode branch: PrintBranch(branch, dot); break;
                 }
+
+                CheckLength(_result.Length);
             }
         }
 
@@ -71,6 +80,7 @@ internal sealed class AddressTemplate(INetworkInterfaces interfaces)
             IReadOnlyList<string> variables = branch.Pipeline.Variables;
             for (int i = 0; i < list.Count; i++)
             {
+                CountStep();
                 if (variables.Count > 1) _variables[variables[0]] = (long)i;
                 if (variables.Count > 0) _variables[variables[^1]] = list[i];
                 Print(branch.Body, list[i]);
@@ -80,7 +90,13 @@ internal sealed class AddressTemplate(INetworkInterfaces interfaces)
         private object Evaluate(Pipeline pipeline, object dot)
         {
             object? value = null;
-            foreach (IReadOnlyList<Operand> command in pipeline.Commands) value = EvaluateCommand(command, dot, value);
+            foreach (IReadOnlyList<Operand> command in pipeline.Commands)
+            {
+                CountStep();
+                value = EvaluateCommand(command, dot, value);
+                if (value is string text) CheckLength(text.Length);
+            }
+
             foreach (string variable in pipeline.Variables) _variables[variable] = value!;
             return value!;
         }
@@ -97,6 +113,16 @@ internal sealed class AddressTemplate(INetworkInterfaces interfaces)
             foreach (Operand operand in command.Skip(1)) arguments.Add(EvaluateOperand(operand, dot));
             if (piped is not null) arguments.Add(piped);
             return TemplateFunctions.Call(command[0].Token.Text, arguments, all);
+        }
+
+        private void CountStep()
+        {
+            if (++_steps > MaxSteps) throw new TemplateException($"template takes too many steps: the limit is {MaxSteps}");
+        }
+
+        private static void CheckLength(int length)
+        {
+            if (length > MaxLength) throw new TemplateException($"template expansion is too large: the limit is {MaxLength} characters");
         }
 
         private object EvaluateOperand(Operand operand, object dot) => operand.Token.Kind switch

@@ -1,14 +1,12 @@
 using System.Globalization;
 using System.Net;
-using System.Text.RegularExpressions;
+using Consul.Fast.Storage.Patterns;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 
 /// <summary>Filters and orders of address lists.</summary>
 internal static class InterfaceQueries
 {
-    private static readonly TimeSpan MatchTimeout = TimeSpan.FromSeconds(1);
-
     public static IReadOnlyList<InterfaceAddress> Default(IReadOnlyList<InterfaceAddress> all) =>
         [.. all.Where(static address => address.IsDefault)];
 
@@ -112,15 +110,8 @@ internal static class InterfaceQueries
 
     private static Func<InterfaceAddress, bool> ByPattern(string pattern, Func<InterfaceAddress, string> text)
     {
-        try
-        {
-            var expression = new Regex(pattern, RegexOptions.CultureInvariant, MatchTimeout);
-            return address => expression.IsMatch(text(address));
-        }
-        catch (ArgumentException)
-        {
-            throw new TemplateException($"unable to compile regexp {pattern}");
-        }
+        if (!GoRegex.TryParse(pattern, out GoRegex? regex, out _)) throw new TemplateException($"unable to compile regexp {pattern}");
+        return address => regex!.IsMatch(text(address));
     }
 
     private static Func<InterfaceAddress, bool> ByNetwork(string value)

@@ -42,8 +42,9 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         request.Token = token();
         request.AllowStale = config.AllowStale;
         request.Cancellation = inquiry.Cancellation;
-        // The next question finds the answer stored; one that came meanwhile would make it again.
-        request.StaysOnThread = true;
+        // Reading on the listener thread caches the answer before the next query can compute it again. Results of prepared queries are
+        // never cached, and their templates can be expensive.
+        request.StaysOnThread = request is not PreparedQueryExecuteRequest;
     }
 
     private ValueTask<RpcResult<T>> AskLeaderAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request)
