@@ -106,6 +106,9 @@ internal sealed class Authorizer
         ? _keys?.GrantsAll(AccessLevel.Read) ?? _isOpen
         : _tables[(int)resource]?.GrantsAll(AccessLevel.Read) ?? _isOpen;
 
+    /// <summary>Whether some node, service or session may be writable. False means that none is.</summary>
+    public bool MayWriteAny(AccessResource resource) => _isOpen || _tables[(int)resource]?.GrantsAny(AccessLevel.Write) == true;
+
     private bool May(AccessResource resource, ReadOnlySpan<char> name, AccessLevel wanted)
     {
         if (Grants(resource, name, wanted)) return true;
