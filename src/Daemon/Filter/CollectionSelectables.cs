@@ -13,12 +13,19 @@ internal sealed class StringListSelectable : ScalarSelectable<IReadOnlyList<stri
         string value = match.Value;
         return match.Operator switch
         {
-            FilterOperator.In => list => list is not null && list.Contains(value),
-            FilterOperator.NotIn => list => list is null || !list.Contains(value),
+            FilterOperator.In => list => Contains(list, value, match.Budget),
+            FilterOperator.NotIn => list => !Contains(list, value, match.Budget),
             FilterOperator.IsEmpty => list => list is not { Count: > 0 },
             FilterOperator.IsNotEmpty => list => list is { Count: > 0 },
             _ => WrongOperator(match, out error),
         };
+    }
+
+    private static bool Contains(IReadOnlyList<string>? list, string value, FilterBudget budget)
+    {
+        if (list is null) return false;
+        budget.Charge(list.Count);
+        return list.Contains(value);
     }
 }
 
@@ -38,13 +45,14 @@ internal sealed class ListSelectable<T>(Selectable<T> item) : Selectable<IReadOn
             };
         }
 
-        return item.Bind(match, depth, out error) is { } test ? list => Any(list, test) : null;
+        return item.Bind(match, depth, out error) is { } test ? list => Any(list, test, match.Budget) : null;
     }
 
-    private static bool Any(IReadOnlyList<T>? list, Predicate<T> test)
+    private static bool Any(IReadOnlyList<T>? list, Predicate<T> test, FilterBudget budget)
     {
         for (int i = 0; i < (list?.Count ?? 0); i++)
         {
+            budget.Charge(1);
             if (test(list![i])) return true;
         }
 

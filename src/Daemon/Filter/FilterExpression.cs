@@ -1,8 +1,17 @@
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>A filter expression: parsed once, then tied to a kind of record.</summary>
+/// <summary>A filter expression: parsed once, then bound to a kind of record.</summary>
+/// <remarks>
+/// A bound predicate belongs to one request and throws <see cref="FilterTimeoutException"/> when it exceeds its
+/// <see cref="FilterBudget"/>. Evaluate it through <see cref="FilterRunner"/>.
+/// </remarks>
 internal sealed class FilterExpression
 {
+    /// <summary>In characters.</summary>
+    public const int MaxLength = 256 * 1024;
+
+    public const int MaxTerms = 4096;
+
     private const string ErrorPrefix = "Failed to create boolean expression evaluator: ";
 
     private readonly FilterNode _root;
@@ -21,7 +30,10 @@ internal sealed class FilterExpression
         return false;
     }
 
-    /// <summary>The same for expressions that are no filters of lists; the text of a fault stands alone.</summary>
+    /// <summary>
+    /// The same for the selectors of binding rules and <c>auto_config</c>, with errors that have no prefix. Operators write these, and
+    /// stored ones must keep working, so their length and terms are not limited.
+    /// </summary>
     public static bool TryCompileSelector<T>(string text, Selectable<T> selectors, out Predicate<T>? test, out string error)
     {
         test = null;
@@ -38,47 +50,70 @@ internal sealed class FilterExpression
         expression = null;
         error = "";
         if (text.Length == 0) return true;
-        if (!FilterParser.TryParse(text, out FilterNode? root, out error))
+        if (text.Length > MaxLength)
         {
-            error = ErrorPrefix + error;
-            return false;
+            error = $"Filter is too long: the limit is {MaxLength} characters";
+        }
+        else if (FilterParser.TryParse(text, out FilterNode? root, out error))
+        {
+            if (CountTerms(root!) > MaxTerms) error = $"Filter has too many terms: the limit is {MaxTerms}";
+            else expression = new FilterExpression(root!);
         }
 
-        expression = new FilterExpression(root!);
-        return true;
+        if (expression is null) error = ErrorPrefix + error;
+        return expression is not null;
     }
 
     /// <param name="error">The bare text, which lists of the agent's own data report as it is.</param>
     public bool TryBind<T>(Selectable<T> selectors, out Predicate<T>? test, out string error)
     {
-        test = Bind(_root, selectors, out error);
+        var budget = new FilterBudget();
+        test = Bind(_root, selectors, budget, out error) is { } bound ? record => budget.Evaluate(bound, record) : null;
         return test is not null;
     }
 
-    private static Predicate<T>? Bind<T>(FilterNode node, Selectable<T> selectors, out string error)
+    private static int CountTerms(FilterNode node) => node switch
+    {
+        FilterNot not => CountTerms(not.Operand),
+        FilterAnd and => and.Operands.Sum(CountTerms),
+        FilterOr or => or.Operands.Sum(CountTerms),
+        _ => 1,
+    };
+
+    private static Predicate<T>? Bind<T>(FilterNode node, Selectable<T> selectors, FilterBudget budget, out string error)
     {
         switch (node)
         {
             case FilterMatch match:
-                return selectors.Bind(match, 0, out error);
+                return selectors.Bind(match with { Budget = budget }, 0, out error);
             case FilterNot not:
-                return Bind(not.Operand, selectors, out error) is { } operand ? record => !operand(record) : null;
+                return Bind(not.Operand, selectors, budget, out error) is { } operand ? record => !operand(record) : null;
             case FilterAnd and:
-                return BindAll(and.Operands, selectors, out error) is { } all
-                    ? record => Array.TrueForAll(all, test => test(record)) : null;
+                return BindAll(and.Operands, selectors, budget, out error) is { } all ? record => !AnyGives(false, all, record) : null;
             default:
-                return BindAll(((FilterOr)node).Operands, selectors, out error) is { } any
-                    ? record => Array.Exists(any, test => test(record)) : null;
+                return BindAll(((FilterOr)node).Operands, selectors, budget, out error) is { } any
+                    ? record => AnyGives(true, any, record) : null;
         }
     }
 
-    private static Predicate<T>[]? BindAll<T>(IReadOnlyList<FilterNode> nodes, Selectable<T> selectors, out string error)
+    private static bool AnyGives<T>(bool result, Predicate<T>[] tests, T record)
+    {
+        foreach (Predicate<T> test in tests)
+        {
+            if (test(record) == result) return true;
+        }
+
+        return false;
+    }
+
+    private static Predicate<T>[]? BindAll<T>(
+        IReadOnlyList<FilterNode> nodes, Selectable<T> selectors, FilterBudget budget, out string error)
     {
         error = "";
         var tests = new Predicate<T>[nodes.Count];
         for (int i = 0; i < tests.Length; i++)
         {
-            if (Bind(nodes[i], selectors, out error) is not { } test) return null;
+            if (Bind(nodes[i], selectors, budget, out error) is not { } test) return null;
             tests[i] = test;
         }
 

@@ -7,15 +7,17 @@ namespace Consul.Fast.Daemon.Filter;
 internal sealed class FilterFaults(string text)
 {
     private readonly List<string> _faults = [];
-    private readonly SortedSet<string> _expected = new(StringComparer.Ordinal);
+
+    /// <summary>Replaced at almost every position, so it is formatted and sorted only for an error.</summary>
+    private readonly List<(string What, bool IsLiteral)> _expected = [];
     private int _farthest;
     private bool _endExpected;
 
     public bool Any => _faults.Count > 0;
 
-    public void Expect(int position, string what)
+    public void Expect(int position, string what, bool isLiteral = false)
     {
-        if (MoveTo(position)) _expected.Add(what);
+        if (MoveTo(position)) _expected.Add((what, isLiteral));
     }
 
     public void ExpectEnd(int position)
@@ -33,13 +35,16 @@ internal sealed class FilterFaults(string text)
     public override string ToString()
     {
         if (Any) return string.Join('\n', _faults);
-        List<string> expected = [.. _expected];
+        List<string> expected = [.. _expected.Select(Describe).Distinct().Order(StringComparer.Ordinal)];
         if (_endExpected) expected.Add("EOF");
         string list = expected.Count < 2
             ? string.Concat(expected)
             : $"{string.Join(", ", expected.Take(expected.Count - 1))} or {expected[^1]}";
         return $"{Place(_farthest)}: no match found, expected: {list}";
     }
+
+    private static string Describe((string What, bool IsLiteral) expected) =>
+        !expected.IsLiteral ? expected.What : expected.What == "\"" ? "\"\\\"\"" : $"\"{expected.What}\"";
 
     private bool MoveTo(int position)
     {

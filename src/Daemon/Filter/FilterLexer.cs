@@ -20,7 +20,7 @@ internal sealed class FilterLexer(string text)
             return true;
         }
 
-        Faults.Expect(Position, literal switch { "\"" => "\"\\\"\"", _ => $"\"{literal}\"" });
+        Faults.Expect(Position, literal, isLiteral: true);
         return false;
     }
 

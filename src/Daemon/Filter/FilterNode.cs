@@ -14,6 +14,9 @@ internal sealed record FilterNot(FilterNode Operand) : FilterNode;
 /// <param name="Value">Raw text to compare with; empty for operators that take none.</param>
 internal sealed record FilterMatch(IReadOnlyList<string> Selector, FilterOperator Operator, string Value) : FilterNode
 {
+    /// <summary>Shared by all terms of the filter. Set when the filter is bound.</summary>
+    public FilterBudget Budget { get; init; } = null!;
+
     public string SelectorText => string.Join('.', Selector);
 }
 

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Filter;
 internal sealed class FilterParser
 {
     /// <summary>Bound on nested parentheses and negations; no written expression comes near.</summary>
-    private const int MaxDepth = 200;
+    public const int MaxDepth = 200;
 
     private readonly FilterLexer _lexer;
 

@@ -40,21 +40,45 @@ internal sealed class StringSelectable : ScalarSelectable<string>
 {
     public static readonly StringSelectable Instance = new();
 
+    /// <summary>Start positions that a substring search tries between two charges to the budget.</summary>
+    private const int SearchWindow = 1024;
+
     protected override Predicate<string>? BindValue(FilterMatch match, out string error)
     {
         error = "";
         string value = match.Value;
+        FilterBudget budget = match.Budget;
         switch (match.Operator)
         {
             case FilterOperator.Equal: return text => text == value;
             case FilterOperator.NotEqual: return text => text != value;
-            case FilterOperator.In: return text => text.Contains(value, StringComparison.Ordinal);
-            case FilterOperator.NotIn: return text => !text.Contains(value, StringComparison.Ordinal);
+            case FilterOperator.In: return text => Contains(text, value, budget);
+            case FilterOperator.NotIn: return text => !Contains(text, value, budget);
             case FilterOperator.IsEmpty or FilterOperator.IsNotEmpty: return WrongOperator(match, out error);
         }
 
         if (!GoRegex.TryCompile(value, out GoRegex? regex, out error)) return null;
-        return match.Operator == FilterOperator.Matches ? regex!.IsMatch : text => !regex!.IsMatch(text);
+        if (!budget.TryAddPattern(regex!))
+        {
+            error = $"Regular expressions are too large together: the limit is {GoRegex.MaxSize} characters, counting repetitions";
+            return null;
+        }
+
+        bool expected = match.Operator == FilterOperator.Matches;
+        return text => regex!.IsMatch(text, budget) == expected;
+    }
+
+    /// <summary>Searches in windows, because a search can take the product of both lengths and must remain interruptible.</summary>
+    private static bool Contains(ReadOnlySpan<char> text, string value, FilterBudget budget)
+    {
+        for (; text.Length > SearchWindow + value.Length; text = text[SearchWindow..])
+        {
+            if (text[..(SearchWindow + value.Length)].Contains(value, StringComparison.Ordinal)) return true;
+            budget.Charge(SearchWindow + value.Length);
+        }
+
+        budget.Charge(text.Length);
+        return text.Contains(value, StringComparison.Ordinal);
     }
 }
 

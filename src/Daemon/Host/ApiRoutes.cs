@@ -52,6 +52,7 @@ internal static class ApiRoutes
         new AgentEndpoint(agent, tokens, control, config, context.Metrics, context.Logging, rights, context.Time).Map(routes);
         RefusedEndpoint.Map(routes);
         new AgentTopEndpoint(routes.Watch, rights).Map(routes);
+        BodyGate.AddTo(routes, callers);
         foreach (Route route in routes.Routes)
             if (route.IsApi) route.Timings = new RouteTimings(context.Metrics, route.Pattern, context.Config.Node.Name);
         return routes;

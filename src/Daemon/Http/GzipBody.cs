@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -8,21 +9,49 @@ internal static class GzipBody
     /// <summary>Room for the largest value of a key in JSON; a larger body is not worth its copy.</summary>
     public const int SharedMax = 1024 * 1024;
 
+    /// <summary>A large body lets other queued work run after each slice of this size.</summary>
+    private const int SliceBytes = 256 * 1024;
+
     private static readonly WeakReference<Compressed?> s_last = new(null);
 
-    public static void Write(ReadOnlySpan<byte> body, PooledBuffer output)
-    {
-        using var stream = new BufferStream(output);
-        using var gzip = new GZipStream(stream, CompressionLevel.Fastest);
-        gzip.Write(body);
-    }
-
+    /// <summary>Compresses on the calling thread.</summary>
     public static byte[] Of(ReadOnlySpan<byte> body)
     {
         var buffer = new PooledBuffer();
         try
         {
-            Write(body, buffer);
+            using (GZipStream gzip = Open(buffer)) gzip.Write(body);
+            return buffer.WrittenSpan.ToArray();
+        }
+        finally
+        {
+            buffer.Clear();
+        }
+    }
+
+    /// <summary>Compresses a small body synchronously, and a large one on <see cref="HeavyWorkQueue.Payloads"/>.</summary>
+    public static async ValueTask CompressAsync(ReadOnlyMemory<byte> body, PooledBuffer output)
+    {
+        bool isExpensive = PayloadWork.IsExpensiveToCompress(body.Length);
+        // A waiting request holds no compressor, which takes hundreds of kilobytes.
+        if (isExpensive) await HeavyWorkQueue.Payloads.EnterAsync();
+        using GZipStream gzip = Open(output);
+        for (; isExpensive && body.Length > SliceBytes; body = body[SliceBytes..])
+        {
+            gzip.Write(body.Span[..SliceBytes]);
+            await HeavyWorkQueue.Payloads.YieldAsync();
+        }
+
+        gzip.Write(body.Span);
+    }
+
+    /// <inheritdoc cref="CompressAsync(ReadOnlyMemory{byte}, PooledBuffer)"/>
+    public static async ValueTask<byte[]> CompressAsync(ReadOnlyMemory<byte> body)
+    {
+        var buffer = new PooledBuffer();
+        try
+        {
+            await CompressAsync(body, buffer);
             return buffer.WrittenSpan.ToArray();
         }
         finally
@@ -41,12 +70,29 @@ internal static class GzipBody
     }
 
     /// <summary>For blocking queries: those that one change wakes come in a row with the same body, which is compressed once.</summary>
-    public static byte[] Shared(ReadOnlySpan<byte> body)
+    public static Task<byte[]> CompressSharedAsync(ReadOnlySpan<byte> body)
     {
-        if (!s_last.TryGetTarget(out Compressed? last) || !body.SequenceEqual(last.Body))
-            s_last.SetTarget(last = new Compressed(body.ToArray(), Of(body)));
-        return last.Gzip;
+        if (s_last.TryGetTarget(out Compressed? last) && !last.Gzip.WaitAsync().IsFaulted && body.SequenceEqual(last.Body))
+            return last.Gzip.WaitAsync();
+        var next = new Compressed(body.ToArray(), new SharedBytes());
+        s_last.SetTarget(next);
+        _ = FillAsync(next);
+        return next.Gzip.WaitAsync();
     }
 
-    private sealed record Compressed(byte[] Body, byte[] Gzip);
+    private static async Task FillAsync(Compressed shared)
+    {
+        try
+        {
+            shared.Gzip.Complete(await CompressAsync(shared.Body));
+        }
+        catch (Exception ex)
+        {
+            shared.Gzip.Fail(ex);
+        }
+    }
+
+    private static GZipStream Open(PooledBuffer output) => new(new BufferStream(output), CompressionLevel.Fastest);
+
+    private sealed record Compressed(byte[] Body, SharedBytes Gzip);
 }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Net.Text;
+using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
@@ -42,7 +43,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         long start = context.Woken?.Start ?? Stopwatch.GetTimestamp();
         try
         {
-            ValueTask handled = Handle(context);
+            ValueTask handled = PayloadWork.IsLongTarget(context.RawTarget) ? HandleLongTargetAsync(context) : Handle(context);
             if (!handled.IsCompletedSuccessfully) return FinishAsync(context, handled, start);
             handled.GetAwaiter().GetResult();
             if (FellAsleep(context, start)) return Task.CompletedTask;
@@ -77,6 +78,10 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             {
                 await exchange.RefuseBodyAsync(refusal.Message);
             }
+            catch (BodyDeniedException denial)
+            {
+                exchange.Error(denial.Message);
+            }
 
             if (FellAsleep(exchange, start)) return;
             await exchange.CompleteAsync();
@@ -96,6 +101,15 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     {
         exchange.Sleeping?.Start = start;
         return exchange.Sleeping is not null;
+    }
+
+    /// <summary>A long target is expensive to decode, and may hold a filter that is expensive to compile.</summary>
+    private async ValueTask HandleLongTargetAsync(HttpExchange exchange)
+    {
+        await HeavyWorkQueue.Payloads.EnterAsync();
+        if (QueryParameters.HasTooMany(exchange.RawTarget))
+            exchange.BadRequest($"Too many query parameters: the limit is {QueryParameters.MaxCount}");
+        else await Handle(exchange);
     }
 
     private ValueTask Handle(HttpExchange exchange)

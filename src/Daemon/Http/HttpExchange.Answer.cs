@@ -5,7 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Http.Direct;
-using Consul.Fast.Daemon.Json;
+using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -26,8 +26,8 @@ internal sealed partial class HttpExchange
     /// <summary>Larger bodies are handed over in pieces of this size, at the client's pace.</summary>
     private const int PieceBytes = 64 * 1024;
 
-    [ThreadStatic]
-    private static Utf8JsonWriter? _compactWriter;
+    /// <summary>A client that reads quickly never makes a write wait, so the sender yields its thread after this many pieces.</summary>
+    private const int PiecesPerTurn = 16;
 
     /// <summary>A shared body up to this size goes into the connection's buffer at once; larger ones at the client's pace.</summary>
     private const int SharedAtOnceBytes = 256 * 1024;
@@ -40,6 +40,9 @@ internal sealed partial class HttpExchange
     // A body that other exchanges send as well; empty when the answer is in the exchange's own buffer.
     private ReadOnlyMemory<byte> _shared;
     private bool _isSharedGzip;
+
+    /// <summary>Writes a JSON body that was too large for the handler's thread; null if there is none.</summary>
+    private Action? _deferredJson;
 
     /// <summary>The error text of the answer, for the log; null when there is none.</summary>
     internal string? ErrorText { get; private set; }
@@ -123,38 +126,24 @@ internal sealed partial class HttpExchange
         ErrorText = reason;
     }
 
-    /// <summary>Answers 200 with a value as JSON.</summary>
+    /// <summary>Responds 200 with a value as JSON.</summary>
+    /// <param name="write">Must have no side effects: for a large value it runs a second time, after the handler has returned.</param>
     public void Json<T>(T value, Action<Utf8JsonWriter, T> write) => Json(StatusCodes.Status200OK, value, write);
 
     public void Json<T>(int status, T value, Action<Utf8JsonWriter, T> write)
     {
         SetAnswer(status, JsonContentType);
-        AppendJson(value, write);
+        if (!PayloadWork.TryWriteJson(_body, IsPretty, value, write)) DeferJson(value, write);
     }
 
     /// <summary>Adds a value as JSON to the body as it stands, whatever its type.</summary>
-    public void AppendJson<T>(T value, Action<Utf8JsonWriter, T> write)
-    {
-        if (IsPretty)
-        {
-            using (var pretty = new Utf8JsonWriter(_body, JsonLayout.Indented)) write(pretty, value);
-            _body.Write("\n"u8);
-            return;
-        }
+    public void AppendJson<T>(T value, Action<Utf8JsonWriter, T> write) => JsonBody.Write(_body, IsPretty, value, write);
 
-        // Taken while in use, so that a value which itself asks for a writer gets another one.
-        Utf8JsonWriter writer = _compactWriter ?? new Utf8JsonWriter(_body, JsonLayout.Compact);
-        _compactWriter = null;
-        writer.Reset(_body);
-        write(writer, value);
-        writer.Flush();
-        _compactWriter = writer;
-    }
-
-    /// <summary>Answers 200 with a list as JSON; a long one is written away from the thread that serves connections.</summary>
+    /// <summary>Responds 200 with a list as JSON; a long list is written off the connection thread.</summary>
     public async ValueTask JsonListAsync<T>(IReadOnlyList<T> items, Action<Utf8JsonWriter, IReadOnlyList<T>> write)
     {
-        if (items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+        if (items.Count >= PayloadWork.LargeListRows) await HeavyWorkQueue.Payloads.EnterAsync();
+        else if (items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         Json(items, write);
     }
 
@@ -227,8 +216,8 @@ internal sealed partial class HttpExchange
     internal ValueTask CompleteAsync()
     {
         if (_started) return default;
-        if (TakesItsTime && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount))
-            (_shared, _isSharedGzip) = (GzipBody.Shared(_body.WrittenSpan), true);
+        if (_deferredJson is not null) return CompleteDeferredAsync();
+        if (TakesItsTime && _body.WrittenCount <= GzipBody.SharedMax && Compresses(_body.WrittenCount)) return CompleteSharedGzipAsync();
         if (!_shared.IsEmpty) return CompleteSharedAsync();
         if (Compresses(_body.WrittenCount)) return CompleteGzipAsync();
         Task started = StartHead(_body.WrittenCount);
@@ -237,6 +226,24 @@ internal sealed partial class HttpExchange
             return CompletePiecesAsync(started, writer, _body.WrittenMemory);
         if (_body.WrittenCount > 0 && !HttpMethods.IsHead(Method)) Copy(_body.WrittenSpan, writer);
         return default;
+    }
+
+    private void DeferJson<T>(T value, Action<Utf8JsonWriter, T> write) => _deferredJson = () => AppendJson(value, write);
+
+    private async ValueTask CompleteDeferredAsync()
+    {
+        await HeavyWorkQueue.Payloads.EnterAsync();
+        _deferredJson!();
+        _deferredJson = null;
+        await CompleteAsync();
+    }
+
+    private async ValueTask CompleteSharedGzipAsync()
+    {
+        Task<byte[]> compressing = GzipBody.CompressSharedAsync(_body.WrittenSpan);
+        _body.Clear();
+        (_shared, _isSharedGzip) = (await compressing, true);
+        await CompleteSharedAsync();
     }
 
     private ValueTask CompleteSharedAsync()
@@ -261,8 +268,9 @@ internal sealed partial class HttpExchange
     private static async ValueTask CompletePiecesAsync(Task started, PipeWriter writer, ReadOnlyMemory<byte> rest)
     {
         await started;
-        while (!rest.IsEmpty)
+        for (int pieces = 1; !rest.IsEmpty; pieces++)
         {
+            if (pieces % PiecesPerTurn == 0) await ConnectionThread.LeaveAsync();
             ReadOnlyMemory<byte> piece = rest[..Math.Min(rest.Length, PieceBytes)];
             FlushResult flushed = await writer.WriteAsync(piece);
             if (flushed.IsCompleted || flushed.IsCanceled) return;
@@ -275,11 +283,12 @@ internal sealed partial class HttpExchange
         var compressed = new PooledBuffer();
         try
         {
-            GzipBody.Write(_body.WrittenSpan, compressed);
+            await GzipBody.CompressAsync(_body.WrittenMemory, compressed);
+            _body.Clear();
             Headers.ContentEncoding = "gzip";
-            await StartHead(null);
-            PipeWriter writer = _responseBody.Writer;
-            if (!HttpMethods.IsHead(Method)) await writer.WriteAsync(compressed.WrittenMemory);
+            Task started = StartHead(null);
+            if (HttpMethods.IsHead(Method)) await started;
+            else await CompletePiecesAsync(started, _responseBody.Writer, compressed.WrittenMemory);
         }
         finally
         {
@@ -306,6 +315,7 @@ internal sealed partial class HttpExchange
         _contentType = contentType;
         ErrorText = null;
         _shared = default;
+        _deferredJson = null;
         if (_body.WrittenCount > 0) _body.Clear();
     }
 
@@ -316,6 +326,7 @@ internal sealed partial class HttpExchange
         _started = false;
         _isStream = false;
         _shared = default;
+        _deferredJson = null;
         ErrorText = null;
         _mode = null;
     }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
@@ -16,14 +17,22 @@ internal sealed partial class HttpExchange
     /// </summary>
     private static readonly TimeSpan RefusedBodyTime = TimeSpan.FromSeconds(30);
 
+    /// <summary>Whether the body that was last read is expensive to decode.</summary>
+    internal bool HasExpensiveBody { get; private set; }
+
     /// <summary>
-    /// The whole body in an array of exactly its size that the caller may keep. A body above the limit ends the handler: the
-    /// request is answered with 413.
+    /// Reads a body that the handler decodes. If decoding is expensive, the handler continues on <see cref="HeavyWorkQueue.Payloads"/>.
+    /// A body above a limit ends the handler with 413, and one that the route's <see cref="BodyGate"/> denies ends it with 403.
     /// </summary>
-    public ValueTask<ReadOnlyMemory<byte>> ReadBodyAsync() => ReadBodyAsync(BodyLimit.Definition);
+    public BodyAwaitable ReadBodyAsync() => ReadBodyAsync(BodyLimit.Definition);
 
     /// <inheritdoc cref="ReadBodyAsync()"/>
-    public ValueTask<ReadOnlyMemory<byte>> ReadBodyAsync(BodyLimit limit)
+    public BodyAwaitable ReadBodyAsync(BodyLimit limit) => new(this, ReadCheckedBodyAsync(limit));
+
+    /// <summary>
+    /// Reads the whole body into an array of exactly its size, which the caller may keep. A body above the limit ends the handler with 413.
+    /// </summary>
+    public ValueTask<ReadOnlyMemory<byte>> ReadRawBodyAsync(BodyLimit limit)
     {
         if (ContentLength is 0) return new ValueTask<ReadOnlyMemory<byte>>(ReadOnlyMemory<byte>.Empty);
         if (ContentLength > limit.Bytes) return ValueTask.FromException<ReadOnlyMemory<byte>>(TooLarge(limit));
@@ -60,6 +69,19 @@ internal sealed partial class HttpExchange
         {
             // The server closes a connection whose request has not ended.
         }
+    }
+
+    private async ValueTask<ReadOnlyMemory<byte>> ReadCheckedBodyAsync(BodyLimit limit)
+    {
+        HasExpensiveBody = false;
+        ReadOnlyMemory<byte> body = await ReadRawBodyAsync(limit);
+        HasExpensiveBody = PayloadWork.IsExpensiveToDecode(body.Span);
+        if (!HasExpensiveBody) return body;
+        await HeavyWorkQueue.Payloads.EnterAsync();
+        if (_route?.BodyGate is { } gate && await gate.CheckAsync(this, body) is { } denial) throw new BodyDeniedException(denial);
+        // Resolving the token may have continued on another thread.
+        await HeavyWorkQueue.Payloads.EnterAsync();
+        return JsonBodyLimits.Check(body.Span) is { } error ? throw new BodyTooLargeException(error) : body;
     }
 
     private BodyTooLargeException TooLarge(BodyLimit limit) => new(limit.Refusal(ContentLength));

@@ -19,6 +19,9 @@ internal sealed class HttpServer : IAsyncDisposable
 
     private const int DefaultHeaderBytes = 1024 * 1024;
 
+    /// <summary>Kestrel copies all earlier values of a header for each repetition, on the connection thread.</summary>
+    public const int MaxHeaderCount = 2048;
+
     /// <summary>A body up to this size is taken from the socket before its handler asks for it.</summary>
     private const int BodyReadAheadBytes = 2 * 1024 * 1024;
 
@@ -157,7 +160,7 @@ internal sealed class HttpServer : IAsyncDisposable
         server.ResponseHeaderEncodingSelector = static _ => Encoding.UTF8;
         server.Limits.MaxRequestHeadersTotalSize = head;
         server.Limits.MaxRequestLineSize = head;
-        server.Limits.MaxRequestHeaderCount = head / 4;
+        server.Limits.MaxRequestHeaderCount = MaxHeaderCount;
         server.Limits.MaxRequestBufferSize = Math.Max(head, BodyReadAheadBytes);
         server.Limits.MaxRequestBodySize = null;
         server.Limits.MinRequestBodyDataRate = null;

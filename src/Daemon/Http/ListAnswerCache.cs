@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Json;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -45,9 +45,9 @@ internal sealed class ListAnswerCache<T>
         }
 
         Answer answer = Find(key, items);
-        byte[] text = answer.Text.Ready ?? await MakeAsync(key, answer, answer.Text, Render);
+        byte[] text = answer.Text.Ready ?? await MakeAsync(key, answer, answer.Text, RenderAsync);
         if (!exchange.Compresses(text.Length)) exchange.SharedJson(text, isGzip: false);
-        else exchange.SharedJson(answer.Gzip.Ready ?? await MakeAsync(key, answer, answer.Gzip, Compress), isGzip: true);
+        else exchange.SharedJson(answer.Gzip.Ready ?? await MakeAsync(key, answer, answer.Gzip, CompressAsync), isGzip: true);
     }
 
     /// <summary>The answer that consists of these rows, written or not.</summary>
@@ -64,13 +64,12 @@ internal sealed class ListAnswerCache<T>
     }
 
     /// <summary>Makes one form of an answer, or waits while another request does.</summary>
-    private async ValueTask<byte[]> MakeAsync(string key, Answer answer, SharedBytes form, Func<Answer, byte[]> make)
+    private async ValueTask<byte[]> MakeAsync(string key, Answer answer, SharedBytes form, Func<Answer, ValueTask<byte[]>> make)
     {
         if (!form.TryClaim()) return await form.WaitAsync();
         try
         {
-            if (answer.Items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-            byte[] bytes = make(answer);
+            byte[] bytes = await make(answer);
             form.Complete(bytes);
             _memory.Note(bytes.Length + EntryBytes + (answer.Items.Count * IntPtr.Size));
             return bytes;
@@ -83,12 +82,14 @@ internal sealed class ListAnswerCache<T>
         }
     }
 
-    private byte[] Render(Answer answer)
+    private async ValueTask<byte[]> RenderAsync(Answer answer)
     {
+        if (answer.Items.Count >= PayloadWork.LargeListRows) await HeavyWorkQueue.Payloads.EnterAsync();
+        else if (answer.Items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         var buffer = new PooledBuffer();
         try
         {
-            using (var writer = new Utf8JsonWriter(buffer, JsonLayout.Compact)) _write(writer, answer.Items);
+            while (!PayloadWork.TryWriteJson(buffer, pretty: false, answer.Items, _write)) await HeavyWorkQueue.Payloads.EnterAsync();
             return buffer.WrittenSpan.ToArray();
         }
         finally
@@ -97,7 +98,7 @@ internal sealed class ListAnswerCache<T>
         }
     }
 
-    private static byte[] Compress(Answer answer) => GzipBody.Of(answer.Text.Ready);
+    private static ValueTask<byte[]> CompressAsync(Answer answer) => GzipBody.CompressAsync(answer.Text.Ready);
 
     private sealed class Answer(IReadOnlyList<T> items)
     {

@@ -12,6 +12,9 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
     private byte[] _array = [];
     private int _written;
 
+    /// <summary>Growing beyond this many bytes throws <see cref="BufferLimitException"/>.</summary>
+    public int Limit { get; set; } = int.MaxValue;
+
     public int WrittenCount => _written;
 
     public ReadOnlySpan<byte> WrittenSpan => _array.AsSpan(0, _written);
@@ -51,6 +54,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
         long needed = (long)_written + Math.Max(sizeHint, 1);
         if (needed <= _array.Length) return;
         if (needed > Array.MaxLength) throw new InsufficientMemoryException($"no buffer can hold {needed} bytes");
+        if (needed > Limit) throw new BufferLimitException();
         int size = Math.Max((int)needed, Math.Max(FirstSize, (int)Math.Min(_array.Length * 2L, Array.MaxLength)));
         byte[] larger = ArrayPool<byte>.Shared.Rent(size);
         _array.AsSpan(0, _written).CopyTo(larger);
@@ -58,3 +62,6 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
         _array = larger;
     }
 }
+
+/// <summary>Aborts a writer that exceeds <see cref="PooledBuffer.Limit"/>.</summary>
+internal sealed class BufferLimitException : Exception;

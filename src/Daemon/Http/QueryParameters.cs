@@ -8,12 +8,18 @@ namespace Consul.Fast.Daemon.Http;
 /// </summary>
 internal sealed class QueryParameters
 {
+    /// <summary>Parameters such as <c>tag</c> are compared with every row.</summary>
+    public const int MaxCount = 4096;
+
     private string _text = "";
     private Pair[] _pairs = [];
     private int _count;
 
     /// <summary>Number of pairs.</summary>
     public int Count => _count;
+
+    public static bool HasTooMany(string target) =>
+        target.IndexOf('?', StringComparison.Ordinal) is >= 0 and int start && target.AsSpan(start).Count('&') >= MaxCount;
 
     /// <summary>Takes the part of a request target after <paramref name="start"/>.</summary>
     /// <returns>

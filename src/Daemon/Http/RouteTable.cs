@@ -112,6 +112,9 @@ internal sealed class Route
     /// <summary>Null without metrics.</summary>
     public RouteTimings? Timings { get; set; }
 
+    /// <summary>Null if bodies are decoded before any permission is checked.</summary>
+    public BodyGate? BodyGate { get; set; }
+
     public bool Allows(string method)
     {
         foreach (string allowed in _methods)

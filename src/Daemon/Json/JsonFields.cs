@@ -15,6 +15,9 @@ internal sealed class JsonFields
 {
     private readonly GoFieldPath _path;
     private readonly List<JsonProperty> _properties = [];
+
+    /// <summary>The names of the properties, decoded once: every getter compares all of them.</summary>
+    private readonly string[] _names;
     private readonly bool[] _asked;
     private bool _lenient;
     private bool _strictDurations;
@@ -39,6 +42,8 @@ internal sealed class JsonFields
             Fail(-1, $"json: cannot unmarshal {KindName(value)} into Go value of type {path.TypeName}");
         }
 
+        _names = _properties.Count == 0 ? [] : new string[_properties.Count];
+        for (int i = 0; i < _names.Length; i++) _names[i] = _properties[i].Name;
         _asked = new bool[_properties.Count];
     }
 
@@ -321,7 +326,7 @@ internal sealed class JsonFields
             int last = -1;
             for (int i = 0; i < _properties.Count; i++)
             {
-                if (!_properties[i].Name.Equals(name, StringComparison.OrdinalIgnoreCase)) continue;
+                if (!_names[i].Equals(name, StringComparison.OrdinalIgnoreCase)) continue;
                 _asked[i] = true;
                 last = i;
             }
@@ -360,7 +365,7 @@ internal sealed class JsonFields
     {
         foreach (string name in names)
         {
-            if (_properties[at].Name.Equals(name, StringComparison.OrdinalIgnoreCase)) return name;
+            if (_names[at].Equals(name, StringComparison.OrdinalIgnoreCase)) return name;
         }
 
         return names[0];

@@ -16,6 +16,11 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
 {
     public const string KeyMissing = "Must provide key";
 
+    /// <summary>In bytes. Applies only to new keys, so that keys which Consul stored stay usable.</summary>
+    public const int MaxKeyLength = 16 * 1024;
+
+    public static readonly string KeyTooLong = $"Key is too long: the limit is {MaxKeyLength} bytes";
+
     private const string ApplyPrefix = "raft apply failed: ";
 
     private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "kvs.apply");
@@ -29,7 +34,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     private async ValueTask<RpcResult<bool>> ApplyAsync(KvsRequest request)
     {
         long start = Stopwatch.GetTimestamp();
-        if (Check(request.Op, request.DirEnt) is { } fault) return RpcResult<bool>.Fail(fault);
+        if (Check(server.Store, request.Op, request.DirEnt) is { } fault) return RpcResult<bool>.Fail(fault);
         if (IsDelayed(server.Store, request.Op, request.DirEnt)) return RpcResult<bool>.Ok(false);
         ProposalResult result = await commands.ProposeAsync(request);
         _applied.RecordSince(start);
@@ -85,9 +90,12 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
         server.Options.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span)
             ? Denial.Of(caller, prefix, static (rights, asked) => rights.MayListKeys(asked.Span)) : null;
 
-    /// <summary>What is wrong with an operation before anything is looked up, or null.</summary>
-    internal static string? Check(string op, DirEntry entry)
+    /// <summary>Validates an operation before it is proposed.</summary>
+    /// <returns>The error, or null.</returns>
+    internal static string? Check(StateStore store, string op, DirEntry entry)
     {
+        if (entry.Key.Length > MaxKeyLength && op is KvsOp.Set or KvsOp.Cas or KvsOp.Lock && store.Current.KvGet(entry.Key, null) is null)
+            return KeyTooLong;
         // Only a deletion may mean the whole tree.
         return op != KvsOp.DeleteTree && entry.Key.Length == 0 ? KeyMissing : null;
     }

@@ -126,7 +126,7 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
 
     private string? Check(TxnKvOp kv)
     {
-        if (KvsService.Check(kv.Verb, kv.DirEnt) is { } fault) return fault;
+        if (KvsService.Check(server.Store, kv.Verb, kv.DirEnt) is { } fault) return fault;
         if (!KvsService.IsDelayed(server.Store, kv.Verb, kv.DirEnt)) return null;
         return $"failed to lock key {GoText.Quote(Encoding.UTF8.GetString(kv.DirEnt.Key))} due to lock delay";
     }

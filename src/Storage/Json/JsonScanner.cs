@@ -26,6 +26,15 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
     /// <summary>A text holds invalid UTF-8 or half a surrogate pair, which readers take as U+FFFD.</summary>
     public bool NeedsRepair { get; private set; }
 
+    /// <summary>The number of values scanned, including objects and arrays.</summary>
+    public int Values { get; private set; }
+
+    /// <summary>The number of objects and arrays scanned.</summary>
+    public int Containers { get; private set; }
+
+    /// <summary>The deepest nesting scanned.</summary>
+    public int Depth { get; private set; }
+
     /// <returns>Null when a whole value was found, otherwise the error.</returns>
     public string? Scan()
     {
@@ -53,9 +62,12 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
         while (true)
         {
             if (!Next(out byte c)) return false;
+            Values++;
             if (c is (byte)'{' or (byte)'[')
             {
                 if (++depth > maxDepth) return Unexpected(c, "exceeded max depth");
+                Containers++;
+                Depth = Math.Max(Depth, depth);
                 bool isObject = c == '{';
                 if (isObject) objects[depth >> 6] |= 1UL << depth;
                 else objects[depth >> 6] &= ~(1UL << depth);

@@ -7,16 +7,16 @@ namespace Consul.Fast.Daemon.Tests.Http;
 public sealed class GzipBodyTests
 {
     [Fact]
-    public void Equal_bodies_in_a_row_are_compressed_once_and_others_never_get_their_bytes()
+    public async Task Equal_bodies_in_a_row_are_compressed_once_and_others_never_get_their_bytes()
     {
         HashSet<byte[]> made = [];
         for (int i = 0; i < 1000; i++)
         {
             string body = $"{new string('x', 2000)}{i / 100}";
-            byte[] gzip = GzipBody.Shared(Encoding.ASCII.GetBytes(body));
+            byte[] gzip = await GzipBody.CompressSharedAsync(Encoding.ASCII.GetBytes(body));
             made.Add(gzip);
             using var reader = new StreamReader(new GZipStream(new MemoryStream(gzip), CompressionMode.Decompress));
-            Assert.Equal(body, reader.ReadToEnd());
+            Assert.Equal(body, await reader.ReadToEndAsync());
         }
 
         // Collections and other tests come in between.

@@ -29,7 +29,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
         IReadOnlyList<HealthCheck> all = agent.State.Checks();
         if (!caller.ReadsCatalog) all = [.. all.Where(check => LocalEntryRights.MayRead(caller, check, agent.State))];
         if (all.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
-        if (Filter(exchange, all) is not { } checks) return;
+        if (await FilterAsync(exchange, all) is not { } checks) return;
         exchange.Json(checks, static (writer, value) =>
         {
             writer.WriteStartObject();
@@ -47,7 +47,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
     /// Applies <c>?filter</c>; null when the answer is set. Unlike elsewhere, selectors are validated only when there is a check to
     /// select from, and their errors have no prefix.
     /// </summary>
-    private static IReadOnlyList<HealthCheck>? Filter(HttpExchange exchange, IReadOnlyList<HealthCheck> checks)
+    private static async ValueTask<IReadOnlyList<HealthCheck>?> FilterAsync(HttpExchange exchange, IReadOnlyList<HealthCheck> checks)
     {
         if (exchange.Query.Get("filter") is not { Length: > 0 } text) return checks;
         if (!FilterExpression.TryParse(text, out FilterExpression? expression, out string error))
@@ -58,7 +58,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
 
         if (checks.Count == 0) return checks;
         if (expression!.TryBind(FilterSelectors.HealthCheck, out Predicate<HealthCheck>? test, out error))
-            return [.. checks.Where(check => test!(check))];
+            return await exchange.FilterAsync(checks, test);
         exchange.Error(error);
         return null;
     }

@@ -71,7 +71,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         });
     }
 
-    private ValueTask MembersAsync(HttpExchange exchange, Authorizer caller)
+    private async ValueTask MembersAsync(HttpExchange exchange, Authorizer caller)
     {
         bool wan = exchange.Query.Get("wan") is { Length: > 0 };
         string segment = exchange.Query.Get("segment") ?? "";
@@ -79,30 +79,25 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
         {
             if (wan) exchange.Text(StatusCodes.Status400BadRequest, "Cannot provide a segment with wan=true");
             else exchange.Error("Network segments are not supported in this version of Consul");
-            return default;
+            return;
         }
 
         string filter = exchange.Query.Get("filter") ?? "";
         if (!FilterExpression.TryCompile(filter, ListSelectors.Member, out Predicate<Member>? test, out string fault))
         {
             exchange.Error(fault);
-            return default;
+            return;
         }
 
-        exchange.Json((Pool: wan ? control.Wan : control.Lan, Caller: caller, Test: test), static (writer, shown) =>
+        if ((wan ? control.Wan : control.Lan) is not { } pool)
         {
-            if (shown.Pool is null)
-            {
-                writer.WriteNullValue();
-                return;
-            }
+            exchange.Json(0, static (writer, _) => writer.WriteNullValue());
+            return;
+        }
 
-            writer.WriteStartArray();
-            foreach (Member member in shown.Pool.Members)
-                if (shown.Caller.MayRead(AccessResource.Node, member.Name) && shown.Test?.Invoke(member) != false) Write(writer, member);
-            writer.WriteEndArray();
-        });
-        return default;
+        Member[] readable = [.. pool.Members.Where(member => caller.MayRead(AccessResource.Node, member.Name))];
+        if (await exchange.FilterAsync(readable, test) is { } members)
+            await exchange.JsonListAsync(members, ReadAnswers.ListWriter<Member>(Write));
     }
 
     private async ValueTask MaintainAsync(HttpExchange exchange)

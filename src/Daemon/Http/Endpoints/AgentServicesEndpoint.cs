@@ -40,8 +40,8 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         IReadOnlyList<NodeService> services = agent.State.Services();
         if (services.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         if (!caller.ReadsServices) services = [.. services.Where(service => caller.MayRead(AccessResource.Service, service.Service))];
-        if (test is not null) services = [.. services.Where(service => test(service))];
-        exchange.Json((services, datacenter), static (writer, value) =>
+        if (await exchange.FilterAsync(services, test) is not { } selected) return;
+        exchange.Json((services: selected, datacenter), static (writer, value) =>
         {
             writer.WriteStartObject();
             foreach (NodeService service in value.services)

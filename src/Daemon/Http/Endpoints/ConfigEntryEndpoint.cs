@@ -98,8 +98,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         }
 
         exchange.SetMeta(result.Meta, effectiveConsistency: false);
-        IReadOnlyList<IConfigEntry> entries = result.Value.Entries;
-        await exchange.JsonListAsync(test is null ? entries : [.. entries.Where(test.Invoke)], s_writeList);
+        if (await exchange.FilterAsync(result.Value.Entries, test) is { } entries) await exchange.JsonListAsync(entries, s_writeList);
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange)

@@ -52,7 +52,7 @@ internal sealed partial class HealthEndpoint
         else await AnswerViewAsync(exchange, request, view, found.Value, keeps, isHit: false);
     }
 
-    private ValueTask AnswerViewAsync(
+    private async ValueTask AnswerViewAsync(
         HttpExchange exchange, ServiceSpecificRequest request, ServiceView view, ServiceState state, Predicate<CheckServiceNode>? keeps,
         bool isHit)
     {
@@ -61,13 +61,13 @@ internal sealed partial class HealthEndpoint
         if (!TryReadPassing(exchange, out bool passing))
         {
             exchange.Text(StatusCodes.Status400BadRequest, BadPassing);
-            return default;
+            return;
         }
 
-        IReadOnlyList<CheckServiceNode> found = keeps is null ? state.Instances : [.. state.Instances.Where(each => keeps(each))];
+        if (await exchange.FilterAsync(state.Instances, keeps) is not { } found) return;
         found = ReadAnswers.Translate(exchange, request.Datacenter, found, WanAddresses.Translate, isKept: true);
         request.IsAnsweredHere = true;
         string key = keeps is null ? view.Name : view.Name + CacheKeys.NarrowingOf(request);
-        return (passing ? _passing : _all).SendAsync(exchange, request, key, found);
+        await (passing ? _passing : _all).SendAsync(exchange, request, key, found);
     }
 }

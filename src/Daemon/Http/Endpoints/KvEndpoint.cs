@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Server;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -160,7 +161,7 @@ internal sealed class KvEndpoint(RpcServices services, AnswerMemory memory)
             if (query.Get("release") is { } release) (op, session) = (KvsOp.Unlock, release);
         }
 
-        ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync(new BodyLimit(exchange.Options.KvMaxValueSize, "kv_max_value_size"));
+        ReadOnlyMemory<byte> body = await exchange.ReadRawBodyAsync(new BodyLimit(exchange.Options.KvMaxValueSize, "kv_max_value_size"));
         var entry = new DirEntry
         {
             Key = exchange.ArgumentBytes.ToArray(),
@@ -200,8 +201,9 @@ internal sealed class KvEndpoint(RpcServices services, AnswerMemory memory)
             DirEnt = entry,
             Token = request.Token
         });
-        if (result.Error is { } error) exchange.Error(error);
-        else exchange.JsonBool(!isVerdict || result.Value);
+        if (result.Error is not { } error) exchange.JsonBool(!isVerdict || result.Value);
+        else if (error.EndsWith(KvsService.KeyTooLong, StringComparison.Ordinal)) exchange.Error(StatusCodes.Status400BadRequest, error);
+        else exchange.Error(error);
     }
 
     private static bool IsKeyMissing(HttpExchange exchange)

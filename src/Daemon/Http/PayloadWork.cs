@@ -1,0 +1,54 @@
+using System.Text.Json;
+using Consul.Fast.Net.Transport;
+
+namespace Consul.Fast.Daemon.Http;
+
+/// <summary>
+/// Decides by size which work on a request may run on the calling thread. Each threshold stands for a few milliseconds; larger work
+/// moves to <see cref="HeavyWorkQueue.Payloads"/>.
+/// </summary>
+internal static class PayloadWork
+{
+    /// <summary>The JSON of a list with this many rows is assumed to be large without trying.</summary>
+    public const int LargeListRows = 4096;
+
+    private const int InlineTargetLength = 8 * 1024;
+    private const int InlineBodyBytes = 128 * 1024;
+    private const int InlineBodyValues = 2048;
+    private const int InlineJsonBytes = 1024 * 1024;
+    private const int InlineGzipBytes = 64 * 1024;
+    private const int PoolGzipBytes = 512 * 1024;
+
+    public static bool IsLongTarget(string target) => target.Length > InlineTargetLength;
+
+    /// <summary>Whether a JSON body is long, or may hold many values: decoding costs far more per value than per byte.</summary>
+    public static bool IsExpensiveToDecode(ReadOnlySpan<byte> body) => body.Length > InlineBodyBytes
+        || (body.Length > InlineBodyValues && body.Count((byte)',') + body.Count((byte)'{') + body.Count((byte)'[') > InlineBodyValues);
+
+    public static bool IsExpensiveToCompress(int bytes) =>
+        bytes > InlineGzipBytes && (bytes > PoolGzipBytes || !Thread.CurrentThread.IsThreadPoolThread);
+
+    /// <summary>
+    /// Writes JSON into an empty buffer unless it turns out too large for the calling thread. The size is known only by writing: a few
+    /// rows can hold megabytes, and indentation multiplies deeply nested values.
+    /// </summary>
+    /// <returns>False with the buffer cleared; the caller writes the value again on <see cref="HeavyWorkQueue.Payloads"/>.</returns>
+    public static bool TryWriteJson<T>(PooledBuffer output, bool pretty, T value, Action<Utf8JsonWriter, T> write)
+    {
+        output.Limit = HeavyWorkQueue.Payloads.IsCurrent ? int.MaxValue : InlineJsonBytes;
+        try
+        {
+            JsonBody.Write(output, pretty, value, write);
+            return true;
+        }
+        catch (BufferLimitException)
+        {
+            output.Clear();
+            return false;
+        }
+        finally
+        {
+            output.Limit = int.MaxValue;
+        }
+    }
+}
