@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
@@ -35,7 +36,8 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         _queries.Record(1);
         request.IsAnsweredHere = true;
         ClusterState state = server.Store.Current;
-        return request.MinQueryIndex > 0 || request.RequireConsistent || !MayRunHere(request, state, argument, isShort)
+        return request.MinQueryIndex > 0 || request.RequireConsistent || request.Filter.Length > 0
+            || !MayRunHere(request, state, argument, isShort)
             ? RunSlowAsync(request, argument, run, isShort)
             : new ValueTask<RpcResult<T>>(Result(run(state, argument, null)));
     }
@@ -68,9 +70,9 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 
             if (!MayRunHere(request, server.Store.Current, argument, isShort))
                 await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-            WatchSet? watches = minimum > 0 ? EmptyWatchSet() : null;
+            WatchSet? watches = minimum == 0 ? null : request.Filter.Length > 0 ? new WatchSet() : EmptyWatchSet();
             ClusterState state = server.Store.Current;
-            QueryOutcome<T> outcome = run(state, argument, watches);
+            QueryOutcome<T> outcome = await EvaluateAsync(request, state, argument, watches, run);
             if (watches is null || outcome.Error is not null) return Result(outcome);
             // A table-wide index moves with every write; while the object stays missing, the answer is unchanged.
             if (outcome.NotFound && wasNotFound) minimum = Math.Max(minimum, outcome.Index);
@@ -93,11 +95,22 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
                 request.AllowNotModified = false;
                 if (!request.AllowStale && await gate.AwaitSettledAsync(request.Cancellation) is { } unsettled)
                     return RpcResult<T>.Fail(unsettled);
-                return Result(run(server.Store.Current, argument, null));
+                return Result(await EvaluateAsync(request, server.Store.Current, argument, null, run));
             }
 
             if (reason != WakeReason.Changed) return Result(outcome);
         }
+    }
+
+    /// <summary>Completes synchronously without a filter. An expensive filter moves to another thread, and may time out.</summary>
+    private static async ValueTask<QueryOutcome<T>> EvaluateAsync<TArgument, T>(
+        QueryRequest request, ClusterState state, TArgument argument, WatchSet? watches,
+        Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run)
+    {
+        if (request.Filter.Length == 0) return run(state, argument, watches);
+        RpcResult<QueryOutcome<T>> result =
+            await FilterRunner.RunAsync((state, argument, watches, run), static a => a.run(a.state, a.argument, a.watches));
+        return result.Error is { } error ? QueryOutcome<T>.Fail(error) : result.Value;
     }
 
     private static bool MayRunHere<TArgument>(
