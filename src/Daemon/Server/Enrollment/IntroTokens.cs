@@ -50,7 +50,8 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
         {
             if (Compile(assertion, request.Node, request.Segment, terms, out error) is not { } holds)
                 return $"Failed to create evaluator for claim assertion {GoText.Quote(assertion)}: {error}";
-            if (!holds(identity.Value)) return $"{AccessErrors.PermissionDenied}: Failed JWT claim assertion";
+            if (!FilterRunner.Test(holds, identity.Value, out error))
+                return error.Length > 0 ? error : $"{AccessErrors.PermissionDenied}: Failed JWT claim assertion";
         }
 
         return null;

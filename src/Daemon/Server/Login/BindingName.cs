@@ -15,6 +15,9 @@ internal static class BindingName
     public const string Node = "node";
     public const string Role = "role";
 
+    /// <summary>The most characters that variables may add to a template.</summary>
+    public const int MaxGrowth = 64 * 1024;
+
     /// <summary>Null with the text of the fault.</summary>
     public static string? Compute(string template, SortedMap<string> variables, out string error)
     {
@@ -42,6 +45,8 @@ internal static class BindingName
                 else if (at >= template.Length || template[at] != '}') error = Expected("\"}\"", template, at);
                 else if (!variables.TryGetValue(template[begin..end], out string? value))
                     error = $"{Place(template, begin)}: unknown variable accessed: {template[begin..end]}";
+                else if (name.Length + value.Length > template.Length + MaxGrowth)
+                    error = $"template expansion is too large: the limit is {MaxGrowth} characters";
                 else name.Append(value.ToLowerInvariant());
                 if (error.Length > 0) return null;
                 at++;

@@ -22,7 +22,9 @@ internal sealed record LoginBindings(
         if (LoginMethods.TermsOf(method, out error) is not { } terms) return null;
         foreach (AclBindingRule rule in state.AclBindingRules(method.Name, null).Value)
         {
-            if (!Selects(rule.Selector, terms, identity)) continue;
+            bool isSelected = Selects(rule.Selector, terms, identity, out error);
+            if (error.Length > 0) return null;
+            if (!isSelected) continue;
             if (BindingName.Compute(rule.BindName, identity.Variables, out error) is not { } name)
             {
                 error = $"cannot compute {GoText.Quote(rule.BindType)} bind name for bind target: {error}";
@@ -45,7 +47,11 @@ internal sealed record LoginBindings(
     }
 
     /// <summary>A selector that does not fit the method, because that has changed, selects nobody.</summary>
-    private static bool Selects(string selector, LoginTerms terms, LoginIdentity identity) =>
-        FilterExpression.TryCompileSelector(selector, terms.Selectors, out Predicate<LoginIdentity>? test, out _)
-        && (test is null || test(identity));
+    /// <param name="error">Empty unless the selector timed out.</param>
+    private static bool Selects(string selector, LoginTerms terms, LoginIdentity identity, out string error)
+    {
+        error = "";
+        return FilterExpression.TryCompileSelector(selector, terms.Selectors, out Predicate<LoginIdentity>? test, out _)
+            && (test is null || FilterRunner.Test(test, identity, out error));
+    }
 }

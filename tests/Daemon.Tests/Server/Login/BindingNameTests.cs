@@ -48,4 +48,12 @@ public sealed class BindingNameTests
     [InlineData("role", "a b", false)]
     [InlineData("zz", "web", false)]
     public void Names_must_fit_their_type(string type, string name, bool isValid) => Assert.Equal(isValid, BindingName.IsValid(type, name));
+
+    [Fact]
+    public void Expansion_is_bounded()
+    {
+        var variables = SortedMap<string>.Create([new("long", new string('x', 50_000))]);
+        Assert.Null(BindingName.Compute(string.Concat(Enumerable.Repeat("${long}", 50_000)), variables, out string error));
+        Assert.StartsWith("template expansion is too large", error, StringComparison.Ordinal);
+    }
 }
