@@ -12,6 +12,8 @@ internal enum Work
     Subscribe,
     /// <summary>Make a policy and a token for each round and read a key with it; the memory is that which they keep.</summary>
     Tokens,
+    /// <summary>Repeat each of the heaviest allowed requests; times are those of other clients that read a key.</summary>
+    Stall,
     /// <summary>Calls that do nothing.</summary>
     RpcPing,
     /// <summary>Read one key.</summary>
@@ -34,6 +36,7 @@ internal sealed record LoadOptions
 
         usage: load [-work=watch|subscribe|tokens] [-address=127.0.0.1:8500] [-connections=64] [-value=512] [-rounds=20] [-rpc=8300]
                     [-token=SECRET] [-pid=N]
+               load -work=stall [-address=127.0.0.1:8500] [-streams=1] [-seconds=5] [-token=SECRET]
                load -work=clients [-address=127.0.0.1:8300] [-connections=1] [-seconds=5] [-rounds=20] [-pid=N] [-kill=N -next=HOST]
                load -work=rpc-ping|rpc-get|rpc-put|rpc-bulk|rpc-idle [-address=127.0.0.1:8300] [-connections=1] [-streams=64]
                     [-seconds=5] [-value=512] [-pid=N]
@@ -55,7 +58,7 @@ internal sealed record LoadOptions
     public Work Work { get; private set; } = Work.Watch;
     public bool IsRpc => Work >= Work.RpcPing;
     public int Connections => _connections ?? (IsRpc ? 1 : 64);
-    public int Streams => _streams ?? (Work is Work.RpcBulk or Work.RpcIdle ? 1 : 64);
+    public int Streams => _streams ?? (Work is Work.RpcBulk or Work.RpcIdle or Work.Stall ? 1 : 64);
     public int Victim { get; private set; }
     public TimeSpan Duration { get; private set; } = TimeSpan.FromSeconds(5);
     public int ValueBytes { get; private set; } = 512;

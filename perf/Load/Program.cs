@@ -6,6 +6,8 @@ if (!LoadOptions.TryParse(args, out LoadOptions options, out string error))
     return 1;
 }
 
+if (options.Work == Work.Stall) return await StallRun.ExecuteAsync(options) ? 0 : 1;
+
 LoadReport report = await (options.Work switch
 {
     Work.Watch => WatchRun.ExecuteAsync(options),
