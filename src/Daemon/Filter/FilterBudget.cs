@@ -14,6 +14,9 @@ internal sealed class FilterBudget : IMatchBudget
     /// <summary>The clock is read after this many steps, which take well under a millisecond.</summary>
     private const int StepsPerCheck = 20_000;
 
+    /// <summary>Patterns of this total size compile within about a millisecond.</summary>
+    private const int InlinePatternSize = 10_000;
+
     /// <summary>A longer interval between two checks means that the process was paused, which is not the filter's cost.</summary>
     private static readonly TimeSpan s_maxInterval = TimeSpan.FromMilliseconds(50);
 
@@ -33,6 +36,14 @@ internal sealed class FilterBudget : IMatchBudget
         bool matches = test(row);
         CheckTime();
         return matches;
+    }
+
+    /// <exception cref="FilterTimeoutException">The time limit is exceeded.</exception>
+    public bool IsMatch(GoRegex regex, string text)
+    {
+        // Compiling cannot be interrupted, so a trial ends before it instead of after it.
+        if (!regex.IsCompiled && _patternSize > InlinePatternSize) FilterRunner.ChargeTrial(TimeLimit);
+        return regex.IsMatch(text, this);
     }
 
     /// <exception cref="FilterTimeoutException">The time limit is exceeded.</exception>

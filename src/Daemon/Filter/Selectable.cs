@@ -65,7 +65,7 @@ internal sealed class StringSelectable : ScalarSelectable<string>
         }
 
         bool expected = match.Operator == FilterOperator.Matches;
-        return text => regex!.IsMatch(text, budget) == expected;
+        return text => budget.IsMatch(regex!, text) == expected;
     }
 
     /// <summary>Searches in windows, because a search can take the product of both lengths and must remain interruptible.</summary>

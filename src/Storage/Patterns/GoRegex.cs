@@ -20,9 +20,17 @@ public sealed class GoRegex
 
     private static readonly PatternCache s_cache = new();
 
-    private readonly RegexProgram _program;
+    /// <summary>Compiled at the first match: parsing is linear in the pattern, but a short pattern can have a large program.</summary>
+    private readonly Lazy<RegexProgram> _program;
 
-    private GoRegex(RegexProgram program, int size) => (_program, Size) = (program, size);
+    private GoRegex(RegexGroup root, int groups, int size)
+    {
+        Size = size;
+        _program = new(() => RegexCompiler.Compile(root, groups, size), LazyThreadSafetyMode.PublicationOnly);
+    }
+
+    /// <summary>False while the next match still has to compile the pattern, in time proportional to <see cref="Size"/>.</summary>
+    public bool IsCompiled => _program.IsValueCreated;
 
     /// <summary>The number of characters, class ranges and operators after counted repetitions are expanded.</summary>
     public int Size { get; }
@@ -51,17 +59,17 @@ public sealed class GoRegex
             return false;
         }
 
-        regex = new GoRegex(RegexCompiler.Compile(root, parser.Groups), parser.Size);
+        regex = new GoRegex(root, parser.Groups, parser.Size);
         s_cache.Add(pattern, regex);
         return true;
     }
 
     /// <summary>Matches without a budget, for short texts.</summary>
-    public bool IsMatch(string text) => RegexMatcher.IsMatch(_program, text, budget: null);
+    public bool IsMatch(string text) => RegexMatcher.IsMatch(_program.Value, text, budget: null);
 
-    public bool IsMatch(string text, IMatchBudget budget) => RegexMatcher.IsMatch(_program, text, budget);
+    public bool IsMatch(string text, IMatchBudget budget) => RegexMatcher.IsMatch(_program.Value, text, budget);
 
     /// <summary>Finds the leftmost match.</summary>
     /// <returns>The range of the match, then of each group; an empty range for a group that took no part. Null without a match.</returns>
-    public Range[]? Match(string text, IMatchBudget? budget = null) => RegexMatcher.Match(_program, text, budget);
+    public Range[]? Match(string text, IMatchBudget? budget = null) => RegexMatcher.Match(_program.Value, text, budget);
 }

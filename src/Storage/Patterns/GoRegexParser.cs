@@ -169,6 +169,7 @@ internal sealed class GoRegexParser(string pattern)
 
         _position++;
         Group inner = _group;
+        inner.Node.Close();
         _group = _outer.Pop();
         _group.Sequence.Add(inner.Node);
         _group.LastWeight = new Weight(Size - inner.SizeBefore, inner.Deepest);

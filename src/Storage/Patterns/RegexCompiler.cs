@@ -3,18 +3,19 @@ namespace Consul.Fast.Storage.Patterns;
 /// <summary>
 /// Compiles a parsed expression back to front: each method takes the instruction that follows and returns the first one it emitted.
 /// </summary>
-internal sealed class RegexCompiler
+/// <param name="size">Bounds the number of instructions, except for the three that every program has.</param>
+internal sealed class RegexCompiler(int size)
 {
     /// <summary>Bounds the recursion of prefix sharing. Deeper alternatives are compiled one by one.</summary>
     private const int MaxPrefixDepth = 32;
 
-    private readonly List<RegexInstruction> _instructions = [];
+    private readonly List<RegexInstruction> _instructions = new(size + 3);
     private readonly List<GoRegexClass> _classes = [];
     private int _prefixDepth;
 
-    public static RegexProgram Compile(RegexGroup root, int groups)
+    public static RegexProgram Compile(RegexGroup root, int groups, int size)
     {
-        var compiler = new RegexCompiler();
+        var compiler = new RegexCompiler(size);
         int start = compiler.Emit(root, compiler.Add(RegexOp.Match, 0, 0));
         return new RegexProgram([.. compiler._instructions], [.. compiler._classes], start, groups);
     }
@@ -49,8 +50,8 @@ internal sealed class RegexCompiler
             int loop = Add(RegexOp.Split, 0, 0);
             int body = Emit(repeat.Operand, loop);
             _instructions[loop] = CreateSplit(body, next, repeat.IsLazy);
-            // "x*" is compiled as "(x+)?", as in Go. This gives an empty iteration its priority.
-            first = required-- > 0 ? body : Add(_instructions[loop]);
+            // As in Go, "x*" is compiled as "(x+)?" if x can match the empty string. This gives an empty iteration its priority.
+            first = required-- > 0 ? body : repeat.Operand.MatchesEmpty ? Add(_instructions[loop]) : loop;
         }
 
         for (int i = repeat.Min; i < repeat.Max; i++) first = Add(CreateSplit(Emit(repeat.Operand, first), next, repeat.IsLazy));

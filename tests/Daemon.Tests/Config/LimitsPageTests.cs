@@ -5,7 +5,6 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Net.Rpc;
 using Consul.Fast.Storage.Patterns;
 
 namespace Consul.Fast.Daemon.Tests.Config;

@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Filter;
-using Consul.Fast.Net.Rpc;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 
@@ -36,6 +35,16 @@ public sealed class FilterRunnerTests
         });
 
         Assert.Null(result.Error);
+        Assert.True(result.Value);
+    }
+
+    [Fact]
+    public async Task Large_pattern_is_compiled_on_the_filter_queue()
+    {
+        Predicate<HealthCheck> test = Compile($"Output matches `^{Guid.NewGuid()}{string.Concat(Enumerable.Repeat("a{1000}", 20))}`");
+
+        RpcResult<bool> result = await FilterRunner.RunAsync(test, static test => !test(s_check) && HeavyWorkQueue.Filters.IsCurrent);
+
         Assert.True(result.Value);
     }
 
