@@ -58,7 +58,7 @@ internal static class HeavyRequests
             new("2,000 instances, pretty, gzip", static _ => "/v1/health/service/heavy?pretty", 200) { AcceptsGzip = true },
             new("deep value, pretty", static _ => "/v1/catalog/service/deep?pretty", 200),
             // These bodies are decoded completely, and then fail validation.
-            Register("65,000 empty checks", $$"""{"Checks":[{{Repeat("{},", 65_000)}}{}]}""", 500),
+            Register("32,000 empty checks", $$"""{"Checks":[{{Repeat("{},", 32_000)}}{}]}""", 500),
             Register("260,000 unknown fields", "{" + Repeat("\"x\":1,", 260_000) + "\"x\":1}", 400),
             Register("10,000 levels", "{\"x\":" + Repeat("[", 9_999) + Repeat("1,", 6_000) + "1" + Repeat("]", 9_999) + "}", 400),
             new("1 MB target", static _ => "/v1/kv/" + Repeat("%61", 340_000), 404),

@@ -49,7 +49,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
         ["template operators"] = static () => Template("n", "${" + Repeat("1+", 50_000) + "1}", "", "too many operations"),
         ["config entry nesting"] = static () => new("/v1/config", Repeat("""{"a":""", 9000) + "1" + Repeat("}", 9000), 400, "nested more than"),
         ["rule nesting"] = static () => new("/v1/acl/policy", $$"""{"Name":"p","Rules":"{{Repeat("a{", 1_000_000)}}"}""", 500, "nested more than"),
-        ["authorizations"] = static () => new("/v1/internal/acl/authorize", $"[{Repeat("{},", 60_000)}{{}}]", 400, "Refusing to process", "POST"),
+        ["authorizations"] = static () => new("/v1/internal/acl/authorize", $"[{Repeat("{},", 30_000)}{{}}]", 400, "Refusing to process", "POST"),
     };
 
     private readonly Agent _agent = capped.Agent;

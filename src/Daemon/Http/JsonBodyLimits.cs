@@ -10,7 +10,7 @@ internal static class JsonBodyLimits
     public const int MaxValues = 262_144;
 
     /// <summary>Objects and arrays.</summary>
-    public const int MaxContainers = 65_536;
+    public const int MaxContainers = 32_768;
 
     /// <summary>The parser revisits a value for each level above it, so a body nested deeper than this gets a lower limit.</summary>
     public const int DeepNesting = 256;

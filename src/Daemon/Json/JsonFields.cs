@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
+using System.Text;
 using System.Text.Json;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Json;
@@ -15,9 +17,6 @@ internal sealed class JsonFields
 {
     private readonly GoFieldPath _path;
     private readonly List<JsonProperty> _properties = [];
-
-    /// <summary>The names of the properties, decoded once: every getter compares all of them.</summary>
-    private readonly string[] _names;
     private readonly bool[] _asked;
     private bool _lenient;
     private bool _strictDurations;
@@ -35,6 +34,7 @@ internal sealed class JsonFields
         _path = path;
         if (value.ValueKind == JsonValueKind.Object)
         {
+            _properties.Capacity = value.GetPropertyCount();
             foreach (JsonProperty property in value.EnumerateObject()) _properties.Add(property);
         }
         else if (value.ValueKind is not (JsonValueKind.Null or JsonValueKind.Undefined))
@@ -42,8 +42,6 @@ internal sealed class JsonFields
             Fail(-1, $"json: cannot unmarshal {KindName(value)} into Go value of type {path.TypeName}");
         }
 
-        _names = _properties.Count == 0 ? [] : new string[_properties.Count];
-        for (int i = 0; i < _names.Length; i++) _names[i] = _properties[i].Name;
         _asked = new bool[_properties.Count];
     }
 
@@ -326,7 +324,7 @@ internal sealed class JsonFields
             int last = -1;
             for (int i = 0; i < _properties.Count; i++)
             {
-                if (!_names[i].Equals(name, StringComparison.OrdinalIgnoreCase)) continue;
+                if (!IsNamed(_properties[i], name)) continue;
                 _asked[i] = true;
                 last = i;
             }
@@ -335,6 +333,15 @@ internal sealed class JsonFields
         }
 
         return found;
+    }
+
+    /// <summary>Every getter compares all names, so a plain name is compared without creating a string.</summary>
+    private static bool IsNamed(JsonProperty property, string name)
+    {
+        ReadOnlySpan<byte> raw = JsonMarshal.GetRawUtf8PropertyName(property);
+        if (raw.Length < name.Length) return false;
+        return Ascii.IsValid(raw) && !raw.Contains((byte)'\\')
+            ? Ascii.EqualsIgnoreCase(raw, name) : property.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
     }
 
     /// <summary>A number that is too large is none.</summary>
@@ -365,7 +372,7 @@ internal sealed class JsonFields
     {
         foreach (string name in names)
         {
-            if (_names[at].Equals(name, StringComparison.OrdinalIgnoreCase)) return name;
+            if (IsNamed(_properties[at], name)) return name;
         }
 
         return names[0];
