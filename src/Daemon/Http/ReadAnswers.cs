@@ -31,7 +31,9 @@ internal static class ReadAnswers
     public static void ReadTags(HttpExchange exchange, ServiceSpecificRequest request)
     {
         if (exchange.Query.Count == 0 || !exchange.Query.Has("tag")) return;
-        request.ServiceTags = exchange.Query.GetAll("tag");
+        IReadOnlyList<string> tags = exchange.Query.GetAll("tag");
+        // Every instance is tested for every tag, so a tag that is repeated thousands of times would be expensive.
+        request.ServiceTags = tags.Count == 1 ? tags : [.. tags.Distinct(StringComparer.OrdinalIgnoreCase)];
         request.TagFilter = true;
     }
 
