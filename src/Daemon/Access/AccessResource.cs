@@ -18,6 +18,9 @@ internal enum AccessResource
     /// <summary>The keys of the gossip pools. No name.</summary>
     Keyring,
 
+    /// <summary>Mesh-wide and gateway config entries. No name; follows <see cref="Operator"/> unless it is denied.</summary>
+    Mesh,
+
     /// <summary>The node's name.</summary>
     Node,
 

@@ -20,6 +20,9 @@ internal sealed class AccessRules
 
     public AccessLevel Operator { get; init; }
 
+    /// <summary>The text has <c>mesh = "deny"</c>.</summary>
+    public bool DeniesMesh { get; init; }
+
     /// <summary>In the order of the text, with repetitions.</summary>
     public IReadOnlyList<AccessRule> Named { get; init; } = [];
 
@@ -36,7 +39,7 @@ internal sealed class AccessRules
         error = "";
         try
         {
-            rules = RulesDecoder.Decode(RulesText.Read(text), syntax == OldSyntax);
+            rules = new RulesDecoder(syntax == OldSyntax).Decode(RulesText.Read(text));
             return true;
         }
         catch (RulesException e)

@@ -25,6 +25,7 @@ internal sealed class Authorizer
     private readonly AccessLevel _acl;
     private readonly AccessLevel _keyring;
     private readonly AccessLevel _operator;
+    private readonly bool _deniesMesh;
     private readonly bool _isOpen;
     private Denial? _denial;
 
@@ -42,6 +43,7 @@ internal sealed class Authorizer
         _acl = merged.Acl == AccessLevel.None ? fallback._acl : merged.Acl;
         _keyring = merged.Keyring == AccessLevel.None ? fallback._keyring : merged.Keyring;
         _operator = merged.Operator == AccessLevel.None ? fallback._operator : merged.Operator;
+        _deniesMesh = merged.DeniesMesh;
         _keys = merged.KeyTable();
         foreach (AccessResource resource in RuleMerger.NamedByText) _tables[(int)resource] = merged.Table(resource);
         ReadsNodes = MayReadAll(AccessResource.Node);
@@ -112,6 +114,7 @@ internal sealed class Authorizer
     private bool May(AccessResource resource, ReadOnlySpan<char> name, AccessLevel wanted)
     {
         if (Grants(resource, name, wanted)) return true;
+        if (resource == AccessResource.Mesh && !_deniesMesh) resource = AccessResource.Operator;
         _denial?.Note(resource, name.ToString(), wanted);
         return false;
     }
@@ -124,6 +127,7 @@ internal sealed class Authorizer
             case AccessResource.Snapshot: return _acl.Grants(AccessLevel.Write);
             case AccessResource.Keyring: return _keyring.Grants(wanted);
             case AccessResource.Operator: return _operator.Grants(wanted);
+            case AccessResource.Mesh: return !_deniesMesh && _operator.Grants(wanted);
             case AccessResource.Key: return MayKey(name, wanted);
             case AccessResource.Intention when name is "*": return MayAllIntentions(wanted);
             default: return Decide(_tables[(int)resource]?.Find(name) ?? AccessLevel.None, wanted);

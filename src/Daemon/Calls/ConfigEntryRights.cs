@@ -22,7 +22,7 @@ internal static class ConfigEntryRights
             rights.MayWrite(AccessResource.Service, entry.Name)
             && ConfigEntryRules.OtherServices(entry).All(service => rights.MayRead(AccessResource.Service, service)),
         ConfigEntryKinds.ServiceIntentions => rights.MayWrite(AccessResource.Intention, entry.Name),
-        _ => rights.MayWrite(AccessResource.Operator),
+        _ => rights.MayWrite(AccessResource.Mesh),
     };
 
     public static IReadOnlyList<IConfigEntry> Shown(ReplyFilter filter, IReadOnlyList<IConfigEntry> entries) => filter.Keep(

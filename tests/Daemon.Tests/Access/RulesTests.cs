@@ -66,7 +66,7 @@ public sealed class RulesTests
     [InlineData("policy = \"read\"")]
     [InlineData("id = \"x\"")]
     [InlineData("key { policy = \"read\" }")]
-    [InlineData("acl = \"WRITE\" operator = \"Read\" keyring = \"DENY\"")]
+    [InlineData("acl = \"WRITE\" operator = \"Read\" keyring = \"READ\"")]
     [InlineData("acl = \"\"")]
     public void Accepted_without_effect(string text)
     {
@@ -92,7 +92,7 @@ public sealed class RulesTests
     }
 
     [Fact]
-    public void Strongest_block_for_a_name_and_last_setting_win()
+    public void Strongest_block_for_a_name_wins_and_no_repetition_hides_a_deny()
     {
         string[] levels = ["read", "list", "write", "deny"];
         for (int strong = 0; strong < levels.Length; strong++)
@@ -105,7 +105,7 @@ public sealed class RulesTests
             }
         }
 
-        Assert.True(Rights.Of("operator = \"deny\" operator = \"read\"").MayRead(AccessResource.Operator));
+        Assert.False(Rights.Of("operator = \"deny\" operator = \"read\"").MayRead(AccessResource.Operator));
         Assert.False(Rights.Of("operator = \"read\" operator = \"deny\"").MayRead(AccessResource.Operator));
         Assert.False(Rights.Of("{\"key\":{\"a\":{\"policy\":\"deny\"}},\"key\":{\"a\":{\"policy\":\"write\"}}}").MayRead(AccessResource.Key, "a"));
     }

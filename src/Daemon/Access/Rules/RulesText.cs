@@ -7,6 +7,13 @@ internal static class RulesText
     public const int MaxDepth = 64;
 
     /// <exception cref="RulesException">The text is neither HCL nor JSON.</exception>
-    public static IReadOnlyList<RuleItem> Read(string text) =>
-        text.AsSpan().TrimStart().StartsWith('{') ? RulesJson.Read(text) : new RulesHcl(text).Read();
+    public static IReadOnlyList<RuleItem> Read(string text) => Read(text, out _);
+
+    /// <inheritdoc cref="Read(string)"/>
+    /// <param name="hasTrailingText">A JSON object is followed by text that was not read.</param>
+    public static IReadOnlyList<RuleItem> Read(string text, out bool hasTrailingText)
+    {
+        hasTrailingText = false;
+        return text.AsSpan().TrimStart().StartsWith('{') ? RulesJson.Read(text, out hasTrailingText) : new RulesHcl(text).Read();
+    }
 }

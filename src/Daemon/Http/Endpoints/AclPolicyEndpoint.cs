@@ -44,7 +44,9 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
             Policy = policy with { Id = id ?? "" },
             Token = exchange.Token(),
         };
-        exchange.Answer(await Services.CallAsync(AclPolicyMethods.Set, request), RecordJson.Write);
+        RpcResult<AclPolicy> result = await Services.CallAsync(AclPolicyMethods.Set, request);
+        if (result.Error is null) await RulesWarnings.AddAsync(exchange, policy.Rules, policy.Syntax);
+        exchange.Answer(result, RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)

@@ -69,8 +69,12 @@ internal sealed class LegacyAclEndpoint(RpcServices services, string primary)
         if (exchange.Succeeds(result)) await exchange.JsonListAsync(result.Value, s_writeList);
     }
 
-    private async ValueTask ApplyAsync(HttpExchange exchange, LegacyAcl token) => exchange.Answer(
-        await services.CallAsync(LegacyAclMethods.Apply, Request(exchange, LegacyAclRequest.Set, token)), JsonParts.WriteId);
+    private async ValueTask ApplyAsync(HttpExchange exchange, LegacyAcl token)
+    {
+        RpcResult<string> result = await services.CallAsync(LegacyAclMethods.Apply, Request(exchange, LegacyAclRequest.Set, token));
+        if (result.Error is null) await RulesWarnings.AddAsync(exchange, token.Rules, AccessRules.OldSyntax);
+        exchange.Answer(result, JsonParts.WriteId);
+    }
 
     private LegacyAclRequest Request(HttpExchange exchange, string operation, LegacyAcl token) =>
         new() { Datacenter = primary, Op = operation, Acl = token, Token = exchange.Token() };

@@ -6,11 +6,12 @@ using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>Policies, as people and other datacenters read and change them. Thread safe.</summary>
-internal sealed class AclPolicyService(AclContext acl)
+internal sealed class AclPolicyService(AclContext acl, ILogger logger)
 {
     private readonly NamedAclObjects<AclPolicy> _policies = new(
         acl,
@@ -29,25 +30,24 @@ internal sealed class AclPolicyService(AclContext acl)
 
     private async ValueTask<RpcResult<AclPolicy>> SetAsync(AclPolicy policy)
     {
-        string? fault = _policies.Check(policy.Id, policy.Name, AclNames.IsPolicyName(policy.Name)) ?? CheckRules(policy);
+        string? fault = _policies.Check(policy.Id, policy.Name, AclNames.IsPolicyName(policy.Name)) ?? CheckBuiltIn(policy);
         if (fault is not null) return RpcResult<AclPolicy>.Fail(fault);
+        bool isStored = policy.Id.Length > 0 && _policies.Find(policy.Id)?.Rules == policy.Rules;
+        var review = RulesReview.Of(policy.Rules, policy.Syntax, isStored);
+        if (review.Error is { } error) return RpcResult<AclPolicy>.Fail(error);
+        foreach (string warning in review.Warnings) AclLog.PolicyRulesIgnored(logger, policy.Name, warning);
         if (policy.Id.Length == 0) policy = policy with { Id = _policies.NewId() };
         policy = policy with { Hash = AclHash.Of(policy), CreateIndex = 0, ModifyIndex = 0 };
         return await _policies.StoreAsync(policy.Id, new AclPolicySetRequest([policy]), AclCommandCodec.Encode);
     }
 
-    /// <summary>Null, or why the policy cannot say what it says. The built-in one always says the same.</summary>
-    private string? CheckRules(AclPolicy policy)
+    /// <summary>Returns an error if the write would change what the built-in policy grants.</summary>
+    private string? CheckBuiltIn(AclPolicy policy)
     {
-        if (policy.Id == AclPolicy.GlobalManagementId)
-        {
-            if (policy.Datacenters is not null)
-                return "Changing the Datacenters of the builtin global-management policy is not permitted";
-            if (policy.Rules != _policies.Find(policy.Id)?.Rules)
-                return "Changing the Rules for the builtin global-management policy is not permitted";
-        }
-
-        return AccessRules.TryParse(policy.Rules, policy.Syntax, out _, out string error) ? null : error;
+        if (policy.Id != AclPolicy.GlobalManagementId) return null;
+        if (policy.Datacenters is not null) return "Changing the Datacenters of the builtin global-management policy is not permitted";
+        return policy.Rules == _policies.Find(policy.Id)?.Rules
+            ? null : "Changing the Rules for the builtin global-management policy is not permitted";
     }
 
     private async ValueTask<RpcResult<string>> DeleteAsync(string id)

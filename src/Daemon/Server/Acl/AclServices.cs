@@ -13,10 +13,10 @@ internal static class AclServices
         new AclBootstrapService(acl, new BootstrapReset(directory, logger), logger).AddTo(table);
         var writer = new TokenWriter(acl);
         new AclTokenService(acl, writer).AddTo(table);
-        new AclPolicyService(acl).AddTo(table);
+        new AclPolicyService(acl, logger).AddTo(table);
         new AclRoleService(acl).AddTo(table);
         new AclResolveService(acl).AddTo(table);
-        new LegacyAclService(acl).AddTo(table);
+        new LegacyAclService(acl, logger).AddTo(table);
         new LegacyPolicyService(acl).AddTo(table);
         var methods = new LoginMethods(acl.Server.Time);
         new AuthMethodService(acl, methods).AddTo(table);

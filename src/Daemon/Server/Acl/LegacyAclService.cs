@@ -4,15 +4,17 @@ using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>Tokens as the old system showed them, with their rules inside. Thread safe.</summary>
-internal sealed class LegacyAclService(AclContext acl)
+internal sealed class LegacyAclService(AclContext acl, ILogger logger)
 {
     private readonly IMetricSeries _applied = acl.Series("acl.apply");
 
@@ -32,7 +34,7 @@ internal sealed class LegacyAclService(AclContext acl)
     }
 
     /// <summary>Null, or why the change cannot be made.</summary>
-    private static string? Check(ClusterState state, string operation, LegacyAcl token)
+    private string? Check(ClusterState state, string operation, LegacyAcl token)
     {
         if (token.Id.Length == 0) return "Missing ACL ID";
         if (operation == LegacyAclRequest.Delete)
@@ -42,8 +44,11 @@ internal sealed class LegacyAclService(AclContext acl)
         if (state.AclTokenBySecret(token.Id, null).Value is { IsCurrent: true })
             return "Cannot use legacy endpoint to modify a non-legacy token";
         if (AccessErrors.IsReserved(token.Id)) return AccessErrors.PermissionDenied + ": Cannot modify root ACL";
-        return AccessRules.TryParse(token.Rules, AccessRules.OldSyntax, out _, out string error)
-            ? null : "ACL rule compilation failed: " + error;
+        bool isStored = state.AclTokenBySecret(token.Id, null).Value?.Rules == token.Rules;
+        var review = RulesReview.Of(token.Rules, AccessRules.OldSyntax, isStored);
+        if (review.Error is { } error) return "ACL rule compilation failed: " + error;
+        foreach (string warning in review.Warnings) AclLog.TokenRulesIgnored(logger, GoText.Quote(token.Name), warning);
+        return null;
     }
 
     /// <summary>Needs no permission: whoever asks knows the secret.</summary>

@@ -1,0 +1,15 @@
+using Consul.Fast.Daemon.Access;
+
+namespace Consul.Fast.Daemon.Http.Endpoints;
+
+/// <summary>Reports the parts of written ACL rules that have no effect. The response body stays as Consul's clients know it.</summary>
+internal static class RulesWarnings
+{
+    /// <summary>Adds the warnings as response headers. Call it only after a successful write, when the caller is authorized.</summary>
+    public static async ValueTask AddAsync(HttpExchange exchange, string rules, int syntax)
+    {
+        await ConnectionThread.LeaveAsync();
+        if (RulesReview.Of(rules, syntax, isStored: true).Warnings is { Count: > 0 } warnings)
+            exchange.Headers[RulesReview.Header] = warnings.Select(HeaderText.Clean).ToArray();
+    }
+}

@@ -1,0 +1,34 @@
+using System.Text.Json;
+using Consul.Fast.Tests.Harness;
+
+namespace Consul.Fast.EndToEnd.Tests;
+
+/// <summary>What an operator sees after writing ACL rules with a mistake.</summary>
+public sealed class AclRulesTests
+{
+    private const string Root = "11111111-2222-4333-8444-555555555555";
+
+    [Theory]
+    [InlineData("/v1/acl/policy", "ACL policy has rules without effect")]
+    [InlineData("/v1/acl/create", "legacy ACL token has rules without effect")]
+    public async Task Duplicate_keys_are_rejected_and_unknown_keys_are_reported(string route, string logLine)
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions
+        {
+            Config = $$"""{"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{Root}}"} } }""",
+        });
+        await Until.True(async () => (await agent.Api.Get($"/v1/acl/policies?token={Root}")).Status == 200, "the ACL system");
+
+        Answer rejected = await WriteAsync("""key "a" { policy = "deny" policy = "write" }""");
+        Assert.Contains("duplicate key \"policy\" in key \"a\"", rejected.Expect(500).Text, StringComparison.Ordinal);
+
+        Answer warned = await WriteAsync("""keyprefix "a" { policy = "deny" } "é\n" = 1""");
+        string warnings = warned.Expect(200).Headers["X-Consul-ACL-Rules-Warning"];
+        Assert.StartsWith("At 1:1: unknown key \"keyprefix\" is ignored", warnings, StringComparison.Ordinal);
+        Assert.EndsWith("\\n\" is ignored", warnings, StringComparison.Ordinal);
+        await Until.True(() => agent.Output.Contains(logLine) && agent.Output.Contains("keyprefix"), "the warning in the log");
+
+        Task<Answer> WriteAsync(string rules) =>
+            agent.Api.Put($"{route}?token={Root}", $$"""{"Name":"p","Rules":"{{JsonEncodedText.Encode(rules)}}"}""");
+    }
+}
