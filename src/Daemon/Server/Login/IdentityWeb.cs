@@ -67,14 +67,14 @@ internal sealed class IdentityWeb(ProbeClient client, X509Certificate2Collection
         return read.ToArray();
     }
 
-    private static TimeSpan AgeOf(string cacheControl)
+    private static TimeSpan? AgeOf(string cacheControl)
     {
         const string MaxAge = "max-age=";
         string[] directives = cacheControl.ToLowerInvariant().Split(',', StringSplitOptions.TrimEntries);
         if (directives.Any(static directive => directive is "no-store" or "no-cache")) return TimeSpan.Zero;
         string? age = Array.Find(directives, static directive => directive.StartsWith(MaxAge, StringComparison.Ordinal));
         return age is not null && int.TryParse(age.AsSpan(MaxAge.Length), NumberStyles.None, CultureInfo.InvariantCulture, out int seconds)
-            ? TimeSpan.FromSeconds(seconds) : TimeSpan.Zero;
+            ? TimeSpan.FromSeconds(seconds) : null;
     }
 }
 
@@ -91,8 +91,8 @@ internal readonly record struct WebAnswer
 
     public byte[] Body { get; init; }
 
-    /// <summary>For how long it may be kept.</summary>
-    public TimeSpan GoodFor { get; init; }
+    /// <summary>How long the response may be cached; null if it does not say.</summary>
+    public TimeSpan? GoodFor { get; init; }
 
     public string Text => Encoding.UTF8.GetString(Body);
 }

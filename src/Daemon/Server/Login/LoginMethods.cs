@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Checks.Web;
 using Consul.Fast.Daemon.Server.Login.Jwt;
@@ -16,7 +15,8 @@ internal sealed class LoginMethods(TimeProvider time)
     private const string KubernetesType = "kubernetes";
 
     private readonly ProbeClient _web = new(new ProxySettings(Environment.GetEnvironmentVariable));
-    private readonly ConcurrentDictionary<string, Prepared> _prepared = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Lock _gate = new();
+    private readonly Dictionary<string, Prepared> _prepared = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Null for a type that there is, otherwise the error.</summary>
     public static string? CheckType(string type) => type is JwtType or KubernetesType
@@ -45,20 +45,37 @@ internal sealed class LoginMethods(TimeProvider time)
             ? KubernetesValidator.Create(kubernetes, _web) : RpcResult<ILoginValidator>.Fail(error);
     }
 
-    /// <summary>A method as it is stored, ready to check logins.</summary>
+    /// <summary>
+    /// Returns the validator of a stored method. Concurrent logins share one attempt to create it, and a failed attempt is retried
+    /// after a backoff, so that anonymous logins cannot flood the provider.
+    /// </summary>
     public async ValueTask<RpcResult<ILoginValidator>> PrepareAsync(AclAuthMethod stored)
     {
-        if (_prepared.TryGetValue(stored.Name, out Prepared? known) && ReferenceEquals(known.Method, stored))
-            return RpcResult<ILoginValidator>.Ok(known.Validator);
-        RpcResult<ILoginValidator> created = await CreateAsync(stored);
+        Prepared? prepared;
+        lock (_gate)
+        {
+            if (!_prepared.TryGetValue(stored.Name, out prepared) || !ReferenceEquals(prepared.Method, stored) || IsRetryDue(prepared))
+                _prepared[stored.Name] = prepared = new Prepared(stored, Task.Run(() => CreateAsync(stored).AsTask()), time.GetTimestamp());
+        }
+
+        RpcResult<ILoginValidator> created = await prepared.Creation;
         if (created.Error is { } error)
             return RpcResult<ILoginValidator>.Fail($"auth method validator for \"{stored.Name}\" could not be initialized: {error}");
-        _prepared[stored.Name] = new Prepared(stored, created.Value);
+        prepared.IsUsable = true;
         return created;
     }
 
     /// <summary>Forgets a method that is gone.</summary>
-    public void Forget(string name) => _prepared.TryRemove(name, out _);
+    public void Forget(string name)
+    {
+        lock (_gate) _prepared.Remove(name);
+    }
 
-    private sealed record Prepared(AclAuthMethod Method, ILoginValidator Validator);
+    private bool IsRetryDue(Prepared prepared) =>
+        !prepared.IsUsable && prepared.Creation.IsCompleted && time.GetElapsedTime(prepared.StartedAt) >= RemoteKeys.RefetchInterval;
+
+    private sealed record Prepared(AclAuthMethod Method, Task<RpcResult<ILoginValidator>> Creation, long StartedAt)
+    {
+        public bool IsUsable { get; set; }
+    }
 }

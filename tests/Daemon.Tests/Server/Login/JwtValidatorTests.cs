@@ -2,8 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Login;
+using Consul.Fast.Daemon.Server.Login.Jwt;
 using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Storage.Records;
 
@@ -16,6 +20,10 @@ public sealed class JwtValidatorTests : IAsyncLifetime
         """
         "ClaimMappings":{"name":"name","/nested/x":"nx","/list/1":"second","num":"num"},"ListClaimMappings":{"groups":"groups"}
         """;
+
+    private const string Published = """{"JWKSURL":"@URL/keys"}""";
+    private const string Discovered = """{"OIDCDiscoveryURL":"@URL"}""";
+    private const string NotSigned = "failed to verify id token signature";
 
     private readonly ManualTime _time = new();
     private Provider _provider = null!;
@@ -110,22 +118,115 @@ public sealed class JwtValidatorTests : IAsyncLifetime
         Assert.Equal(["x"], (await method.CheckAsync(Sign("""{"exp":<9>,"groups":"x"}"""))).Value.Lists.Single().Value!);
     }
 
-    /// <summary>Keys are fetched when a token fits none, unless the provider said how long they are good.</summary>
-    [Fact]
-    public async Task Published_keys_are_kept_as_long_as_they_are_good()
+    [Theory]
+    [InlineData(Published)]
+    [InlineData(Discovered)]
+    public async Task An_unknown_key_ID_causes_a_rate_limited_refetch(string config)
     {
-        ILoginValidator method = await MethodAsync("""{"JWKSURL":"@URL/keys"}""");
-        Assert.Equal(1, _provider.KeyRequests);
-        for (int i = 0; i < 3; i++) Assert.Null((await method.CheckAsync(Sign("""{"exp":<9>}""", "k1"))).Error);
+        _provider.CacheControl = "public, max-age=1296000";
+        ILoginValidator method = await MethodAsync(config);
+        for (int i = 0; i < 3; i++) Assert.Null(await LoginAsync(method, "k1"));
         Assert.Equal(1, _provider.KeyRequests);
         _provider.KeyId = "k2";
-        _provider.CacheControl = "public, max-age=300";
-        Assert.Null((await method.CheckAsync(Sign("""{"exp":<9>}""", "k2"))).Error);
-        Assert.Equal("error verifying token: failed to verify id token signature", (await method.CheckAsync(Sign("""{"exp":<9>}""", "k3"))).Error);
+        Assert.All(await Task.WhenAll(Enumerable.Range(0, 20).Select(_ => LoginAsync(method, "k2"))), Assert.Null);
+        _provider.KeyId = "k3";
+        for (int i = 0; i < 20; i++) Assert.EndsWith(NotSigned, await LoginAsync(method, "k3"), StringComparison.Ordinal);
         Assert.Equal(2, _provider.KeyRequests);
-        _time.Advance(TimeSpan.FromSeconds(271));
-        Assert.Equal("error verifying token: failed to verify id token signature", (await method.CheckAsync(Sign("""{"exp":<9>}""", "k3"))).Error);
-        Assert.Equal(3, _provider.KeyRequests);
+        _time.Advance(RemoteKeys.RefetchInterval);
+        Assert.Null(await LoginAsync(method, "k3"));
+    }
+
+    [Theory]
+    [InlineData(Published, "max-age=60", 60)]
+    [InlineData(Discovered, "max-age=60", 60)]
+    [InlineData(Published, "max-age=1296000", 300)]
+    [InlineData(Published, "", 300)]
+    [InlineData(Published, "no-store", 2)]
+    public async Task A_withdrawn_key_stops_working_when_the_key_set_expires(string config, string cacheControl, int seconds)
+    {
+        _provider.CacheControl = cacheControl;
+        ILoginValidator method = await MethodAsync(config);
+        Assert.Null(await LoginAsync(method, "k1"));
+        _provider.KeyId = "k2";
+        _time.Advance(TimeSpan.FromSeconds(seconds - 1));
+        Assert.Null(await LoginAsync(method, "k1"));
+        _time.Advance(TimeSpan.FromSeconds(1));
+        Assert.EndsWith(NotSigned, await LoginAsync(method, "k1"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Expired_keys_bridge_an_outage_for_a_limited_time()
+    {
+        ILoginValidator method = await MethodAsync(Published);
+        _provider.KeysPath = "/down";
+        _time.Advance(RemoteKeys.MaxLifetime);
+        for (int i = 0; i < 5; i++) Assert.Null(await LoginAsync(method, "k1"));
+        Assert.Equal(2, _provider.KeyRequests);
+        _time.Advance(RemoteKeys.MaxAgeDuringOutage - RemoteKeys.MaxLifetime);
+        Assert.Contains("get keys failed: 404", await LoginAsync(method, "k1"), StringComparison.Ordinal);
+        _provider.KeysPath = "/keys";
+        _time.Advance(RemoteKeys.RefetchInterval);
+        Assert.Null(await LoginAsync(method, "k1"));
+    }
+
+    [Fact]
+    public async Task Discovery_follows_a_moved_key_set()
+    {
+        ILoginValidator method = await MethodAsync(Discovered);
+        Assert.Null(await LoginAsync(method, "k1"));
+        (_provider.KeysPath, _provider.KeyId) = ("/moved", "k2");
+        Assert.Null(await LoginAsync(method, "k2"));
+    }
+
+    [Fact]
+    public async Task Logins_do_not_flood_a_provider_that_is_down_at_first_use()
+    {
+        var methods = new LoginMethods(_time);
+        AclAuthMethod stored = Stored(Published);
+        _provider.KeysPath = "/down";
+        for (int i = 0; i < 5; i++) Assert.NotNull((await methods.PrepareAsync(stored)).Error);
+        Assert.Equal(1, _provider.KeyRequests);
+        _provider.KeysPath = "/keys";
+        _time.Advance(RemoteKeys.RefetchInterval);
+        Assert.Null((await methods.PrepareAsync(stored)).Error);
+    }
+
+    [Fact]
+    public async Task Auto_config_follows_a_key_rotation()
+    {
+        var tokens = new IntroTokens(new AutoConfigSettings { Method = Stored(Published).Config! }, _time);
+        Assert.Null(await EnrollAsync("k1"));
+        _provider.KeyId = "k2";
+        Assert.Null(await EnrollAsync("k2"));
+        Assert.EndsWith(NotSigned, await EnrollAsync("k1"), StringComparison.Ordinal);
+
+        ValueTask<string?> EnrollAsync(string keyId) =>
+            tokens.RefuseAsync(new AutoConfigRequest { Node = "n", Jwt = Sign("""{"exp":<9>}""", keyId) });
+    }
+
+    [Theory]
+    [InlineData(Published)]
+    [InlineData(Discovered)]
+    public async Task An_encryption_key_verifies_no_token(string config)
+    {
+        _provider.Use = "enc";
+        Assert.EndsWith(NotSigned, await LoginAsync(await MethodAsync(config), "k1"), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(Published)]
+    [InlineData(Discovered)]
+    [InlineData("""{"JWTValidationPubKeys":["KEY"]}""")]
+    public async Task Algorithms_and_issuer_are_enforced_for_every_key_source(string config)
+    {
+        Assert.Null(await LoginWithAsync(""" "JWTSupportedAlgs":["EdDSA","RS256"],"BoundIssuer":"@URL" """));
+        Assert.EndsWith(
+            "unsupported algorithm, expected [\"ES256\"] got \"RS256\"",
+            await LoginWithAsync(""" "JWTSupportedAlgs":["ES256"] """),
+            StringComparison.Ordinal);
+        Assert.Equal(Invalid("validation failed, invalid issuer claim (iss)"), await LoginWithAsync(""" "BoundIssuer":"other" """));
+
+        async Task<string?> LoginWithAsync(string settings) => await LoginAsync(await MethodAsync($"{config[..^1]},{settings}}}"), "k1");
     }
 
     [Theory]
@@ -170,6 +271,9 @@ public sealed class JwtValidatorTests : IAsyncLifetime
 
     private string Sign(string claims, string keyId = "") => _provider.Sign(Times(claims), keyId);
 
+    private async Task<string?> LoginAsync(ILoginValidator method, string keyId) =>
+        (await method.CheckAsync(Sign(Fill("""{"iss":"@URL","exp":<9>}"""), keyId))).Error;
+
     private async Task<ILoginValidator> MethodAsync(string config)
     {
         RpcResult<ILoginValidator> created = await CreateAsync(config);
@@ -177,9 +281,11 @@ public sealed class JwtValidatorTests : IAsyncLifetime
         return created.Value;
     }
 
-    private async Task<RpcResult<ILoginValidator>> CreateAsync(string config)
+    private async Task<RpcResult<ILoginValidator>> CreateAsync(string config) => await new LoginMethods(_time).CreateAsync(Stored(config));
+
+    private AclAuthMethod Stored(string config)
     {
         Assert.True(JsonInput.TryParse(System.Text.Encoding.UTF8.GetBytes(Fill(config)), out JsonElement root, out _));
-        return await new LoginMethods(_time).CreateAsync(new AclAuthMethod { Name = "m", Type = "jwt", Config = JsonFreeMap.Read(root) });
+        return new AclAuthMethod { Name = "m", Type = "jwt", Config = JsonFreeMap.Read(root) };
     }
 }

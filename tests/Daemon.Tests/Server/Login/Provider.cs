@@ -27,13 +27,18 @@ internal sealed class Provider : IAsyncDisposable
 
     public string KeyId { get; set; } = "k1";
 
+    public string Use { get; set; } = "sig";
+
+    /// <summary>The only path that serves the keys: <c>/keys</c> or <c>/moved</c>; any other imitates an outage.</summary>
+    public string KeysPath { get; set; } = "/keys";
+
     /// <param name="map">More routes.</param>
     public static async Task<Provider> StartAsync(Action<RouteTable>? map = null)
     {
         var provider = new Provider();
         provider._server = await HttpTestServer.StartAsync(routes =>
         {
-            routes.Add("/keys", "GET", provider.KeysAsync);
+            foreach (string path in (string[])["/keys", "/moved"]) routes.Add(path, "GET", exchange => provider.KeysAsync(exchange, path));
             routes.Add("/.well-known/openid-configuration", "GET", provider.SelfAsync);
             routes.Add("/x/.well-known/openid-configuration", "GET", provider.SelfAsync);
             routes.Add("/none", "GET", NothingAsync);
@@ -68,21 +73,22 @@ internal sealed class Provider : IAsyncDisposable
         return default;
     }
 
-    private ValueTask KeysAsync(HttpExchange exchange)
+    private ValueTask KeysAsync(HttpExchange exchange, string path)
     {
         KeyRequests++;
+        if (path != KeysPath) return NothingAsync(exchange);
         if (CacheControl.Length > 0) exchange.SetHeader("Cache-Control", CacheControl);
         RSAParameters key = Key.ExportParameters(includePrivateParameters: false);
         exchange.Text(200, $$"""
             {"keys":[{"kty":"oct","k":"AAAA"},{"kty":"new","x":"1"},{"kty":"RSA","kid":"broken","n":"!","e":"AQAB"},
-            {"kty":"RSA","use":"sig","kid":"{{KeyId}}","n":"{{Encode(key.Modulus!)}}","e":"{{Encode(key.Exponent!)}}"}]}
+            {"kty":"RSA","use":"{{Use}}","kid":"{{KeyId}}","n":"{{Encode(key.Modulus!)}}","e":"{{Encode(key.Exponent!)}}"}]}
             """, HttpExchange.JsonContentType);
         return default;
     }
 
     private ValueTask SelfAsync(HttpExchange exchange)
     {
-        exchange.Text(200, $$"""{"issuer":"{{Url}}","jwks_uri":"{{Url}}/keys"}""", HttpExchange.JsonContentType);
+        exchange.Text(200, $$"""{"issuer":"{{Url}}","jwks_uri":"{{Url}}{{KeysPath}}"}""", HttpExchange.JsonContentType);
         return default;
     }
 }

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
 /// <summary>
 /// Reads a JSON Web Key Set. As its standard wants, keys of unknown kinds are left out; so are shared secrets, which nobody can
-/// publish.
+/// publish, and keys whose <c>use</c> is not signing.
 /// </summary>
 internal static class JsonWebKeys
 {
@@ -29,6 +29,7 @@ internal static class JsonWebKeys
 
     private static VerificationKey? Read(JsonFields key)
     {
+        if (key.String("use") is not ("" or "sig")) return null;
         string id = key.String("kid");
         try
         {

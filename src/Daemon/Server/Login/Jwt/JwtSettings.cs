@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Server.Login.Jwt;
 internal sealed record JwtSettings
 {
     private static readonly HashSet<string> s_algorithms =
-        ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512"];
+        ["RS256", "RS384", "RS512", "ES256", "ES384", "ES512", "PS256", "PS384", "PS512", "EdDSA"];
 
     private static readonly RecordSelectable<LoginIdentity> s_selectors = new RecordSelectable<LoginIdentity>()
         .Field("value", static identity => identity.Values, new MapSelectable<string>(StringSelectable.Instance))
@@ -24,7 +24,7 @@ internal sealed record JwtSettings
 
     public string DiscoveryAuthorities { get; private init; } = "";
 
-    /// <summary>Looked at with discovery only.</summary>
+    /// <summary>The accepted signing algorithms. Empty means RS256 with discovery, and otherwise any that fits the key.</summary>
     public IReadOnlyList<string> Algorithms { get; private init; } = [];
 
     public string Issuer { get; private init; } = "";

@@ -23,7 +23,7 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         RemoteKeys? remote = null;
         if (settings.KeysUrl.Length > 0)
         {
-            remote = new RemoteKeys(settings.KeysUrl, new IdentityWeb(client, AuthoritiesOf(settings.KeysAuthorities)), time);
+            remote = new RemoteKeys(settings.KeysUrl, null, new IdentityWeb(client, AuthoritiesOf(settings.KeysAuthorities)), time);
             if (await remote.TryAsync() is { } unreachable) return Fail($"error checking JWKSURL: {unreachable}");
         }
         else if (settings.DiscoveryUrl.Length > 0)
@@ -31,7 +31,7 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
             var web = new IdentityWeb(client, AuthoritiesOf(settings.DiscoveryAuthorities));
             RpcResult<string> found = await Discovery.FindKeysAsync(settings.DiscoveryUrl, web);
             if (found.Error is { } unfound) return Fail($"error checking OIDCDiscoveryURL: {unfound}");
-            remote = new RemoteKeys(found.Value, web, time);
+            remote = new RemoteKeys(found.Value, settings.DiscoveryUrl, web, time);
         }
 
         return new JwtValidator(settings, [.. settings.PublicKeys.Select(static pem => PemKeys.Read(pem)!)], remote, time);
@@ -68,6 +68,8 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
     /// <summary>The signature comes first: what an unsigned token says is nobody's business.</summary>
     private async ValueTask<string?> CheckAsync(SignedToken token, TokenClaims? claims, string unread)
     {
+        if (settings.Algorithms.Count > 0 && CheckAlgorithm(token, settings.Algorithms) is { } unsupported)
+            return "error verifying token: " + unsupported;
         if (remote is not null)
         {
             if (await remote.CheckAsync(token) is { } unsigned) return "error verifying token: " + unsigned;
@@ -85,15 +87,13 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
     {
         string? fault = claims is null ? "oidc: failed to unmarshal claims: " + unread : CheckIssued(token, claims);
         if (fault is null && await remote!.CheckAsync(token) is { } unsigned) fault = "failed to verify signature: " + unsigned;
-        return fault is null ? null : "error validating signature: " + fault;
+        if (fault is not null) return "error validating signature: " + fault;
+        return settings.Issuer.Length == 0 || IsIssuedBy(claims!, settings.Issuer) ? null : TokenClaims.WrongIssuer;
     }
 
     private string? CheckIssued(SignedToken token, TokenClaims claims)
     {
-        // One provider leaves the scheme out.
-        bool isIssuer = claims.Issuer == settings.DiscoveryUrl
-            || (settings.DiscoveryUrl == "https://accounts.google.com" && claims.Issuer == "accounts.google.com");
-        if (!isIssuer)
+        if (!IsIssuedBy(claims, settings.DiscoveryUrl))
         {
             return "oidc: id token issued by a different provider, expected "
                 + $"{GoText.Quote(settings.DiscoveryUrl)} got {GoText.Quote(claims.Issuer)}";
@@ -103,10 +103,17 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         if (claims.Expires < now) return $"oidc: token is expired (Token Expiry: {Date(claims.Expires)})";
         if (now + 60 < claims.NotBefore)
             return $"oidc: current time {Date((long)now)} before the nbf (not before) time: {Date(claims.NotBefore)}";
-        IReadOnlyList<string> algorithms = settings.Algorithms.Count > 0 ? settings.Algorithms : ["RS256"];
-        return algorithms.Contains(token.Algorithm) ? null : "oidc: id token signed with unsupported algorithm, expected "
-            + $"[{string.Join(' ', algorithms.Select(GoText.Quote))}] got {GoText.Quote(token.Algorithm)}";
+        return CheckAlgorithm(token, settings.Algorithms.Count > 0 ? settings.Algorithms : ["RS256"]);
     }
+
+    /// <summary>Google leaves the scheme out of some tokens.</summary>
+    private static bool IsIssuedBy(TokenClaims claims, string issuer) =>
+        claims.Issuer == issuer || (issuer == "https://accounts.google.com" && claims.Issuer == "accounts.google.com");
+
+    private static string? CheckAlgorithm(SignedToken token, IReadOnlyList<string> algorithms) => algorithms.Contains(token.Algorithm)
+        ? null
+        : "oidc: id token signed with unsupported algorithm, expected "
+            + $"[{string.Join(' ', algorithms.Select(GoText.Quote))}] got {GoText.Quote(token.Algorithm)}";
 
     private static string Date(long seconds)
     {

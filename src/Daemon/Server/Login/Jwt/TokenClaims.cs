@@ -6,6 +6,8 @@ namespace Consul.Fast.Daemon.Server.Login.Jwt;
 /// <summary>What a token says. Times are in seconds since 1970, 0 for none.</summary>
 internal sealed record TokenClaims
 {
+    public const string WrongIssuer = $"error validating claims: {Library}validation failed, invalid issuer claim (iss)";
+
     private const string Library = "square/go-jose/jwt: ";
 
     public string Issuer { get; private init; } = "";
@@ -64,9 +66,9 @@ internal sealed record TokenClaims
         long from = NotBefore != 0 ? NotBefore : IssuedAt != 0 ? IssuedAt : until - Leeway(settings.NotBeforeLeeway, DefaultLeeway);
         double skew = Leeway(settings.ClockSkewLeeway, 60);
         double second = (now - DateTimeOffset.UnixEpoch).TotalSeconds;
+        if (settings.Issuer.Length > 0 && settings.Issuer != Issuer) return WrongIssuer;
         string? fault = null;
-        if (settings.Issuer.Length > 0 && settings.Issuer != Issuer) fault = "validation failed, invalid issuer claim (iss)";
-        else if (second + skew < from) fault = "validation failed, token not valid yet (nbf)";
+        if (second + skew < from) fault = "validation failed, token not valid yet (nbf)";
         else if (second - skew > until) fault = "validation failed, token is expired (exp)";
         else if (second + skew < IssuedAt) fault = "validation field, token issued in the future (iat)";
         return fault is null ? null : $"error validating claims: {Library}{fault}";
