@@ -1,4 +1,5 @@
 using System.Net;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Datagrams;
 
@@ -29,6 +30,17 @@ public interface IDatagramEndpoint : IDisposable
     /// <exception cref="InvalidOperationException">Another receive has not ended.</exception>
     /// <exception cref="ObjectDisposedException">The batch is disposed.</exception>
     ValueTask<int> ReceiveAsync(DatagramBatch batch);
+
+    /// <summary>
+    /// Calls <paramref name="onArrival"/> on the poller's thread whenever datagrams arrive, until the result is disposed. The owner then
+    /// calls <see cref="Receive"/> until a batch is not full. Unlike <see cref="ReceiveAsync"/>, this never uses the thread pool.
+    /// </summary>
+    /// <exception cref="IOException">The system watches no more sockets.</exception>
+    IDisposable Watch(SocketPoller poller, Action onArrival);
+
+    /// <summary>Replaces the batch's content with the datagrams that have arrived, without waiting. Allocates nothing.</summary>
+    /// <returns>The number of datagrams; 0 if there are none or the endpoint is closed.</returns>
+    int Receive(DatagramBatch batch);
 
     /// <summary>Sends one datagram now or not at all. The bytes are free when the call returns.</summary>
     /// <param name="from">As in <see cref="Datagram.Local"/>.</param>

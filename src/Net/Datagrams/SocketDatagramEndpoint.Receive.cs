@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
+using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Datagrams;
 
@@ -47,6 +48,25 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
         short version = _source.Version;
         WaitUntilReadable();
         return new ValueTask<int>(this, version);
+    }
+
+    public IDisposable Watch(SocketPoller poller, Action onArrival) => poller.Add(Socket, onArrival);
+
+    public int Receive(DatagramBatch batch)
+    {
+        ArgumentNullException.ThrowIfNull(batch);
+        batch.Enter();
+        try
+        {
+            batch.Clear();
+            _batch = batch;
+            TryFill(out int count);
+            return count;
+        }
+        finally
+        {
+            batch.Exit();
+        }
     }
 
     /// <summary>The receiver's new turn.</summary>

@@ -59,9 +59,10 @@ internal sealed partial class Epoll : IDisposable
     }
 
     /// <summary>Blocks until there are events, and gives their number. One thread at a time.</summary>
-    public int Wait()
+    /// <param name="timeoutMs">-1 for no timeout.</param>
+    public int Wait(int timeoutMs)
     {
-        int count = WaitForEvents(_epoll, _events, _events.Length / EventSize, -1);
+        int count = WaitForEvents(_epoll, _events, _events.Length / EventSize, timeoutMs);
         return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Checked(count, "epoll_wait");
     }
 

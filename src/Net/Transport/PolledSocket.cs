@@ -15,6 +15,7 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 
     private readonly SocketPoller _poller;
     private readonly Socket _socket;
+    private readonly Action? _onArrival;
     private ManualResetValueTaskSourceCore<bool> _arrival;
 #pragma warning disable CA2213 // Without a time limit the source has nothing to dispose, and who waits may still hold it.
     private CancellationTokenSource? _gone;
@@ -22,8 +23,9 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
     private int _state;
     private volatile bool _hasEnded;
 
-    internal PolledSocket(SocketPoller poller, Socket socket, ulong tag)
+    internal PolledSocket(SocketPoller poller, Socket socket, ulong tag, Action? onArrival)
     {
+        _onArrival = onArrival;
         _poller = poller;
         _socket = socket;
         Tag = tag;
@@ -86,6 +88,7 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 
     internal void OnArrival(bool hasEnded)
     {
+        _onArrival?.Invoke();
         if (hasEnded) _hasEnded = true;
         if (Interlocked.Exchange(ref _state, Readable) == Awaited) _arrival.SetResult(true);
         else if (hasEnded && _gone is { } gone && IsExhausted())

@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
@@ -36,6 +37,9 @@ public sealed class ProtocolSwitch(
 
     /// <summary>Connections that wait for their mode or are with a handler.</summary>
     public int Connections => _open.Count;
+
+    /// <summary>Reads the mode byte off the thread pool, so that Raft peers can connect while the pool is saturated.</summary>
+    public WorkQueue? StartQueue { get; } = new("rpc-accept");
 
     public async Task ServeAsync(Socket socket)
     {
@@ -88,7 +92,7 @@ public sealed class ProtocolSwitch(
         if (mode == ProtocolMode.Tls) return await StartInsideAsync(arrival);
         if (mode == ProtocolMode.TlsInsecure) return await StartInsecureAsync(arrival);
         if (tls is { VerifiesIncoming: true }) return Refuse(arrival, "in the clear while incoming connections are verified", mode);
-        return Start(arrival, mode, Attach(arrival, new NetworkStream(arrival.Socket, ownsSocket: true), facts: null));
+        return await StartAsync(arrival, mode, Attach(arrival, new NetworkStream(arrival.Socket, ownsSocket: true), facts: null));
     }
 
     /// <summary>Byte 3: the deadline covers the handshake and the byte inside.</summary>
@@ -99,7 +103,7 @@ public sealed class ProtocolSwitch(
         if (await HandshakeAsync(arrival, tls.ForUpgrade()) is not { } connection) return null;
         int inner = await arrival.ReadAsync(connection.Stream);
         arrival.EndDeadline();
-        return inner < 0 ? null : Start(arrival, (ProtocolMode)inner, connection);
+        return inner < 0 ? null : await StartAsync(arrival, (ProtocolMode)inner, connection);
     }
 
     /// <summary>Byte 7: for callers that have no certificate yet; no byte inside.</summary>
@@ -109,6 +113,7 @@ public sealed class ProtocolSwitch(
         arrival.StartDeadline(HandshakeTimeout);
         TcpConnection? connection = await HandshakeAsync(arrival, tls.ForInsecure());
         arrival.EndDeadline();
+        await MoveToThreadPool();
         return connection is null || !MayServeClient(arrival) ? null : handlers.OnInsecureRpcAsync(connection);
     }
 
@@ -119,7 +124,7 @@ public sealed class ProtocolSwitch(
         arrival.EndDeadline();
         if (connection is null) return null;
         return RpcAlpn.TryGetMode(connection.Tls!.Alpn, out ProtocolMode mode)
-            ? Start(arrival, mode, connection)
+            ? await StartAsync(arrival, mode, connection)
             : Refuse(arrival, $"no protocol for the ALPN name \"{connection.Tls.Alpn}\"", ProtocolMode.Tls);
     }
 
@@ -139,8 +144,12 @@ public sealed class ProtocolSwitch(
         return connection;
     }
 
-    private Task? Start(Arrival arrival, ProtocolMode mode, TcpConnection connection)
+    /// <summary>Client requests must not run on the thread that admits Raft connections.</summary>
+    private static ConfiguredTaskAwaitable MoveToThreadPool() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
+
+    private async ValueTask<Task?> StartAsync(Arrival arrival, ProtocolMode mode, TcpConnection connection)
     {
+        if (mode != ProtocolMode.Raft) await MoveToThreadPool();
         if (mode != ProtocolMode.Raft && !MayServeClient(arrival)) return null;
         switch (mode)
         {

@@ -16,6 +16,7 @@ public sealed class SocketPoller : IDisposable
 
     private readonly Lock _gate = new();
     private readonly Epoll _epoll = new(BatchMax);
+    private readonly PollerTimers _timers;
 
     /// <summary>By descriptor.</summary>
     private volatile PolledSocket?[] _sockets = new PolledSocket?[64];
@@ -26,14 +27,19 @@ public sealed class SocketPoller : IDisposable
 
     /// <param name="name">Of the thread.</param>
     /// <exception cref="IOException">The process has no descriptors left.</exception>
-    public SocketPoller(string name) => new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
+    public SocketPoller(string name)
+    {
+        _timers = new PollerTimers(InterruptWait);
+        new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
+    }
 
     /// <summary>The one whose thread this is, or null.</summary>
     public static SocketPoller? Current => _ofThread;
 
     /// <summary>Waits for a socket until the result is disposed. The socket stays its owner's, and is non-blocking from here on.</summary>
+    /// <param name="onArrival">For an owner that receives by itself: runs on the poller's thread whenever data arrives.</param>
     /// <exception cref="IOException">The system watches no more sockets.</exception>
-    public PolledSocket Add(Socket socket)
+    public PolledSocket Add(Socket socket, Action? onArrival = null)
     {
         ArgumentNullException.ThrowIfNull(socket);
         socket.Blocking = false;
@@ -42,7 +48,7 @@ public sealed class SocketPoller : IDisposable
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             // An event may come late, when another socket has the descriptor.
-            var polled = new PolledSocket(this, socket, ((ulong)++_added << 32) | (uint)descriptor);
+            var polled = new PolledSocket(this, socket, ((ulong)++_added << 32) | (uint)descriptor, onArrival);
             if (descriptor >= _sockets.Length) _sockets = [.. _sockets, .. new PolledSocket?[descriptor]];
             _sockets[descriptor] = polled;
             _epoll.Add(socket.SafeHandle, polled.Tag);
@@ -67,6 +73,10 @@ public sealed class SocketPoller : IDisposable
         }
     }
 
+    /// <summary>Creates a stopped one-shot timer that fires on the poller's thread, unlike the runtime's thread pool timers.</summary>
+    /// <param name="callback">Must neither block nor throw.</param>
+    public ITimer CreateTimer(Action callback) => _timers.Create(callback);
+
     /// <summary>Ends the thread. Sockets that are left are told nothing more.</summary>
     public void Dispose()
     {
@@ -89,12 +99,21 @@ public sealed class SocketPoller : IDisposable
 
     private PolledSocket? Find(ulong tag) => _sockets[(uint)tag] is { } polled && polled.Tag == tag ? polled : null;
 
+    private void InterruptWait()
+    {
+        if (_ofThread == this) return;
+        lock (_gate)
+        {
+            if (!_isDisposed) _epoll.Interrupt();
+        }
+    }
+
     private void Run()
     {
         _ofThread = this;
         for (bool goesOn = true; goesOn;)
         {
-            int count = _epoll.Wait();
+            int count = _epoll.Wait(_timers.PlanWait());
             using WorkBatch batch = WorkBatch.Begin();
             for (int i = 0; i < count; i++)
             {
@@ -102,6 +121,8 @@ public sealed class SocketPoller : IDisposable
                 if (tag == 0) goesOn = RunPosted();
                 else Find(tag)?.OnArrival(hasEnded);
             }
+
+            _timers.FireDue();
         }
 
         _epoll.Dispose();

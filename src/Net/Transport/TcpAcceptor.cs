@@ -7,7 +7,10 @@ namespace Consul.Fast.Net.Transport;
 /// <summary>Serves accepted connections.</summary>
 public interface ITcpServer
 {
-    /// <summary>Owns the socket and completes when the connection is over. Called on a pool thread; does not throw.</summary>
+    /// <summary>The queue that calls <see cref="ServeAsync"/>; null for the thread pool.</summary>
+    WorkQueue? StartQueue => null;
+
+    /// <summary>Owns the socket and completes when the connection is over. Does not throw.</summary>
     Task ServeAsync(Socket socket);
 
     /// <summary>Aborts every connection, and those that are still to come.</summary>
@@ -182,7 +185,9 @@ public sealed class TcpAcceptor : IAsyncDisposable
 
         Interlocked.Increment(ref _running);
         Interlocked.Increment(ref _connections);
-        ThreadPool.UnsafeQueueUserWorkItem(new Work(this, socket, remote.Address), preferLocal: false);
+        var work = new Work(this, socket, remote.Address);
+        if (_server.StartQueue is { } queue) queue.Post(work.Execute);
+        else ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal: false);
     }
 
     private void Ended()

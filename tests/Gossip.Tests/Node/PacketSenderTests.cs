@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Gossip.Core;
 using Consul.Fast.Gossip.Transport;
 using Consul.Fast.Net.Datagrams;
+using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
@@ -80,6 +81,10 @@ public sealed class PacketSenderTests : IDisposable
         public DatagramMode Mode => DatagramMode.Portable;
 
         public DatagramStatistics Statistics => default;
+
+        public IDisposable Watch(SocketPoller poller, Action onArrival) => throw new NotSupportedException();
+
+        public int Receive(DatagramBatch batch) => throw new NotSupportedException();
 
         public ValueTask<int> ReceiveAsync(DatagramBatch batch) => new(0);
 
