@@ -96,9 +96,10 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         }
         catch
         {
+            if (loop is not null) await loop.DisposeAsync();
             await acceptor.DisposeAsync();
             endpoint.Dispose();
-            snapshot?.Dispose();
+            if (snapshot is not null) await snapshot.DisposeAsync();
             throw;
         }
     }
@@ -115,7 +116,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
 
     public async Task<bool> LeaveAsync()
     {
-        if (_loop.Snapshot is { } snapshot) await Task.Run(snapshot.Leave);
+        if (_loop.Snapshot is { } snapshot) await snapshot.LeaveAsync();
         Completion done = await _loop.RunAsync(token => _loop.Core.TryLeave(_loop.Now, token));
         return done.Succeeded;
     }

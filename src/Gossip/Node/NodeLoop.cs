@@ -18,8 +18,9 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Gossip.Node;
 
 /// <summary>
-/// The one loop that owns a core: a work item of the thread pool that runs when datagrams, work of other threads or a deadline
-/// are there, never twice at a time. Everything in the Node folder that says "on the loop" runs inside <see cref="Execute"/>.
+/// The one loop that owns a core: it runs when datagrams arrive, another thread queues work, or a deadline is due. The loop, its UDP
+/// socket and its timer share a dedicated poller thread, so probes and acks never wait for the thread pool.
+/// Everything in the Node folder that says "on the loop" runs inside <see cref="Execute"/>.
 /// </summary>
 internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
 {
@@ -27,11 +28,11 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private const int Pending = 1;
     private const int Running = 2;
 
-    /// <summary>Batches taken in one turn before others on the thread get their turn.</summary>
+    /// <summary>Batches received in a row before queued work and deadlines are handled.</summary>
     private const int BatchesPerTurn = 8;
 
     /// <summary>Pause of the loop after a fault of ours, which may come again at once.</summary>
-    private const int FaultPauseMilliseconds = 100;
+    private static readonly TimeSpan FaultPause = TimeSpan.FromMilliseconds(100);
 
     private readonly GossipNodeOptions _options;
     private readonly ILogger _logger;
@@ -51,12 +52,12 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly TcpDialer _dialer;
     private readonly Snapshot? _snapshot;
-    private readonly Timer _timer;
+    private readonly SocketPoller _poller;
+    private readonly IDisposable _arrivals;
+    private readonly ITimer _timer;
     private readonly Action _wake;
     private readonly long _start = Stopwatch.GetTimestamp();
     private readonly LoopCall<bool> _entry;
-    private ValueTask<int> _receive;
-    private bool _isReceiving;
     private TimeSpan _timerDue = TimeSpan.MaxValue;
     private int _timerFired;
     private int _runState;
@@ -93,7 +94,10 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
             PacketOverhead = _wire.PacketOverhead,
         };
         _entry = new LoopCall<bool>(Enter);
-        _timer = new Timer(static loop => ((NodeLoop)loop!).OnTimer(), this, Timeout.Infinite, Timeout.Infinite);
+        _poller = new SocketPoller("gossip");
+        _timer = _poller.CreateTimer(OnTimer);
+        // Last: the loop may run as soon as the socket is watched.
+        _arrivals = endpoint.Watch(_poller, _wake);
     }
 
     public TimeSpan Now => Stopwatch.GetElapsedTime(_start);
@@ -108,7 +112,8 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     /// <summary>Makes the loop run soon. Any thread.</summary>
     public void Wake()
     {
-        if (Interlocked.Exchange(ref _runState, Pending) == Idle) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (Interlocked.Exchange(ref _runState, Pending) != Idle) return;
+        if (SocketPoller.Current != _poller || !WorkBatch.TryDefer(this)) _poller.Post(this);
     }
 
     /// <summary>Runs work on the loop and gives its result, or its fault; cancelled when the node stops before. Any thread.</summary>
@@ -133,11 +138,10 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
             // A fault of ours in one message must not silence the node for good, nor keep a core busy.
             Log.LoopFailed(_logger, exception);
             _timerDue = TimeSpan.Zero;
-            _timer.Change(FaultPauseMilliseconds, Timeout.Infinite);
+            _timer.Change(FaultPause, Timeout.InfiniteTimeSpan);
         }
 
-        if (Interlocked.CompareExchange(ref _runState, Idle, Running) == Running) return;
-        ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (Interlocked.CompareExchange(ref _runState, Idle, Running) != Running) _poller.Post(this);
     }
 
     /// <summary>Ends the loop and waits until it has left the core; commands that still wait are cancelled.</summary>
@@ -150,10 +154,12 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         _inbox.Close();
         await _stop.CancelAsync();
         await _timer.DisposeAsync();
+        _arrivals.Dispose();
+        _poller.Dispose();
         _endpoint.Dispose();
         _batch.Dispose();
         _sender.Dispose();
-        _snapshot?.Dispose();
+        if (_snapshot is not null) await _snapshot.DisposeAsync();
         _cipher?.Dispose();
         _events.Writer.TryComplete();
     }
@@ -186,28 +192,21 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     {
         for (int i = 0; i < BatchesPerTurn; i++)
         {
-            if (!_isReceiving)
-            {
-#pragma warning disable CA2012 // Consumed once, when it is completed: the loop never waits.
-                _receive = _endpoint.ReceiveAsync(_batch);
-#pragma warning restore CA2012
-                _isReceiving = true;
-                if (!_receive.IsCompleted)
-                {
-                    _receive.GetAwaiter().UnsafeOnCompleted(_wake);
-                    return;
-                }
-            }
-
-            if (!_receive.IsCompleted) return;
-            _isReceiving = false;
-            if (_receive.GetAwaiter().GetResult() == 0) return;
-            TakeBatch();
-            AnswerKeyQueries();
-            Flush();
+            // A batch that is not full has emptied the socket, and the poller reports the next datagram.
+            if (ReceiveBatch() < _batch.Capacity) return;
         }
 
         Wake();
+    }
+
+    private int ReceiveBatch()
+    {
+        int count = _endpoint.Receive(_batch);
+        if (count == 0) return 0;
+        TakeBatch();
+        AnswerKeyQueries();
+        Flush();
+        return count;
     }
 
     /// <summary>Runs queued work, but handles datagrams first that have arrived meanwhile: some need an answer in time.</summary>
@@ -216,7 +215,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         while (!_stopped && _inbox.TryTake(out ILoopWork? work))
         {
             work.Run();
-            if (_isReceiving && !_receive.IsCompleted) continue;
+            if (_stopped || ReceiveBatch() == 0) continue;
             Wake();
             return;
         }
@@ -250,6 +249,6 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         if (due >= _timerDue) return;
         _timerDue = due;
         double wait = Math.Clamp(Math.Ceiling((due - Now).TotalMilliseconds), 1, int.MaxValue);
-        _timer.Change((long)wait, Timeout.Infinite);
+        _timer.Change(TimeSpan.FromMilliseconds(wait), Timeout.InfiniteTimeSpan);
     }
 }

@@ -8,10 +8,10 @@ namespace Consul.Fast.Gossip.Node;
 
 /// <summary>
 /// The file that keeps members and clocks between runs: a line for each change, written twice a second, and rewritten when it has
-/// become too long. Methods are called on the loop and only note; a timer writes. A disk that does not take what is noted is
-/// complained about, and tried again.
+/// become too long. Methods are called on the loop and only record the change; a work queue writes the file. A failed write
+/// is logged and retried.
 /// </summary>
-internal sealed class Snapshot : IDisposable
+internal sealed class Snapshot : IAsyncDisposable
 {
     private const int BytesMin = 128 * 1024;
     private const int BytesPerNode = 2 * 128;
@@ -27,16 +27,18 @@ internal sealed class Snapshot : IDisposable
     /// <summary>Guards what is noted; held for moments only, because the loop waits for it.</summary>
     private readonly Lock _noteGate = new();
 
-    /// <summary>Guards the file; held while the disk works. Taken before the other.</summary>
-    private readonly Lock _fileGate = new();
+    /// <summary>Owns the file.</summary>
+    private readonly WorkQueue _queue = new("gossip-snapshot");
+    private readonly CoalescedWork _write;
 
     private readonly SnapshotContent _content = new();
     private readonly SnapshotFile _file;
     private readonly StringBuilder _pending = new();
     private readonly ITimer _timer;
     private LamportTimes _clocks;
+    private LamportTimes _writtenClocks;
     private bool _hasLeft;
-    private bool _isBroken;
+    private volatile bool _isBroken;
     private bool _isClosed;
     private long? _refusedAt;
 
@@ -52,9 +54,10 @@ internal sealed class Snapshot : IDisposable
         });
         if (skipped > 0) Log.SnapshotLinesSkipped(logger, path, skipped);
         Clocks = _content.Clocks;
-        _clocks = Clocks;
+        _clocks = _writtenClocks = Clocks;
         Previous = [.. _content.Alive];
-        _timer = time.CreateTimer(static snapshot => ((Snapshot)snapshot!).Write(), this, s_interval, s_interval);
+        _write = new CoalescedWork(_queue, () => Write(sync: false));
+        _timer = time.CreateTimer(static snapshot => ((Snapshot)snapshot!).OnTimer(), this, s_interval, s_interval);
     }
 
     /// <summary>Clocks of the run before; zero without one.</summary>
@@ -89,9 +92,9 @@ internal sealed class Snapshot : IDisposable
     }
 
     /// <summary>
-    /// The pool was left gracefully: members are dropped, and only clocks are written from now on. Waits for the disk; any thread.
+    /// The pool was left gracefully: members are dropped, and only clocks are written from now on. Completes after the sync.
     /// </summary>
-    public void Leave()
+    public Task LeaveAsync()
     {
         lock (_noteGate)
         {
@@ -99,18 +102,21 @@ internal sealed class Snapshot : IDisposable
             _hasLeft = true;
         }
 
-        Write(sync: true);
+        return _queue.RunAsync(() => Write(sync: true));
     }
 
-    public void Dispose()
+    /// <summary>Completes when the writes that are queued now have ended.</summary>
+    public Task WaitForWritesAsync() => _queue.RunAsync(static () => true);
+
+    public async ValueTask DisposeAsync()
     {
-        _timer.Dispose();
-        Write(sync: true);
-        lock (_fileGate)
+        await _timer.DisposeAsync();
+        await _queue.RunAsync(() =>
         {
+            Write(sync: true);
             _isClosed = true;
             _file.Dispose();
-        }
+        });
     }
 
     private void Note(string line)
@@ -120,29 +126,36 @@ internal sealed class Snapshot : IDisposable
         else if (!_hasLeft) _isBroken = true;
     }
 
-    private void Write(bool sync = false)
+    private void OnTimer()
     {
-        lock (_fileGate)
+        lock (_noteGate)
         {
-            if (_isClosed) return;
-            try
-            {
-                if (_isBroken)
-                {
-                    // A sync cannot repair the file, so a caller that needs one does not wait for the backoff.
-                    if (sync || IsRepairDue) Repair();
-                    return;
-                }
+            if (_pending.Length == 0 && _clocks == _writtenClocks && !_isBroken) return;
+        }
 
-                Append();
-                if (sync) _file.Sync();
-            }
-            catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        _write.Request();
+    }
+
+    private void Write(bool sync)
+    {
+        if (_isClosed) return;
+        try
+        {
+            if (_isBroken)
             {
-                _isBroken = true;
-                _refusedAt = _time.GetTimestamp();
-                Log.SnapshotFailed(_logger, _path, FileErrorText.Of(exception));
+                // A sync cannot repair the file, so a caller that needs one does not wait for the backoff.
+                if (sync || IsRepairDue) Repair();
+                return;
             }
+
+            Append();
+            if (sync) _file.Sync();
+        }
+        catch (Exception exception) when (exception is IOException or UnauthorizedAccessException)
+        {
+            _isBroken = true;
+            _refusedAt = _time.GetTimestamp();
+            Log.SnapshotFailed(_logger, _path, FileErrorText.Of(exception));
         }
     }
 
@@ -154,6 +167,7 @@ internal sealed class Snapshot : IDisposable
         lock (_noteGate)
         {
             _pending.Append(_content.SetClocks(_clocks));
+            _writtenClocks = _clocks;
             lines = _pending.ToString();
             _pending.Clear();
             hasLeft = _hasLeft;

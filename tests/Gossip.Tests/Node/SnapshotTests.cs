@@ -24,9 +24,9 @@ public sealed class SnapshotTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void What_was_noted_is_there_in_the_next_run()
+    public async Task What_was_noted_is_there_in_the_next_run()
     {
-        using (Snapshot first = Open())
+        await using (Snapshot first = Open())
         {
             Assert.Empty(first.Previous);
             first.Alive("a", s_a);
@@ -40,31 +40,31 @@ public sealed class SnapshotTests : IDisposable
             "alive: a 10.0.0.1:7946\nalive: b with spaces [fd00::2]:8301\nalive: c 10.0.0.1:7946\nnot-alive: c\n"
             + "clock: 5\nevent-clock: 6\nquery-clock: 7\n",
             Text);
-        using Snapshot second = Open();
+        await using Snapshot second = Open();
         Assert.Equal(new LamportTimes(5, 6, 7), second.Clocks);
         Assert.Equal([new("a", s_a), new("b with spaces", s_b)], second.Previous);
     }
 
     [Fact]
-    public void Lines_are_written_twice_a_second_and_clocks_only_when_grown()
+    public async Task Lines_are_written_twice_a_second_and_clocks_only_when_grown()
     {
-        using Snapshot snapshot = Open();
+        await using Snapshot snapshot = Open();
         snapshot.NoteClocks(new LamportTimes(1, 0, 0));
         snapshot.NoteClocks(new LamportTimes(2, 0, 0));
         Assert.Equal("", Text);
-        _time.Fire();
-        _time.Fire();
+        await FireAsync(snapshot);
+        await FireAsync(snapshot);
         Assert.Equal("clock: 2\n", Text);
     }
 
     [Fact]
-    public void After_a_departure_only_clocks_are_written_and_nobody_is_remembered()
+    public async Task After_a_departure_only_clocks_are_written_and_nobody_is_remembered()
     {
-        using (Snapshot first = Open())
+        await using (Snapshot first = Open())
         {
             first.Alive("a", s_a);
             first.NoteClocks(new LamportTimes(3, 3, 3));
-            first.Leave();
+            await first.LeaveAsync();
             Assert.EndsWith("leave\nclock: 3\nevent-clock: 3\nquery-clock: 3\n", Text, StringComparison.Ordinal);
             first.NotAlive("a");
             first.Alive("b", s_b);
@@ -72,18 +72,18 @@ public sealed class SnapshotTests : IDisposable
         }
 
         Assert.EndsWith("query-clock: 3\nclock: 4\n", Text, StringComparison.Ordinal);
-        using (Snapshot rejoining = Snapshot.Open(File1, rejoinAfterLeave: true, _log, _time))
+        await using (Snapshot rejoining = Snapshot.Open(File1, rejoinAfterLeave: true, _log, _time))
         {
             Assert.Equal(["a"], rejoining.Previous.Select(static pair => pair.Key));
         }
 
-        using Snapshot second = Open();
+        await using Snapshot second = Open();
         Assert.Empty(second.Previous);
         Assert.Equal(new LamportTimes(4, 3, 3), second.Clocks);
     }
 
     [Fact]
-    public void A_damaged_file_costs_its_damaged_lines_only()
+    public async Task A_damaged_file_costs_its_damaged_lines_only()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(File1)!);
         byte[] text =
@@ -92,7 +92,7 @@ public sealed class SnapshotTests : IDisposable
             .. "# comment\ncoordinate: {}\nsomething: else\nevent-clock: 99999999999999999999999\nalive: cut 10.0.0"u8,
         ];
         File.WriteAllBytes(File1, text);
-        using (Snapshot snapshot = Open())
+        await using (Snapshot snapshot = Open())
         {
             Assert.Equal(["a"], snapshot.Previous.Select(static pair => pair.Key));
             Assert.Equal(new LamportTimes(9, 0, 0), snapshot.Clocks);
@@ -103,9 +103,9 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void A_long_file_is_written_anew()
+    public async Task A_long_file_is_written_anew()
     {
-        using Snapshot snapshot = Open();
+        await using Snapshot snapshot = Open();
         snapshot.Alive("stays", s_b);
         snapshot.NoteClocks(new LamportTimes(1, 2, 3));
         // Each write adds 36 KB; the fourth is more than the file may have.
@@ -117,33 +117,33 @@ public sealed class SnapshotTests : IDisposable
                 snapshot.NotAlive("a");
             }
 
-            _time.Fire();
+            await FireAsync(snapshot);
         }
 
         Assert.Equal("alive: stays [fd00::2]:8301\nclock: 1\nevent-clock: 2\nquery-clock: 3\n", Text);
         snapshot.Alive("a", s_a);
-        _time.Fire();
+        await FireAsync(snapshot);
         Assert.EndsWith("alive: a 10.0.0.1:7946\n", Text, StringComparison.Ordinal);
         Assert.False(File.Exists(File1 + ".compact"));
     }
 
     [Fact]
-    public void A_disk_that_refuses_is_tried_again_after_a_while()
+    public async Task A_disk_that_refuses_is_tried_again_after_a_while()
     {
         // A folder in the place of the new file refuses to be written.
-        using Snapshot snapshot = Open();
+        await using Snapshot snapshot = Open();
         Directory.CreateDirectory(File1 + ".compact");
         for (int i = 0; i < 6000; i++) snapshot.Alive("a", s_a);
-        _time.Fire();
+        await FireAsync(snapshot);
         string before = Text;
         snapshot.Alive("b", s_b);
-        _time.Fire();
+        await FireAsync(snapshot);
         Directory.Delete(File1 + ".compact");
         _time.Advance(TimeSpan.FromSeconds(29));
-        _time.Fire();
+        await FireAsync(snapshot);
         Assert.Equal(before, Text);
         _time.Advance(TimeSpan.FromSeconds(2));
-        _time.Fire();
+        await FireAsync(snapshot);
         Assert.StartsWith("alive: a 10.0.0.1:7946\nalive: b [fd00::2]:8301\nclock", Text, StringComparison.Ordinal);
     }
 
@@ -158,6 +158,12 @@ public sealed class SnapshotTests : IDisposable
         below = Path.Combine(below, "snapshot");
         fault = Assert.Throws<IOException>(() => Snapshot.Open(below, rejoinAfterLeave: false, _log));
         Assert.Equal($"failed to open snapshot: open {below}: file exists", fault.Message);
+    }
+
+    private Task FireAsync(Snapshot snapshot)
+    {
+        _time.Fire();
+        return snapshot.WaitForWritesAsync();
     }
 
     private Snapshot Open() => Snapshot.Open(File1, rejoinAfterLeave: false, _log, _time);
