@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus.Core;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
@@ -61,9 +62,10 @@ internal sealed class ApplyLoop(
     }
 
     /// <summary>Runs something between two batches, after everything enqueued before.</summary>
-    public Task<T> RunAsync<T>(Func<ApplyLoop, T> action)
+    /// <param name="queue">Runs an action that blocks; null for one that does not.</param>
+    public Task<T> RunAsync<T>(Func<ApplyLoop, T> action, WorkQueue? queue = null)
     {
-        Turn<T> turn = new(action);
+        Turn<T> turn = new(action, queue);
         Post(turn);
         return turn.Done.Task;
     }
@@ -216,9 +218,11 @@ internal sealed class ApplyLoop(
         public abstract void Run(ApplyLoop loop);
     }
 
-    private sealed class Turn<T>(Func<ApplyLoop, T> action) : TurnItem
+    private sealed class Turn<T>(Func<ApplyLoop, T> action, WorkQueue? queue) : TurnItem
     {
         public TaskCompletionSource<T> Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        internal override WorkQueue? BlockingQueue => queue;
 
         public override void Run(ApplyLoop loop)
         {

@@ -17,8 +17,7 @@ internal sealed class DeadlineTimer : IDisposable
     public DeadlineTimer(SerialLoop loop, TimeProvider time)
     {
         _loop = loop;
-        _timer = time.CreateTimer(
-            static state => ((DeadlineTimer)state!).OnDue(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+        _timer = RaftThread.CreateTimer(time, OnDue);
     }
 
     /// <summary>Asks for a <see cref="DeadlineItem"/> at a deadline; an earlier one that is asked for already will do.</summary>
@@ -43,6 +42,6 @@ internal sealed class DeadlineTimer : IDisposable
     private void OnDue()
     {
         // The item may still be on its way since the deadline before.
-        if (Interlocked.Exchange(ref _posted, 1) == 0) _loop.Post(_item);
+        if (Interlocked.Exchange(ref _posted, 1) == 0) _loop.PostInline(_item);
     }
 }

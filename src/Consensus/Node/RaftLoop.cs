@@ -61,6 +61,8 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 
     void IRaftInbox.OnFailed(string peerId, RaftRequest request) => Post(new ResponseItem(peerId, request, null));
 
+    protected override void Dispatch() => RaftThread.Post(this);
+
     protected override void Process(LoopItem item)
     {
         if (_core.Role == RaftRole.Shutdown)

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Transport;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging;
 
@@ -30,6 +31,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     private readonly RaftMetrics _metrics;
     private readonly ApplyLoop _apply;
     private readonly StateTurn _turn = new();
+    private readonly WorkQueue _files = new("raft-files");
     private LogWriter? _writer;
     private RaftLoop? _loop;
     private SnapshotInstaller? _installer;
@@ -122,7 +124,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     /// <exception cref="IOException">The first configuration could not be written.</exception>
     public async Task StartAsync(ClusterConfiguration? bootstrap = null)
     {
-        RecoveredState state = await Task.Run(RecoverAsync).ConfigureAwait(false);
+        RecoveredState state = await _files.RunAsync(RecoverAsync).Unwrap().ConfigureAwait(false);
         _apply.SetPosition(state.SnapshotIndex, state.SnapshotTerm, state.SnapshotConfiguration);
         RaftOutput output = new();
         RaftCoreSettings settings = new(
@@ -225,7 +227,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         await _installer!.DisposeAsync().ConfigureAwait(false);
         await _snapshotter!.DisposeAsync().ConfigureAwait(false);
         await StopLoopAsync(_loop).ConfigureAwait(false);
-        await Task.Run(_writer!.Stop).ConfigureAwait(false);
+        await _files.RunAsync(_writer!.Stop).ConfigureAwait(false);
         await _apply.RunAsync(static _ => true).ConfigureAwait(false);
         await _notifier.FlushAsync().ConfigureAwait(false);
         _turn.Dispose();

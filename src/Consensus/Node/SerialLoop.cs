@@ -1,3 +1,4 @@
+using Consul.Fast.Net;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Node;
@@ -6,6 +7,9 @@ namespace Consul.Fast.Consensus.Node;
 internal abstract class LoopItem
 {
     internal LoopItem? Next;
+
+    /// <summary>The queue that processes this item because it blocks; null for an ordinary item.</summary>
+    internal virtual WorkQueue? BlockingQueue => null;
 }
 
 /// <summary>
@@ -14,22 +18,25 @@ internal abstract class LoopItem
 /// </summary>
 internal abstract class SerialLoop : IThreadPoolWorkItem
 {
-    /// <summary>Rounds a borrowed thread works before it hands over to the pool.</summary>
+    /// <summary>Rounds a borrowed thread works before it calls <see cref="Dispatch"/>.</summary>
     private const int MaxRounds = 3;
 
     private readonly WorkItem _runIfFree;
     private LoopItem? _head;
+
+    /// <summary>The rest of a round that a blocking item has interrupted, in arrival order.</summary>
+    private LoopItem? _interrupted;
     private bool _isOwned;
 
     protected SerialLoop() => _runIfFree = new WorkItem(RunIfFree);
 
     void IThreadPoolWorkItem.Execute() => Run();
 
-    /// <summary>Posts an item; the pool processes it.</summary>
+    /// <summary>Posts an item without processing it on the caller's stack.</summary>
     public void Post(LoopItem item)
     {
         Push(item);
-        if (TryOwn()) ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+        if (TryOwn()) Dispatch();
     }
 
     /// <summary>
@@ -42,6 +49,9 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         using WorkBatch batch = WorkBatch.Begin();
         batch.Defer(_runIfFree);
     }
+
+    /// <summary>Queues this loop on the thread that runs it when no caller lends one.</summary>
+    protected virtual void Dispatch() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     protected abstract void Process(LoopItem item);
 
@@ -73,7 +83,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
     {
         for (int round = 1; ; round++)
         {
-            RunRound();
+            if (!RunRound()) return;
             IThreadPoolWorkItem? afterwork = TakeAfterwork();
             // A full fence: either this thread sees a new item, or the one that posts it sees no owner.
             Interlocked.Exchange(ref _isOwned, false);
@@ -85,20 +95,29 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
 
             if (afterwork is not null) ThreadPool.UnsafeQueueUserWorkItem(afterwork, preferLocal: false);
             if (round < MaxRounds) continue;
-            ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+            Dispatch();
             return;
         }
     }
 
-    private void RunRound()
+    /// <returns>False if a work queue has taken over the ownership.</returns>
+    private bool RunRound()
     {
         try
         {
-            LoopItem? item = InOrder(Interlocked.Exchange(ref _head, null));
+            LoopItem? item = _interrupted ?? InOrder(Interlocked.Exchange(ref _head, null));
+            _interrupted = null;
             while (item is not null)
             {
                 LoopItem? next = item.Next;
                 item.Next = null;
+                if (item.BlockingQueue is { } queue)
+                {
+                    _interrupted = next;
+                    ProcessOn(queue, item);
+                    return false;
+                }
+
                 Process(item);
                 item = next;
             }
@@ -109,7 +128,23 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         {
             OnFault(e);
         }
+
+        return true;
     }
+
+    private void ProcessOn(WorkQueue queue, LoopItem item) => queue.Post(() =>
+    {
+        try
+        {
+            Process(item);
+        }
+        catch (Exception e)
+        {
+            OnFault(e);
+        }
+
+        Dispatch();
+    });
 
     /// <summary>Turns the chain, newest first, into arrival order.</summary>
     private static LoopItem? InOrder(LoopItem? newest)

@@ -17,6 +17,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
     private readonly ILogger _logger;
     private readonly StateTurn _turn;
     private readonly CancellationTokenSource _stop = new();
+    private readonly WorkQueue _files = new("raft-snapshot");
     private readonly SeededRandom _random;
     private volatile bool _wanted;
     private Task _check = Task.CompletedTask;
@@ -128,11 +129,12 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
 
     private async Task<SnapshotMeta> WriteAsync(MachineCapture capture, CancellationToken cancellation)
     {
-        ISnapshotSink sink = _store.Create(
-            capture.Index, capture.Term, capture.Configuration.Configuration, capture.Configuration.Index);
+        SnapshotPlace place = new(capture.Index, capture.Term, capture.Configuration);
+        ISnapshotSink sink = await QueuedSnapshotSink.CreateAsync(_store, place, _files).ConfigureAwait(false);
         await using (sink.ConfigureAwait(false))
         {
-            await Task.Run(() => capture.State!.WriteTo(sink.Stream, cancellation), cancellation).ConfigureAwait(false);
+            cancellation.ThrowIfCancellationRequested();
+            await _files.RunAsync(() => capture.State!.WriteTo(sink.Stream, cancellation)).ConfigureAwait(false);
             return await sink.CommitAsync().ConfigureAwait(false);
         }
     }

@@ -1,4 +1,5 @@
 using Consul.Fast.Consensus.Core;
+using Consul.Fast.Net;
 
 namespace Consul.Fast.Consensus.Node;
 
@@ -9,6 +10,7 @@ namespace Consul.Fast.Consensus.Node;
 /// <remarks>The caller has the <see cref="StateTurn"/>, and the core holds back what is committed.</remarks>
 internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, SnapshotPlace place)
 {
+    private readonly WorkQueue _files = new("raft-restore");
     private EarlierState? _before;
     private SnapshotMeta? _stored;
 
@@ -25,11 +27,11 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     {
         try
         {
-            ISnapshotSink sink = store.Create(place.Index, place.Term, place.Configuration.Configuration, place.Configuration.Index);
+            ISnapshotSink sink = await QueuedSnapshotSink.CreateAsync(store, place, _files).ConfigureAwait(false);
             await using (sink.ConfigureAwait(false))
             {
                 StoringStream storing = new(state, sink.Stream, cancellation);
-                await apply.RunAsync(l => Restore(l, storing)).ConfigureAwait(false);
+                await apply.RunAsync(l => Restore(l, storing), _files).ConfigureAwait(false);
                 cancellation.ThrowIfCancellationRequested();
                 if (mayStore is null || await mayStore().ConfigureAwait(false))
                 {
@@ -57,7 +59,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
             _before = null;
         }
 
-        if (_stored is { } stored) store.Remove(stored);
+        if (_stored is { } stored) await RemoveAsync(stored).ConfigureAwait(false);
         _stored = null;
     }
 
@@ -67,11 +69,14 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     /// </summary>
     private async Task CommitAsync(ISnapshotSink sink)
     {
-        SnapshotMeta[] ahead = [.. store.List().Where(s => s.Index > place.Index || s.Term > place.Term)];
-        foreach (SnapshotMeta other in ahead.Skip(1)) store.Remove(other);
+        IReadOnlyList<SnapshotMeta> all = await _files.RunAsync(store.List).ConfigureAwait(false);
+        SnapshotMeta[] ahead = [.. all.Where(s => s.Index > place.Index || s.Term > place.Term)];
+        foreach (SnapshotMeta other in ahead.Skip(1)) await RemoveAsync(other).ConfigureAwait(false);
         _stored = await sink.CommitAsync().ConfigureAwait(false);
-        if (ahead.Length > 0) store.Remove(ahead[0]);
+        if (ahead.Length > 0) await RemoveAsync(ahead[0]).ConfigureAwait(false);
     }
+
+    private Task RemoveAsync(SnapshotMeta snapshot) => _files.RunAsync(() => store.Remove(snapshot));
 
     private static bool Revert(ApplyLoop apply, EarlierState before)
     {

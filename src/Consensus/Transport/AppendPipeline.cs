@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Node;
 using Consul.Fast.Consensus.Wire;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
@@ -13,7 +14,7 @@ namespace Consul.Fast.Consensus.Transport;
 /// that carries nothing else. Any fault ends the connection and fails everything outstanding; the next request opens a new one.
 /// </summary>
 internal sealed class AppendPipeline(
-    string peerId, RaftTransportSettings settings, PeerDialer dialer, IRaftInbox inbox, PeerReports reports)
+    string peerId, RaftTransportSettings settings, PeerDialer dialer, IRaftInbox inbox, PeerReports reports) : IThreadPoolWorkItem
 {
     /// <summary>Bytes that may gather before they are sent although more requests wait.</summary>
     private const int GatherMax = 64 * 1024;
@@ -24,6 +25,7 @@ internal sealed class AppendPipeline(
     private readonly Queue<AppendRequest> _queued = new();
     private readonly SentAppends _inflight = new(settings.Timeout);
     private readonly WakeSignal _wake = new();
+    private readonly WorkQueue _logReads = new("raft-log-reader");
     private PeerConnection? _connection;
     private DialAddress _address = new("");
     private bool _running;
@@ -45,7 +47,7 @@ internal sealed class AppendPipeline(
             _running = true;
         }
 
-        ThreadPool.UnsafeQueueUserWorkItem(static pipeline => _ = pipeline.RunAsync(), this, preferLocal: false);
+        RaftThread.Post(this);
     }
 
     /// <summary>Ends a connection to any other address.</summary>
@@ -68,6 +70,8 @@ internal sealed class AppendPipeline(
         _wake.Set();
     }
 
+    void IThreadPoolWorkItem.Execute() => _ = RunAsync();
+
     private async Task RunAsync()
     {
         string? error = await DialAndServeAsync().ConfigureAwait(false);
@@ -85,7 +89,7 @@ internal sealed class AppendPipeline(
 
         if (error is not null) reports.AppendFailed(error);
         foreach (AppendRequest request in failed) inbox.OnFailed(peerId, request);
-        if (again) ThreadPool.UnsafeQueueUserWorkItem(static pipeline => _ = pipeline.RunAsync(), this, preferLocal: false);
+        if (again) RaftThread.Post(this);
     }
 
     /// <summary>Null when it was closed because idle, otherwise the error.</summary>
@@ -178,9 +182,9 @@ internal sealed class AppendPipeline(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     private async ValueTask WriteAsync(PeerConnection connection, EntryLoader loader, AppendRequest request)
     {
-        // The disk is not read on the thread that woke this loop.
-        if (request.Entries is null) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        if (loader.Load(request, out string error) is not { } entries)
+        (IReadOnlyList<LogEntry>? entries, string error) = request.Entries is null
+            ? await LoadFromDiskAsync(loader, request).ConfigureAwait(false) : Load(loader, request);
+        if (entries is null)
         {
             reports.AppendFailed(error);
             inbox.OnFailed(peerId, request);
@@ -204,6 +208,12 @@ internal sealed class AppendPipeline(
         _inflight.Complete();
         reports.AppendSent(entries.Count);
     }
+
+    private static (IReadOnlyList<LogEntry>? Entries, string Error) Load(EntryLoader loader, AppendRequest request) =>
+        (loader.Load(request, out string error), error);
+
+    private Task<(IReadOnlyList<LogEntry>? Entries, string Error)> LoadFromDiskAsync(EntryLoader loader, AppendRequest request) =>
+        _logReads.RunAsync(() => Load(loader, request));
 
     /// <summary>Piece by piece: each has a time limit of its own, and no more than one lies in the buffers.</summary>
     private async ValueTask WriteLargeAsync(PeerConnection connection, LogEntry entry)

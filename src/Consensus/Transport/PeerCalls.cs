@@ -110,8 +110,7 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
         connection.LimitAnswer(timeout);
         try
         {
-            write(connection.Output);
-            await connection.Output.FlushAsync().ConfigureAwait(false);
+            connection.Send(write);
             return await connection.ReadAnswerAsync(rpc).ConfigureAwait(false);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))

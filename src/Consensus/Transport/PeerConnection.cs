@@ -15,6 +15,7 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
     private static readonly CloseReason TimedOut = new(CloseKind.Timeout, "i/o timeout");
 
     private readonly RpcMessageReader _reader = new(connection.Input);
+    private readonly RequestSender _sender = new(connection);
     private readonly Lock _gate = new();
     private long _writeBy;
     private long _answerBy;
@@ -54,6 +55,9 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
     /// <summary>Aborts for what reading or writing threw; an earlier reason stays.</summary>
     public void Abort(Exception exception) => connection.Abort(CloseReason.FromException(exception));
 
+    /// <inheritdoc cref="RequestSender"/>
+    public void Send(Action<PipeWriter> write) => _sender.Send(write);
+
     /// <summary>Reads the answer to the oldest request that has none. Throws when the connection breaks.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<PeerAnswer> ReadAnswerAsync(RaftRpc rpc)
@@ -71,6 +75,7 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
 
     public async ValueTask DisposeAsync()
     {
+        await _sender.StopAsync().ConfigureAwait(false);
         timers.Cancel(this);
         _reader.Close();
         await connection.DisposeAsync().ConfigureAwait(false);

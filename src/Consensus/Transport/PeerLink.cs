@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Node;
-using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
 
@@ -41,8 +40,8 @@ internal sealed class PeerLink
         if (address != _address.Text) Move(address);
         if (request is AppendRequest { Heartbeat: false } append) _pipeline.Enqueue(append, _address);
         // Reads wait for heartbeats, and to wake a thread costs more than to send one.
-        else if (request is AppendRequest) WorkBatch.Schedule(new Call(this, request, _address));
-        else ThreadPool.UnsafeQueueUserWorkItem(new Call(this, request, _address), preferLocal: false);
+        else if (request is AppendRequest) RaftThread.Schedule(new Call(this, request, _address));
+        else RaftThread.Post(new Call(this, request, _address));
     }
 
     /// <summary>Closes what has been without use since <paramref name="ticks"/>.</summary>

@@ -1,6 +1,7 @@
 using System.IO.Pipelines;
 using Consul.Fast.Consensus.Core;
 using Consul.Fast.Consensus.Wire;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
@@ -13,15 +14,17 @@ internal sealed class SnapshotSender(RaftTransportSettings settings, PeerDialer 
 
     private const int PieceBytes = 64 * 1024;
 
+    private readonly WorkQueue _files = new("raft-snapshot-sender");
+
     /// <summary>Never throws for what the network does, or the disk.</summary>
     public async ValueTask<CallResult> RunAsync(InstallSnapshotRequest request, DialAddress address)
     {
-        SnapshotMeta? snapshot = settings.Snapshots.List().FirstOrDefault(
-            meta => meta.Index == request.LastLogIndex && meta.Term == request.LastLogTerm);
+        IReadOnlyList<SnapshotMeta> all = await _files.RunAsync(settings.Snapshots.List).ConfigureAwait(false);
+        SnapshotMeta? snapshot = all.FirstOrDefault(meta => meta.Index == request.LastLogIndex && meta.Term == request.LastLogTerm);
         if (snapshot is null) return CallResult.Failed($"no snapshot at index {request.LastLogIndex}");
         try
         {
-            Stream state = settings.Snapshots.Open(snapshot);
+            Stream state = await _files.RunAsync(() => settings.Snapshots.Open(snapshot)).ConfigureAwait(false);
             await using (state.ConfigureAwait(false))
             {
                 return await SendAsync(request, snapshot.Size, state, address).ConfigureAwait(false);
@@ -55,7 +58,7 @@ internal sealed class SnapshotSender(RaftTransportSettings settings, PeerDialer 
         }
     }
 
-    private static async Task CopyAsync(Stream state, long size, PeerConnection connection)
+    private async Task CopyAsync(Stream state, long size, PeerConnection connection)
     {
         PipeWriter output = connection.Output;
         long left = size;
@@ -66,7 +69,7 @@ internal sealed class SnapshotSender(RaftTransportSettings settings, PeerDialer 
             int count;
             try
             {
-                count = await state.ReadAsync(room[..wanted]).ConfigureAwait(false);
+                count = await _files.RunAsync(() => state.Read(room.Span[..wanted])).ConfigureAwait(false);
             }
             catch (Exception exception) when (exception is InvalidDataException or IOException)
             {

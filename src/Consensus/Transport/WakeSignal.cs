@@ -1,11 +1,12 @@
 using System.Threading.Tasks.Sources;
+using Consul.Fast.Consensus.Node;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
 /// Wakes one loop: a signal that comes while the loop runs is kept, several are one. Signalling allocates nothing and returns
-/// before the loop goes on: at the end of the caller's <see cref="WorkBatch"/>, or else on the thread pool.
+/// before the loop goes on: at the end of the caller's <see cref="WorkBatch"/>, or else on the <see cref="RaftThread"/>.
 /// </summary>
 internal sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem
 {
@@ -13,14 +14,17 @@ internal sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem
     private const int Signalled = 1;
     private const int Waiting = 2;
 
-    private ManualResetValueTaskSourceCore<bool> _source;
+    // ManualResetValueTaskSourceCore would queue the continuation to the thread pool if a signal raced with its registration.
+    private Action<object?>? _continuation;
+    private object? _continuationState;
+    private volatile bool _isWoken;
     private int _state;
 
     /// <summary>Thread safe.</summary>
     public void Set()
     {
         if (Interlocked.CompareExchange(ref _state, Signalled, Idle) != Waiting) return;
-        if (Interlocked.CompareExchange(ref _state, Idle, Waiting) == Waiting) WorkBatch.Schedule(this);
+        if (Interlocked.CompareExchange(ref _state, Idle, Waiting) == Waiting) RaftThread.Schedule(this);
     }
 
     /// <summary>
@@ -28,19 +32,31 @@ internal sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem
     /// </summary>
     public ValueTask WaitAsync()
     {
-        _source.Reset();
-        if (Interlocked.CompareExchange(ref _state, Waiting, Idle) == Idle) return new ValueTask(this, _source.Version);
-        Interlocked.Exchange(ref _state, Idle);
-        return ValueTask.CompletedTask;
+        if (Interlocked.Exchange(ref _state, Idle) == Signalled) return ValueTask.CompletedTask;
+        _isWoken = false;
+        return new ValueTask(this, 0);
     }
 
-    void IThreadPoolWorkItem.Execute() => _source.SetResult(true);
+    void IThreadPoolWorkItem.Execute()
+    {
+        (Action<object?> continuation, object? state) = (_continuation!, _continuationState);
+        (_continuation, _continuationState, _isWoken) = (null, null, true);
+        continuation(state);
+    }
 
-    void IValueTaskSource.GetResult(short token) => _source.GetResult(token);
+    void IValueTaskSource.GetResult(short token)
+    {
+        // A wait has no result and cannot fail.
+    }
 
-    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) => _source.GetStatus(token);
+    ValueTaskSourceStatus IValueTaskSource.GetStatus(short token) =>
+        _isWoken ? ValueTaskSourceStatus.Succeeded : ValueTaskSourceStatus.Pending;
 
-    void IValueTaskSource.OnCompleted(
-        Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
-        _source.OnCompleted(continuation, state, token, flags);
+    void IValueTaskSource.OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+    {
+        (_continuation, _continuationState) = (continuation, state);
+        if (Interlocked.CompareExchange(ref _state, Waiting, Idle) == Idle) return;
+        Interlocked.Exchange(ref _state, Idle);
+        RaftThread.Schedule(this);
+    }
 }

@@ -15,10 +15,12 @@ internal sealed class LiveCluster : IAsyncDisposable
 
     public LiveServer Leader => _servers.Values.Single(static server => server.Leads);
 
-    public static async Task<LiveCluster> StartAsync(params string[] ids)
+    public static Task<LiveCluster> StartAsync(params string[] ids) => StartAsync(1, ids);
+
+    public static async Task<LiveCluster> StartAsync(int multiplier, params string[] ids)
     {
         LiveCluster cluster = new();
-        foreach (string id in ids) cluster._servers[id] = new LiveServer(id, cluster.Timers, cluster.AddressOf);
+        foreach (string id in ids) cluster._servers[id] = new LiveServer(id, cluster.Timers, cluster.AddressOf, multiplier: multiplier);
         ClusterConfiguration configuration = new([.. cluster._servers.Values.Select(static server => server.Server)]);
         foreach (LiveServer server in cluster._servers.Values) await server.Node.StartAsync(configuration);
         await cluster.LeaderAsync();

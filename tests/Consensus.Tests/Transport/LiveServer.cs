@@ -15,12 +15,14 @@ internal sealed class LiveServer : IAsyncDisposable
     private readonly TimerWheel _timers;
     private readonly ILogger _logger;
     private readonly RaftPort _port;
+    private readonly int _multiplier;
 
     /// <param name="port">An earlier server's port; 0 for any.</param>
     public LiveServer(
         string id, TimerWheel timers, Func<string, string?>? addressOf = null,
-        MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null)
+        MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null, int multiplier = 1)
     {
+        _multiplier = multiplier;
         Id = id;
         _timers = timers;
         _logger = logger ?? NullLogger.Instance;
@@ -64,7 +66,7 @@ internal sealed class LiveServer : IAsyncDisposable
     {
         ServerId = Id,
         ServerAddress = _port.Address,
-        Timings = RaftTimings.ForMultiplier(1),
+        Timings = RaftTimings.ForMultiplier(_multiplier),
         StopTimeout = TimeSpan.FromMilliseconds(200),
         Seed = Id[0],
         Snapshots = new SnapshotPolicy(TimeSpan.FromHours(1), 1_000_000, 4),

@@ -1,0 +1,18 @@
+using Consul.Fast.Net;
+
+namespace Consul.Fast.Consensus.Node;
+
+/// <summary>Creates, commits and discards a snapshot on a work queue, because these steps sync files and directories.</summary>
+internal sealed class QueuedSnapshotSink(ISnapshotSink sink, WorkQueue queue) : ISnapshotSink
+{
+    /// <summary>Blocks on the disk.</summary>
+    public Stream Stream => sink.Stream;
+
+    public static Task<ISnapshotSink> CreateAsync(ISnapshotStore store, SnapshotPlace place, WorkQueue queue) =>
+        queue.RunAsync<ISnapshotSink>(() => new QueuedSnapshotSink(
+            store.Create(place.Index, place.Term, place.Configuration.Configuration, place.Configuration.Index), queue));
+
+    public ValueTask<SnapshotMeta> CommitAsync() => new(queue.RunAsync(() => sink.CommitAsync().AsTask()).Unwrap());
+
+    public ValueTask DisposeAsync() => new(queue.RunAsync(() => sink.DisposeAsync().AsTask()).Unwrap());
+}

@@ -1,0 +1,26 @@
+using Consul.Fast.Net.Transport;
+
+namespace Consul.Fast.Consensus.Node;
+
+/// <summary>
+/// The thread that runs Raft's timer, and all Raft work that cannot run on the caller's thread. Heartbeats and elections therefore
+/// continue while the thread pool is saturated. One per process; work on it must neither block nor throw.
+/// </summary>
+internal static class RaftThread
+{
+    private static readonly Lazy<SocketPoller> s_poller = new(static () => new SocketPoller("raft"));
+
+    /// <summary>Runs work on the Raft thread.</summary>
+    public static void Post(IThreadPoolWorkItem work) => s_poller.Value.Post(work);
+
+    /// <summary>Runs work at the end of the caller's <see cref="WorkBatch"/>, or on the Raft thread if there is none.</summary>
+    public static void Schedule(IThreadPoolWorkItem work)
+    {
+        if (!WorkBatch.TryDefer(work)) Post(work);
+    }
+
+    /// <summary>Creates a stopped one-shot timer. A clock other than the system's supplies its own timer.</summary>
+    public static ITimer CreateTimer(TimeProvider time, Action callback) => time == TimeProvider.System
+        ? s_poller.Value.CreateTimer(callback)
+        : time.CreateTimer(_ => callback(), null, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+}
