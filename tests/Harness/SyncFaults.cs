@@ -5,6 +5,7 @@ namespace Consul.Fast.Tests.Harness;
 /// <summary>
 /// Makes <c>fsync</c> and <c>fdatasync</c> fail with EIO in processes that are started with <see cref="Environment"/>.
 /// A write-only file also loses its content, as it does when the kernel drops the pages of a failed write-back.
+/// Syncs can also be delayed, to imitate a slow disk.
 /// </summary>
 internal sealed class SyncFaults
 {
@@ -27,6 +28,8 @@ internal sealed class SyncFaults
         static int sync_or_fail(int fd, long call) {
             char link[64], pattern[1024] = "", path[4096] = "";
             struct stat status;
+            char delay[16] = "";
+            if (readlink(getenv("SYNC_FAULT_DELAY"), delay, sizeof delay - 1) > 0) usleep(1000 * atoi(delay));
             snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
             if (readlink(getenv("SYNC_FAULT_PATTERN"), pattern, sizeof pattern - 1) < 0
                 || readlink(link, path, sizeof path - 2) < 0 || fstat(fd, &status) != 0) return syscall(call, fd);
@@ -62,12 +65,14 @@ internal sealed class SyncFaults
 
     /// <summary>A symbolic link whose target is the pattern: it appears atomically, and reading it needs no file descriptor.</summary>
     private readonly string _patternLink;
+    private readonly string _delayLink;
     private readonly string _log;
 
     public SyncFaults()
     {
         string folder = Leftovers.NewFolder("sync-faults");
         _patternLink = Path.Combine(folder, "pattern");
+        _delayLink = Path.Combine(folder, "delay");
         _log = Path.Combine(folder, "failures");
         File.WriteAllText(_log, "");
     }
@@ -79,6 +84,7 @@ internal sealed class SyncFaults
     {
         ["LD_PRELOAD"] = s_library.Value,
         ["SYNC_FAULT_PATTERN"] = _patternLink,
+        ["SYNC_FAULT_DELAY"] = _delayLink,
         ["SYNC_FAULT_LOG"] = _log,
     };
 
@@ -90,6 +96,13 @@ internal sealed class SyncFaults
     {
         Heal();
         File.CreateSymbolicLink(_patternLink, pattern);
+    }
+
+    /// <summary>Makes every later sync take this much longer.</summary>
+    public void Delay(int milliseconds)
+    {
+        File.Delete(_delayLink);
+        File.CreateSymbolicLink(_delayLink, $"{milliseconds}");
     }
 
     public void Heal() => File.Delete(_patternLink);

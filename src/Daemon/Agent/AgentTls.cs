@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -55,7 +56,11 @@ internal sealed class AgentTls
         }
     }
 
-    /// <summary>The same with the settings in use.</summary>
+    /// <summary>Runs <see cref="Take"/> off the thread pool, because it reads the configured certificate files again.</summary>
+    public Task<string?> TakeAsync(GivenCertificates given, bool verifiesNames) =>
+        ConfigFileQueue.Shared.RunAsync(() => Take(given, verifiesNames));
+
+    /// <summary>Reloads the files of the settings in use.</summary>
     public string? Reload()
     {
         lock (_gate) return Reload(Cluster.Settings, Https.Settings);

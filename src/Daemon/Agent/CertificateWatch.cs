@@ -1,4 +1,6 @@
 using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Daemon.Files;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
@@ -22,7 +24,6 @@ internal sealed class CertificateWatch : IDisposable
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
 
-    private readonly Lock _gate = new();
     private readonly AgentTls _tls;
     private readonly IMetrics _metrics;
     private readonly TimeProvider _time;
@@ -30,6 +31,7 @@ internal sealed class CertificateWatch : IDisposable
     private readonly Action _onTakenOver;
     private readonly Dictionary<string, DateTimeOffset> _warned = new(StringComparer.Ordinal);
     private readonly ITimer _timer;
+    private volatile bool _isDisposed;
     private string _seen = "";
     private string _refused = "";
 
@@ -41,24 +43,21 @@ internal sealed class CertificateWatch : IDisposable
         _time = time;
         _logger = logger;
         _onTakenOver = onTakenOver;
-        _timer = time.CreateTimer(static state => ((CertificateWatch)state!).Look(), this, TimeSpan.Zero, Interval);
+        var look = new CoalescedWork(ConfigFileQueue.Shared, Look);
+        _timer = time.CreateTimer(_ => look.Request(), null, TimeSpan.Zero, Interval);
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _timer.Dispose();
+    }
 
     private void Look()
     {
-        // On a host that is short of processors the last look may not be over.
-        if (!_gate.TryEnter()) return;
-        try
-        {
-            TakeOver();
-            ReportExpiry();
-        }
-        finally
-        {
-            _gate.Exit();
-        }
+        if (_isDisposed) return;
+        TakeOver();
+        ReportExpiry();
     }
 
     private void TakeOver()

@@ -4,8 +4,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>Removes services whose checks have been critical for longer than they allow.</summary>
-internal sealed class CriticalServiceReaper(LocalAgent agent, TimerWheel wheel, TimeSpan interval, ILogger logger)
-    : TimerEntry, IThreadPoolWorkItem
+internal sealed class CriticalServiceReaper(LocalAgent agent, TimerWheel wheel, TimeSpan interval, ILogger logger) : TimerEntry
 {
     private volatile bool _stopped;
 
@@ -17,10 +16,11 @@ internal sealed class CriticalServiceReaper(LocalAgent agent, TimerWheel wheel, 
         wheel.Cancel(this);
     }
 
-    protected override void OnTimer() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+    protected override void OnTimer() => agent.Changes.Post(Reap);
 
-    void IThreadPoolWorkItem.Execute()
+    private void Reap()
     {
+        if (_stopped) return;
         var reaped = new HashSet<string>(StringComparer.Ordinal);
         foreach ((string serviceId, string checkId) in agent.ServicesToReap())
         {

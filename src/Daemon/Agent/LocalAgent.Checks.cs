@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 
@@ -13,6 +14,12 @@ internal sealed partial class LocalAgent
 
     private const string RemoteScriptsDisabled =
         "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true";
+
+    /// <summary>Separate from <see cref="Changes"/>, so that TTL updates do not wait for a backlog of registrations.</summary>
+    private readonly WorkQueue _ttlWrites = new("agent-ttl");
+
+    /// <summary>Makes TTL results reach the queue in the order in which they took effect.</summary>
+    private readonly Lock _ttlOrder = new();
 
     /// <summary>Adds or replaces a check of the node or of a service. One that exists keeps its result.</summary>
     public string? AddCheck(CheckType definition, string token, DefinitionSource source, bool persist)
@@ -52,19 +59,28 @@ internal sealed partial class LocalAgent
         lock (_gate) return RemoveCheckInTurn(checkId);
     }
 
-    /// <summary>Takes the result of a TTL check from outside.</summary>
-    public string? UpdateTtl(string checkId, string status, string output)
+    /// <summary>Sets the result of a TTL check. The result takes effect immediately; the task completes when it is persisted.</summary>
+    public async Task<string?> UpdateTtlAsync(string checkId, string status, string output)
     {
         while (true)
         {
-            int reloads = ReloadsEnded();
+            int reloads = Volatile.Read(ref _reloads);
+            if (reloads % 2 != 0) reloads = await changes.RunAsync(ReloadsEnded);
             if (checks.Ttl(checkId) is not { } ttl) return $"CheckID {GoText.Quote(checkId)} does not have associated TTL";
-            string kept = ttl.SetStatus(status, output);
-            // A check that was replaced meanwhile, or put aside by a reload, has dropped the result.
-            if (checks.Ttl(checkId) != ttl || Volatile.Read(ref _reloads) != reloads) continue;
-            string serviceId = state.Check(checkId)?.ServiceId ?? "";
-            return Save(() => store?.SaveTtl(checkId, serviceId, status, kept, ttl.Ttl)) is { } fault
-                ? $"failed persisting state for check {GoText.Quote(checkId)}: {fault}" : null;
+            Task<string?> saved;
+            lock (_ttlOrder)
+            {
+                string kept = ttl.SetStatus(status, output);
+                // A check that was replaced meanwhile, or put aside by a reload, has dropped the result.
+                if (checks.Ttl(checkId) != ttl || Volatile.Read(ref _reloads) != reloads) continue;
+                if (store is null) return null;
+                string serviceId = state.Check(checkId)?.ServiceId ?? "";
+                // The check may be deregistered while the write is queued; its file must not reappear then.
+                saved = _ttlWrites.RunAsync(() => checks.Ttl(checkId) is null && Volatile.Read(ref _reloads) == reloads
+                    ? null : Save(() => store.SaveTtl(checkId, serviceId, status, kept, ttl.Ttl)));
+            }
+
+            return await saved is { } error ? $"failed persisting state for check {GoText.Quote(checkId)}: {error}" : null;
         }
     }
 

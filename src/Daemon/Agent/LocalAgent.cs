@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Agent.Sync;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -14,17 +15,22 @@ namespace Consul.Fast.Daemon.Agent;
 /// together here and nowhere else, the files first, so that a fault means that nothing was done. Thread safe; operations take
 /// turns. Faults come as texts, null is success.
 /// </summary>
+/// <remarks>The synchronous operations wait for the disk, so the running agent calls them only through <see cref="Changes"/>.</remarks>
+/// <param name="changes">Becomes <see cref="Changes"/>.</param>
 /// <param name="store">Where registrations outlive the process; null in development mode.</param>
 /// <param name="central">What the configuration entries say; null when they are not to count.</param>
 internal sealed partial class LocalAgent(
     AgentSettings settings, LocalState state, StateSyncer syncer, CheckSet checks, AgentStore? store, CentralSettings? central,
-    ILogger logger)
+    WorkQueue changes, ILogger logger)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TimeSpan> _reapAfter = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Checks as they were before a reload; empty otherwise.</summary>
     private Dictionary<string, HealthCheck> _carriedOver = new(StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>Runs registrations, deregistrations and reloads in order of arrival, off the thread pool.</summary>
+    public WorkQueue Changes => changes;
 
     public LocalState State => state;
 

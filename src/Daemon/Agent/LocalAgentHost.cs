@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Agent.Sync;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
@@ -74,9 +75,10 @@ internal sealed class LocalAgentHost : IAsyncDisposable
             ExposePortMin = config.Ports.ExposeMin,
             ExposePortMax = config.Ports.ExposeMax,
         };
+        var changes = new WorkQueue("agent-changes");
         _central = config.Connect.UsesCentralSettings
-            ? new CentralSettings(services, config.Node.Datacenter, () => tokens.Agent, store, wheel.Time, logger) : null;
-        Agent = new LocalAgent(settings, state, syncer, checks, store, _central, logger);
+            ? new CentralSettings(services, config.Node.Datacenter, () => tokens.Agent, store, changes, wheel.Time, logger) : null;
+        Agent = new LocalAgent(settings, state, syncer, checks, store, _central, changes, logger);
         _central?.Changed = Agent.UseSettings;
         _reaper = new CriticalServiceReaper(Agent, wheel, config.Checks.ReapInterval, logger);
     }
@@ -113,7 +115,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     {
         _reaper.Stop();
         _central?.Stop();
-        Agent.StopChecks();
+        await Agent.Changes.RunAsync(Agent.StopChecks).ConfigureAwait(false);
         await _stop.CancelAsync().ConfigureAwait(false);
         await _syncing.ConfigureAwait(false);
         _environment.Dispose();

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -15,6 +16,7 @@ internal sealed class TokenStore(ILogger? logger = null)
 {
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly Lock _changing = new();
+    private readonly WorkQueue _changes = new("agent-tokens");
     private volatile AclTokens _tokens = new();
 
     // Only those that came through the API.
@@ -88,6 +90,9 @@ internal sealed class TokenStore(ILogger? logger = null)
         }
     }
 
+    /// <summary>Runs <see cref="Set"/> off the thread pool.</summary>
+    public Task<string?> SetAsync(AgentTokenKind kind, string token) => _changes.RunAsync(() => Set(kind, token));
+
     /// <summary>Replaces a token, or clears it with an empty text. Writes a file.</summary>
     /// <returns>Null, or why the change will not outlast a restart; it holds all the same.</returns>
     public string? Set(AgentTokenKind kind, string token)
@@ -107,7 +112,9 @@ internal sealed class TokenStore(ILogger? logger = null)
     }
 
     /// <summary>Lets the next agent token from the servers follow the last, unless the operator has set another.</summary>
-    public void ReplaceGiven(string last, string next)
+    public Task ReplaceGivenAsync(string last, string next) => _changes.RunAsync(() => ReplaceGiven(last, next));
+
+    private void ReplaceGiven(string last, string next)
     {
         lock (_changing)
         {

@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Dns.Answers;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Pools;
@@ -133,7 +134,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _poolMetrics.Watch(_pools.Lan, _pools.Wan);
         if (_server is not null) await _server.StartAsync();
         _client?.Start();
-        if (_local.Load() is { } fault) throw new ConfigException(fault);
+        if (await _local.Agent.Changes.RunAsync(_local.Load) is { } fault) throw new ConfigException(fault);
         cancellation.ThrowIfCancellationRequested();
         _dns.Start();
         await _http.StartAsync(cancellation);
@@ -154,9 +155,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         try
         {
             IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(config);
-            if (_tls.Reload(config) is { } unusable) return $"Failed reloading tls configuration: {unusable}";
-            if (await _http.OpenPendingHttpsAsync() is { } reason) return RollBackTls($"Failed opening the HTTPS port: {reason}");
-            if (_local.Reload(config) is { } error) return RollBackTls(error);
+            if (await ReloadTlsAsync(config) is { } unusable) return $"Failed reloading tls configuration: {unusable}";
+            if (await _http.OpenPendingHttpsAsync() is { } reason)
+                return await RollBackTlsAsync($"Failed opening the HTTPS port: {reason}");
+            if (await _local.Agent.Changes.RunAsync(() => _local.Reload(config)) is { } error) return await RollBackTlsAsync(error);
             _config = config;
             _context.ReloadTelemetry(config);
             _server?.Reload(config);
@@ -183,7 +185,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     {
         try
         {
-            return await ReloadAsync(_context.ReadConfig());
+            return await ReloadAsync(await ConfigFileQueue.Shared.RunAsync(_context.ReadConfig));
         }
         catch (ConfigException e)
         {
@@ -212,9 +214,11 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         .. SettingStats.Of(_config),
     ];
 
+    private Task<string?> ReloadTlsAsync(AgentConfig config) => ConfigFileQueue.Shared.RunAsync(() => _tls.Reload(config));
+
     /// <summary>Restores the TLS settings after a later step of a reload has failed, and returns the error to report.</summary>
-    private string RollBackTls(string error) =>
-        _tls.Reload(_config) is { } tlsError ? $"{error}; restoring the previous TLS configuration failed: {tlsError}" : error;
+    private async Task<string> RollBackTlsAsync(string error) =>
+        await ReloadTlsAsync(_config) is { } tlsError ? $"{error}; restoring the previous TLS configuration failed: {tlsError}" : error;
 
     /// <summary>Watches call this agent with its certificates, which have changed.</summary>
     private async Task RenewWatchesAsync()
@@ -275,7 +279,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private AgentCertificate? CertificateOf(ClientNode client)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.auto_config");
-        if (_context.AutoConfig is { } given) given.TokenReplaced += _tokens.ReplaceGiven;
+        if (_context.AutoConfig is { } given) given.TokenReplaced = _tokens.ReplaceGivenAsync;
         Enrollment? enrollment = _config.AutoEncrypt.Tls
             ? new AutoEncryptEnrollment(_config, () => _tokens.Agent, _context.Time, logger) : _context.AutoConfig;
         return enrollment is null ? null : new AgentCertificate(

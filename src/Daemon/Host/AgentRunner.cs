@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Consul.Fast.Daemon.Agent.Memory;
 using Consul.Fast.Daemon.Cli;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Files;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -74,7 +75,8 @@ internal sealed class AgentRunner(
         try
         {
             _logger.Reloading();
-            if (await process.ReloadAsync(context.ReadConfig()) is { } refused) _logger.ReloadFailed(refused);
+            AgentConfig config = await ConfigFileQueue.Shared.RunAsync(context.ReadConfig);
+            if (await process.ReloadAsync(config) is { } refused) _logger.ReloadFailed(refused);
         }
         catch (ConfigException e)
         {

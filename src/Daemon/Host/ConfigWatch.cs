@@ -1,5 +1,7 @@
 using System.Security.Cryptography;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -12,11 +14,11 @@ internal sealed class ConfigWatch : IDisposable
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromSeconds(1);
 
-    private readonly Lock _gate = new();
     private readonly IReadOnlyList<string> _paths;
     private readonly Func<Task<string?>> _reload;
     private readonly ILogger _logger;
     private readonly ITimer _timer;
+    private volatile bool _isDisposed;
     private string _loaded;
     private string _seen;
 
@@ -28,29 +30,26 @@ internal sealed class ConfigWatch : IDisposable
         _reload = reload;
         _logger = logger;
         _loaded = _seen = Fingerprint();
-        _timer = time.CreateTimer(static state => ((ConfigWatch)state!).Look(), this, s_interval, s_interval);
+        var look = new CoalescedWork(ConfigFileQueue.Shared, Look);
+        _timer = time.CreateTimer(_ => look.Request(), null, s_interval, s_interval);
     }
 
-    public void Dispose() => _timer.Dispose();
+    public void Dispose()
+    {
+        _isDisposed = true;
+        _timer.Dispose();
+    }
 
     private void Look()
     {
-        // On a host that is short of processors the last look may not be over.
-        if (!_gate.TryEnter()) return;
-        try
-        {
-            string files = Fingerprint();
-            bool isSettled = files == _seen;
-            _seen = files;
-            if (!isSettled || files == _loaded) return;
-            // A refused one is not tried again before it changes.
-            _loaded = files;
-            _ = ReloadAsync();
-        }
-        finally
-        {
-            _gate.Exit();
-        }
+        if (_isDisposed) return;
+        string files = Fingerprint();
+        bool isSettled = files == _seen;
+        _seen = files;
+        if (!isSettled || files == _loaded) return;
+        // A refused one is not tried again before it changes.
+        _loaded = files;
+        _ = ReloadAsync();
     }
 
     private async Task ReloadAsync()

@@ -2,6 +2,7 @@ using System.Security.Cryptography.X509Certificates;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Net.Metrics;
@@ -34,55 +35,55 @@ public sealed class CertificateWatchTests : IDisposable
     }
 
     [Fact]
-    public void New_certificate_is_in_use_once_its_files_are_settled()
+    public async Task New_certificate_is_in_use_once_its_files_are_settled()
     {
         AgentTls tls = Load();
         using CertificateWatch watch = Watch(tls);
-        Look(times: 3);
+        await LookAsync(times: 3);
         Assert.Equal(0, _takenOver);
         using X509Certificate2 next = _authority.Server();
         _files.Write("cert.pem", next.ExportCertificatePem());
-        Look();
+        await LookAsync();
         _files.Write("key.pem", TlsFiles.KeyOf(next));
-        Look();
+        await LookAsync();
         Assert.Equal(_first.Thumbprint, tls.Https.Certificate!.Thumbprint);
-        Look();
+        await LookAsync();
         Assert.Equal(next.Thumbprint, tls.Https.Certificate!.Thumbprint);
         Assert.Equal(next.Thumbprint, tls.Cluster.Certificate!.Thumbprint);
-        Look(times: 3);
+        await LookAsync(times: 3);
         Assert.Equal(1, _takenOver);
         Assert.DoesNotContain(_log.Lines, static line => line.Contains("not usable", StringComparison.Ordinal));
     }
 
     [Fact]
-    public void Broken_file_is_reported_once_and_the_old_certificate_stays()
+    public async Task Broken_file_is_reported_once_and_the_old_certificate_stays()
     {
         AgentTls tls = Load();
         using CertificateWatch watch = Watch(tls);
         string good = File.ReadAllText(_files.Path("cert.pem"));
         _files.Write("cert.pem", "half a certif");
-        Look(times: 10);
+        await LookAsync(times: 10);
         Assert.Equal(_first.Thumbprint, tls.Cluster.Certificate!.Thumbprint);
         Assert.Single(_log.Lines, static line => line.Contains(
             "Kept the TLS certificates in use, the new ones are not usable", StringComparison.Ordinal));
         _files.Write("cert.pem", good + "\n");
-        Look(times: 3);
+        await LookAsync(times: 3);
         Assert.Equal(1, _takenOver);
     }
 
     [Fact]
-    public void End_of_a_certificate_is_announced()
+    public async Task End_of_a_certificate_is_announced()
     {
-        using (CertificateWatch quiet = Watch(Load())) Look(times: 2);
+        using (CertificateWatch quiet = Watch(Load())) await LookAsync(times: 2);
         Assert.InRange(_gauges.Last["agent.tls.cert.expiry"], TimeSpan.FromDays(9.9).TotalSeconds, TimeSpan.FromDays(10).TotalSeconds);
         Assert.DoesNotContain(_log.Lines, static line => line.Contains("expire", StringComparison.Ordinal));
-        foreach ((int days, string expected) in (ReadOnlySpan<(int, string)>)[(2, "expires soon"), (-1, "has expired")])
+        foreach ((int days, string expected) in ((int, string)[])[(2, "expires soon"), (-1, "has expired")])
         {
             using X509Certificate2 old = _authority.Issue("server", ["localhost"], fromDays: -20, toDays: days);
             _files.Write("cert.pem", old.ExportCertificatePem());
             _files.Write("key.pem", TlsFiles.KeyOf(old));
             using CertificateWatch watch = Watch(Load());
-            Look(times: 5);
+            await LookAsync(times: 5);
             Assert.Single(_log.Lines, line => line.Contains(expected, StringComparison.Ordinal) && line.Contains("cert.pem", StringComparison.Ordinal));
             Assert.Equal(days, Math.Ceiling(_gauges.Last["agent.tls.cert.expiry"] / TimeSpan.FromDays(1).TotalSeconds));
         }
@@ -90,10 +91,10 @@ public sealed class CertificateWatchTests : IDisposable
 
     /// <summary>An alert on the metric must not fire for agents without TLS.</summary>
     [Fact]
-    public void Agent_without_a_certificate_reports_nothing()
+    public async Task Agent_without_a_certificate_reports_nothing()
     {
         using CertificateWatch watch = Watch(AgentTls.Load(new AgentConfig(), _log));
-        Look(times: 2);
+        await LookAsync(times: 2);
         Assert.Empty(_gauges.Last);
     }
 
@@ -106,9 +107,13 @@ public sealed class CertificateWatchTests : IDisposable
 
     private CertificateWatch Watch(AgentTls tls) => new(tls, _gauges, _time, _log, () => _takenOver++);
 
-    private void Look(int times = 1)
+    private async Task LookAsync(int times = 1)
     {
-        for (int i = 0; i < times; i++) _time.Advance(CertificateWatch.Interval);
+        for (int i = 0; i < times; i++)
+        {
+            _time.Advance(CertificateWatch.Interval);
+            await ConfigFileQueue.Shared.RunAsync(static () => true);
+        }
     }
 
     private sealed class Gauges : IMetrics

@@ -25,7 +25,7 @@ public sealed class LocalAgentTests
         var service = new ServiceDefinition { Name = "web", Checks = [Ttl with { Status = "warning" }] };
         Assert.Null(agent.AddService(service));
         Assert.Equal("warning", agent.Check("service:web").Status);
-        agent.Agent.UpdateTtl("service:web", "passing", "fine");
+        await agent.Agent.UpdateTtlAsync("service:web", "passing", "fine");
         await agent.SyncAsync();
         int writes = agent.Catalog.Writes;
         for (int i = 0; i < 3; i++)
@@ -80,14 +80,14 @@ public sealed class LocalAgentTests
         var check = Ttl with { DeregisterCriticalServiceAfterNs = 10 * GoDuration.Second, Status = "critical" };
         agent.AddService(new ServiceDefinition { Name = "sick", Checks = [check] });
         agent.AddService(new ServiceDefinition { Name = "well", Checks = [check] });
-        agent.Agent.UpdateTtl("service:well", "passing", "");
+        await agent.Agent.UpdateTtlAsync("service:well", "passing", "");
         agent.Time.Advance(TimeSpan.FromSeconds(25));
         Assert.Empty(agent.Agent.ServicesToReap());
         agent.Host.Start();
         // The wish of ten seconds is raised to a minute.
-        agent.Agent.UpdateTtl("service:well", "passing", "");
+        await agent.Agent.UpdateTtlAsync("service:well", "passing", "");
         agent.Time.Advance(TimeSpan.FromSeconds(29));
-        agent.Agent.UpdateTtl("service:well", "passing", "");
+        await agent.Agent.UpdateTtlAsync("service:well", "passing", "");
         agent.Time.Advance(TimeSpan.FromSeconds(29));
         await Eventually.TrueAsync(() => agent.Agent.State.Service("sick") is null, "the sick service goes");
         Assert.NotNull(agent.Agent.State.Service("well"));
@@ -118,8 +118,8 @@ public sealed class LocalAgentTests
             });
         Assert.Null(agent.Host.Load());
         agent.AddService(new ServiceDefinition { Name = "registered", Checks = [Ttl] });
-        agent.Agent.UpdateTtl("service:stays", "passing", "s");
-        agent.Agent.UpdateTtl("service:registered", "warning", "r");
+        await agent.Agent.UpdateTtlAsync("service:stays", "passing", "s");
+        await agent.Agent.UpdateTtlAsync("service:registered", "warning", "r");
         await agent.SyncAsync();
         int writes = agent.Catalog.Writes;
         Assert.Null(agent.Host.Reload(agent.Config with

@@ -131,7 +131,7 @@ public sealed class LostCheckTests : IDisposable
         await using (AgentHarness first = Create())
         {
             first.AddService(Service("a", Alive));
-            first.Agent.UpdateTtl("alive", CheckStatus.Passing, "");
+            await first.Agent.UpdateTtlAsync("alive", CheckStatus.Passing, "");
         }
 
         await File.WriteAllTextAsync(FileOf("checks", "alive"), damage);
@@ -140,7 +140,7 @@ public sealed class LostCheckTests : IDisposable
         {
             Assert.Null(second.Host.Load());
             Assert.Equal(("a", CheckStatus.Critical), (second.Check("alive").ServiceId, second.Check("alive").Status));
-            Assert.Null(second.Agent.UpdateTtl("alive", CheckStatus.Passing, ""));
+            Assert.Null(await second.Agent.UpdateTtlAsync("alive", CheckStatus.Passing, ""));
         }
 
         await using AgentHarness third = Create();
@@ -171,7 +171,7 @@ public sealed class LostCheckTests : IDisposable
         Assert.Null(second.Host.Load());
         Assert.Equal(("a", CheckStatus.Critical), (second.Check("service:a").ServiceId, second.Check("service:a").Status));
         Assert.Null(second.AddService(service));
-        Assert.Null(second.Agent.UpdateTtl("service:a", CheckStatus.Passing, ""));
+        Assert.Null(await second.Agent.UpdateTtlAsync("service:a", CheckStatus.Passing, ""));
         Assert.Equal(CheckStatus.Passing, second.Check("service:a").Status);
     }
 
@@ -199,7 +199,7 @@ public sealed class LostCheckTests : IDisposable
         await using (AgentHarness first = Create())
         {
             first.AddService(Service("b", Alive));
-            first.Agent.UpdateTtl("alive", CheckStatus.Passing, "");
+            await first.Agent.UpdateTtlAsync("alive", CheckStatus.Passing, "");
         }
 
         Func<AgentConfig, AgentConfig> configured = static config => config with { ServiceDefinitions = [Service("a", Alive)] };
@@ -223,7 +223,7 @@ public sealed class LostCheckTests : IDisposable
         });
         Assert.Null(agent.Host.Load());
         agent.AddService(Service("api", Alive with { CheckId = "api1" }));
-        agent.Agent.UpdateTtl("alive", CheckStatus.Passing, "fine");
+        await agent.Agent.UpdateTtlAsync("alive", CheckStatus.Passing, "fine");
         await agent.SyncAsync();
         int writes = agent.Catalog.Registrations.Count;
         AgentConfig broken = agent.Config with { ServiceDefinitions = [Service("c"), Service("", Alive)] };
@@ -241,7 +241,7 @@ public sealed class LostCheckTests : IDisposable
     {
         await using AgentHarness agent = Create(static config => config with { ServiceDefinitions = [Service("a", Alive), Service("b")] });
         Assert.Null(agent.Host.Load());
-        agent.Agent.UpdateTtl("alive", CheckStatus.Passing, "");
+        await agent.Agent.UpdateTtlAsync("alive", CheckStatus.Passing, "");
         Assert.Null(agent.Host.Reload(agent.Config with { ServiceDefinitions = [Service("a"), Service("b", Alive)] }));
         Assert.Equal(("b", CheckStatus.Critical), (agent.Check("alive").ServiceId, agent.Check("alive").Status));
     }

@@ -29,7 +29,7 @@ public sealed class PersistenceTests : IDisposable
         {
             Assert.Null(first.AddService(service, "secret"));
             Assert.Null(first.Agent.EnableNodeMaintenance("because", "t"));
-            Assert.Null(first.Agent.UpdateTtl("service:a/b", "passing", "fine"));
+            Assert.Null(await first.Agent.UpdateTtlAsync("service:a/b", "passing", "fine"));
             before = first.Agent.State.Service("a/b")!;
         }
 
@@ -42,7 +42,7 @@ public sealed class PersistenceTests : IDisposable
         Assert.Equal(("passing", "fine", "n", "ttl"), (ttl.Status, ttl.Output, ttl.Notes, ttl.Type));
         HealthCheck maintenance = second.Check("_node_maintenance");
         Assert.Equal(("critical", "because", "maintenance"), (maintenance.Status, maintenance.Notes, maintenance.Type));
-        Assert.Null(second.Agent.UpdateTtl("service:a/b", "warning", ""));
+        Assert.Null(await second.Agent.UpdateTtlAsync("service:a/b", "warning", ""));
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class PersistenceTests : IDisposable
     {
         await using AgentHarness agent = Create();
         agent.AddService(new ServiceDefinition { Name = "web", Checks = [new CheckType { TtlNs = GoDuration.Minute }] });
-        agent.Agent.UpdateTtl("service:web", "passing", "");
+        await agent.Agent.UpdateTtlAsync("service:web", "passing", "");
         // The service and its check with their copies, and the result.
         Assert.Equal(5, Directory.GetFiles(_directory, "*", SearchOption.AllDirectories).Length);
         Assert.Null(agent.Agent.RemoveService("web"));
@@ -122,7 +122,7 @@ public sealed class PersistenceTests : IDisposable
         await using (AgentHarness first = Create())
         {
             first.AddService(new ServiceDefinition { Name = "web", Checks = [new CheckType { TtlNs = GoDuration.Minute }] });
-            first.Agent.UpdateTtl("service:web", "passing", "fine");
+            await first.Agent.UpdateTtlAsync("service:web", "passing", "fine");
         }
 
         await using AgentHarness second = Create();

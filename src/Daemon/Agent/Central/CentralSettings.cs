@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -8,12 +9,14 @@ namespace Consul.Fast.Daemon.Agent.Central;
 
 /// <summary>
 /// Knows what the configuration entries say for the proxies and gateways of this agent, and hears of every change. Thread safe; its lock
-/// is never held while calling out.
+/// is never held while calling out or accessing files.
 /// </summary>
 /// <param name="agentToken">The secret for services that were registered without one.</param>
 /// <param name="store">Keeps the answers, so that a restart needs no server; null in development mode.</param>
+/// <param name="changes">The agent's queue. <see cref="Apply"/>, <see cref="Forget"/> and <see cref="Changed"/> run on it.</param>
 internal sealed class CentralSettings(
-    RpcServices services, string datacenter, Func<string> agentToken, AgentStore? store, TimeProvider time, ILogger logger)
+    RpcServices services, string datacenter, Func<string> agentToken, AgentStore? store, WorkQueue changes, TimeProvider time,
+    ILogger logger)
 {
     private static readonly TimeSpan s_wait = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
@@ -57,21 +60,27 @@ internal sealed class CentralSettings(
             return service;
         }
 
+        Followed? asked, followed;
         lock (_gate)
         {
-            _asked.Remove(service.Id, out Followed? asked);
-            if (!_followed.TryGetValue(service.Id, out Followed? followed) || !followed.IsFor(query, token))
-            {
-                ServiceConfigResponse? kept = followed is null && asked is null ? store?.LoadSettings(service.Id) : followed?.Settings;
-                followed?.Stop.Cancel();
-                followed = asked is not null && asked.IsFor(query, token)
-                    ? asked : new Followed(service.Id, query, token) { Settings = kept };
-                _followed[service.Id] = followed;
-                if (asked == followed) Keep(followed);
-                if (_isStarted) Follow(followed);
-            }
+            _asked.Remove(service.Id, out asked);
+            followed = _followed.GetValueOrDefault(service.Id);
+        }
 
+        if (followed is null || !followed.IsFor(query, token))
+        {
+            ServiceConfigResponse? kept = followed is null && asked is null ? store?.LoadSettings(service.Id) : followed?.Settings;
+            followed?.Stop.Cancel();
+            followed = asked is not null && asked.IsFor(query, token) ? asked : new Followed(service.Id, query, token) { Settings = kept };
+            if (asked == followed) Keep(followed);
+        }
+
+        lock (_gate)
+        {
+            bool isNew = _followed.GetValueOrDefault(service.Id) != followed;
+            _followed[service.Id] = followed;
             followed.Registered = service;
+            if (isNew && _isStarted) Follow(followed);
             return followed.Shown;
         }
     }
@@ -89,8 +98,9 @@ internal sealed class CentralSettings(
             _asked.Remove(serviceId);
             if (!_followed.Remove(serviceId, out Followed? gone)) return;
             gone.Stop.Cancel();
-            Try(() => store?.DeleteSettings(serviceId), serviceId);
         }
+
+        Try(() => store?.DeleteSettings(serviceId), serviceId);
     }
 
     /// <summary>After a reload: forgets services that are there no longer.</summary>
@@ -148,10 +158,14 @@ internal sealed class CentralSettings(
                 // After the return to an older state the servers count from there.
                 followed.Index = answer.Meta.Index < followed.Index ? 0 : Math.Max(1, answer.Meta.Index);
                 followed.Settings = answer.Value;
-                Keep(followed);
             }
 
-            Changed(followed.ServiceId);
+            await changes.RunAsync(() =>
+            {
+                if (stop.IsCancellationRequested) return;
+                Keep(followed);
+                Changed(followed.ServiceId);
+            });
             // A server that does not wait must not be asked without a pause.
             if (known > 0 && known == followed.Index && time.GetElapsedTime(start) < s_pause)
                 await Task.Delay(s_pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

@@ -30,7 +30,8 @@ internal sealed class AgentCertificate(
     private bool IsOver => tls.Cluster.Certificate is { } used && used.NotAfter.ToUniversalTime() < time.GetUtcNow().UtcDateTime;
 
     /// <inheritdoc cref="Enrollment.FirstAsync"/>
-    public async Task EnrollAsync(CancellationToken cancellation) => Take(await enrollment.FirstAsync(tls.Cluster, cancellation));
+    public async Task EnrollAsync(CancellationToken cancellation) =>
+        await TakeAsync(await enrollment.FirstAsync(tls.Cluster, cancellation));
 
     /// <summary>Begins to renew it.</summary>
     public void Start() => _work = RenewAsync(_stop.Token);
@@ -42,22 +43,22 @@ internal sealed class AgentCertificate(
         _stop.Dispose();
     }
 
-    private void Take(SignedResponse signed)
+    private async Task TakeAsync(SignedResponse signed)
     {
         _authorities = signed.ManualCaRoots ?? [];
         _verifiesNames = signed.VerifyServerHostname;
-        Use(signed.IssuedCert, signed.ConnectCaRoots.Roots);
+        await UseAsync(signed.IssuedCert, signed.ConnectCaRoots.Roots);
         leaves.Keep(enrollment.Names with { Token = token() }, signed.IssuedCert);
         CertificateLog.Upgraded(logger);
     }
 
     /// <exception cref="ConfigException">It cannot be used, and the old one stays.</exception>
-    private void Use(IssuedCert certificate, IReadOnlyList<CARoot> roots)
+    private async Task UseAsync(IssuedCert certificate, IReadOnlyList<CARoot> roots)
     {
         _index = certificate.ModifyIndex;
         var given = new GivenCertificates(
             certificate.CertPem, certificate.PrivateKeyPem, _authorities, [.. roots.Select(static root => root.RootCert)]);
-        if (tls.Take(given, _verifiesNames) is { } unusable) throw new ConfigException(unusable);
+        if (await tls.TakeAsync(given, _verifiesNames) is { } unusable) throw new ConfigException(unusable);
     }
 
     /// <summary>Follows the certificate as every service does. When it ended without another one, everything begins anew.</summary>
@@ -72,7 +73,7 @@ internal sealed class AgentCertificate(
                 {
                     enrolledAt = time.GetTimestamp();
                     CertificateLog.Expired(logger);
-                    if (await enrollment.TryAsync(tls.Cluster, knownServer(), stopping) is { } signed) Take(signed);
+                    if (await enrollment.TryAsync(tls.Cluster, knownServer(), stopping) is { } signed) await TakeAsync(signed);
                 }
 
                 if (await FollowAsync(stopping) is { } error) CertificateLog.NotRenewed(logger, error);
@@ -106,7 +107,7 @@ internal sealed class AgentCertificate(
         stopping.ThrowIfCancellationRequested();
         if ((next.Error ?? roots.Error) is { } error) return error;
         if (next.Value.ModifyIndex == _index && roots.Meta.Index == _rootsIndex) return null;
-        Use(next.Value, roots.Value.Roots);
+        await UseAsync(next.Value, roots.Value.Roots);
         _rootsIndex = roots.Meta.Index;
         await enrollment.RenewedAsync(next.Value, roots);
         return null;

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -20,11 +21,12 @@ namespace Consul.Fast.Daemon.Agent.Certificates;
 internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject, LoadedConfig> load, TimeProvider time, ILogger logger)
     : Enrollment("auto-config", config.AutoConfig.DnsSans, config.AutoConfig.IpSans, config, time, logger)
 {
+    private readonly WorkQueue _files = new("auto-config");
     private readonly AutoConfigFile? _file = config.Node.DevMode ? null : new(config.Node.DataDir);
     private volatile AutoConfigResponse _given = new();
 
     /// <summary>Raised with the old and the new agent token when the servers have been asked again.</summary>
-    public event Action<string, string>? TokenReplaced;
+    public Func<string, string, Task>? TokenReplaced { get; set; }
 
     /// <summary>What the servers gave last, as a source of the configuration.</summary>
     public ConfigObject Source => GivenSource.Of(_given.Config);
@@ -82,7 +84,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
             throw new ConfigException($"auto_config: the server {server} gave no certificate; set connect.enabled on the servers");
         string old = Token;
         await KeepAsync(given with { Certificate = certificate with { PrivateKeyPem = key } });
-        TokenReplaced?.Invoke(old, Token);
+        if (TokenReplaced is { } replace) await replace(old, Token);
         return SignedOf(_given);
     }
 
@@ -97,7 +99,8 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     private async Task<string?> IntroTokenAsync(CancellationToken cancellation)
     {
         if (Config.AutoConfig.IntroToken.Length > 0) return Config.AutoConfig.IntroToken;
-        RpcResult<string> read = await Task.Run(() => IntroTokenFile.Read(Config.AutoConfig.IntroTokenFile), cancellation);
+        RpcResult<string> read = await _files.RunAsync(() => IntroTokenFile.Read(Config.AutoConfig.IntroTokenFile))
+            .WaitAsync(cancellation);
         if (read.Error is null) return read.Value;
         CertificateLog.NoIntroToken(Logger, read.Error);
         return null;
@@ -107,7 +110,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     {
         _given = given;
         // Answers arrive on the threads of connections, which must not wait for the disk.
-        if (await Task.Run(() => _file?.Write(given)) is { } fault) CertificateLog.SettingsNotKept(Logger, fault);
+        if (await _files.RunAsync(() => _file?.Write(given)) is { } fault) CertificateLog.SettingsNotKept(Logger, fault);
     }
 
     private static SignedResponse SignedOf(AutoConfigResponse given) => new()

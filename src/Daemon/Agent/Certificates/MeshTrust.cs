@@ -39,7 +39,8 @@ internal sealed class MeshTrust(AgentCache cache, AgentTls tls, TimeProvider tim
             }
 
             string[] trusted = [.. roots.Value.Roots.Select(static root => root.RootCert)];
-            if (tls.Take(new GivenCertificates("", "", [], trusted), verifiesNames: false) is { } unusable)
+            var given = new GivenCertificates("", "", [], trusted);
+            if (await tls.TakeAsync(given, verifiesNames: false) is { } unusable)
                 CertificateLog.NotUsable(logger, unusable);
             index = roots.Meta.Index;
         }

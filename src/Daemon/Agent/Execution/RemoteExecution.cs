@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Gossip.Wire;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -21,6 +22,7 @@ internal sealed class RemoteExecution(
 
     private readonly Lock _gate = new();
     private readonly HashSet<Task> _running = [];
+    private readonly WorkQueue _files = new("exec-scripts");
     private readonly CancellationTokenSource _stop = new();
 
     /// <summary>Begins the execution that an event orders, and returns at once.</summary>
@@ -118,7 +120,7 @@ internal sealed class RemoteExecution(
         TemporaryScript? file = null;
         try
         {
-            if (job.Script.Length > 0) file = TemporaryScript.Create("rexec", job.Script);
+            if (job.Script.Length > 0) file = await _files.RunAsync(() => TemporaryScript.Create("rexec", job.Script));
             string script = file?.Path ?? job.Command;
             ExecutionLog.Executing(logger, job.Args.Count > 0 ? string.Join(' ', job.Args) : script);
             return await ExecuteAsync(
@@ -132,7 +134,7 @@ internal sealed class RemoteExecution(
         }
         finally
         {
-            file?.Dispose();
+            if (file is not null) await _files.RunAsync(file.Dispose);
         }
     }
 

@@ -82,10 +82,9 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
             return;
         }
 
-        await ConnectionThread.LeaveAsync();
         string checkId = check.CheckId.Length > 0 ? check.CheckId : check.Name;
-        string? refusal = LocalEntryRights.RefuseCheck(caller, checkId, check.ServiceId, agent.State)
-            ?? agent.AddCheck(check, exchange.Token(), DefinitionSource.Remote, persist: true);
+        string? refusal = await agent.Changes.RunAsync(() => LocalEntryRights.RefuseCheck(caller, checkId, check.ServiceId, agent.State)
+            ?? agent.AddCheck(check, exchange.Token(), DefinitionSource.Remote, persist: true));
         if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(refusal);
     }
@@ -93,9 +92,8 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
         if (exchange.RefusesNamespace()) return;
-        await ConnectionThread.LeaveAsync();
-        string? fault = LocalEntryRights.RefuseCheckChange(caller, exchange.Argument, agent.State)
-            ?? agent.RemoveCheck(exchange.Argument);
+        string? fault = await agent.Changes.RunAsync(
+            () => LocalEntryRights.RefuseCheckChange(caller, exchange.Argument, agent.State) ?? agent.RemoveCheck(exchange.Argument));
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);
     }
@@ -126,7 +124,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
     {
         await ConnectionThread.LeaveAsync();
         string? fault = LocalEntryRights.RefuseCheckChange(caller, exchange.Argument, agent.State)
-            ?? agent.UpdateTtl(exchange.Argument, status, output);
+            ?? await agent.UpdateTtlAsync(exchange.Argument, status, output);
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);
     }

@@ -103,10 +103,9 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
     private async ValueTask MaintainAsync(HttpExchange exchange)
     {
         if (!exchange.TryReadEnable(out bool enable)) return;
-        await ConnectionThread.LeaveAsync();
-        string? fault = enable
+        string? fault = await agent.Changes.RunAsync(() => enable
             ? agent.EnableNodeMaintenance(exchange.Query.Get("reason") ?? "", exchange.Token())
-            : agent.DisableNodeMaintenance();
+            : agent.DisableNodeMaintenance());
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);
     }

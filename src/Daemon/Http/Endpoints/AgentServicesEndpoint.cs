@@ -139,8 +139,8 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         }
 
         bool replace = exchange.Query.Get("replace-existing-checks") is "" or "true";
-        await ConnectionThread.LeaveAsync();
-        DefinitionFault? refusal = agent.AddDefinition(definition, exchange.Token(), DefinitionSource.Remote, persist: true, replace);
+        DefinitionFault? refusal = await agent.Changes.RunAsync(
+            () => agent.AddDefinition(definition, exchange.Token(), DefinitionSource.Remote, persist: true, replace));
         if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         // A bad request by its words only: Consul answers 500 here.
         exchange.Finish(refusal is { IsOfSidecar: true } ? $"Bad request: Invalid SidecarService: {refusal.Text}" : refusal?.Text);
@@ -161,9 +161,8 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
         if (exchange.RefusesNamespace()) return;
-        await ConnectionThread.LeaveAsync();
-        string? fault = LocalEntryRights.RefuseServiceChange(caller, exchange.Argument, agent.State)
-            ?? agent.RemoveService(exchange.Argument);
+        string? fault = await agent.Changes.RunAsync(
+            () => LocalEntryRights.RefuseServiceChange(caller, exchange.Argument, agent.State) ?? agent.RemoveService(exchange.Argument));
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);
     }
@@ -190,10 +189,9 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
             return;
         }
 
-        await ConnectionThread.LeaveAsync();
-        string? fault = enable
+        string? fault = await agent.Changes.RunAsync(() => enable
             ? agent.EnableServiceMaintenance(id, exchange.Query.Get("reason") ?? "", exchange.Token())
-            : agent.DisableServiceMaintenance(id);
+            : agent.DisableServiceMaintenance(id));
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);
     }

@@ -33,8 +33,7 @@ internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControl
         }
         else
         {
-            await ConnectionThread.LeaveAsync();
-            string? fault = tokens.Set(kind, token);
+            string? fault = await tokens.SetAsync(kind, token);
             if (fault is null) TokenLog.Updated(logger, name);
             exchange.Finish(fault);
         }

@@ -31,7 +31,7 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
         }
 
         // Gone whatever comes: after the restore of a snapshot it would allow another run that nobody asked for.
-        reset.Remove();
+        await reset.RemoveAsync();
         string accessor = acl.NewTokenId();
         string secret = request.BootstrapSecret.Length > 0 ? request.BootstrapSecret : acl.NewTokenId();
         AclToken token = ManagementToken(accessor, secret, "Bootstrap Token (Global Management)", acl.Now);

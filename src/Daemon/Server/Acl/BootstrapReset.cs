@@ -1,4 +1,5 @@
 using System.Globalization;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
@@ -14,13 +15,19 @@ internal sealed class BootstrapReset(string directory, ILogger logger)
 
     private readonly string? _path = directory.Length == 0 ? null : Path.Combine(directory, FileName);
 
+    private readonly WorkQueue _files = new("acl-bootstrap");
+
     /// <summary>The index in the file; 0 without one that can be read.</summary>
-    public async ValueTask<ulong> ReadAsync()
+    public Task<ulong> ReadAsync() => _files.RunAsync(Read);
+
+    public Task RemoveAsync() => _files.RunAsync(Remove);
+
+    private ulong Read()
     {
         if (_path is null || !File.Exists(_path)) return 0;
         try
         {
-            string text = (await File.ReadAllTextAsync(_path)).TrimStart(' ');
+            string text = File.ReadAllText(_path).TrimStart(' ');
             string digits = new([.. text.TakeWhile(char.IsAsciiDigit)]);
             if (ulong.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out ulong index)) return index;
             AclLog.ResetUnreadable(logger, _path, "it does not begin with a number");
@@ -33,7 +40,7 @@ internal sealed class BootstrapReset(string directory, ILogger logger)
         return 0;
     }
 
-    public void Remove()
+    private void Remove()
     {
         if (_path is null || !File.Exists(_path)) return;
         try
