@@ -59,7 +59,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Config/", Files)] = "the start; a reload runs on a work queue",
         [("src/Daemon/Host/", Files)] = "the start and the end; the configuration watch runs on a work queue",
         [("src/Daemon/Agent/Persistence/", Files)] = "runs on the agent's work queues",
-        [("src/Daemon/Files/", Files)] = "small files, written away from the threads of connections",
+        [("src/Daemon/Files/", Files)] = "the start, commands, and work queues",
         [("src/Daemon/Pools/ClusterIdentity.cs", Files)] = "the start, and once in the life of a server",
         [("src/Daemon/Pools/GossipPools.cs", Files)] = "the start",
         [("src/Daemon/Pools/KeyringFile.cs", Files)] = "the start, and an operator who changes a key",
@@ -69,11 +69,11 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/Endpoints/HostInfoJson.cs", Files)] = "files that the kernel makes up",
         [("src/Daemon/Http/Endpoints/HostPlatform.cs", Files)] = "files that the kernel makes up",
         [("src/Daemon/Http/HttpServer.cs::StartAsync", Files)] = "the start",
-        [("src/Daemon/Http/Ui/ProviderFrame.cs", Files)] = "an operator's own scripts, read away from the threads of connections",
-        [("src/Daemon/Http/Ui/UiFolder.cs", Files)] = "an operator's own page, read away from the threads of connections",
+        [("src/Daemon/Http/Ui/ProviderFrame.cs", Files)] = "an operator's own scripts, read on a work queue",
+        [("src/Daemon/Http/Ui/UiFolder.cs", Files)] = "an operator's own web UI, read on a work queue",
         [("src/Daemon/Http/UnixSocketFile.cs", Files)] = "the start",
         [("src/Daemon/Server/Acl/BootstrapReset.cs", Files)] = "runs on a work queue",
-        [("src/Daemon/Server/Backup/", Files)] = "a snapshot by schedule, one at a time",
+        [("src/Daemon/Server/Backup/", Files)] = "runs on a work queue",
         [("src/Daemon/Server/ServerStorage.cs", Files)] = "the start",
         [("src/Daemon/Telemetry/Logging/", Files)] = "the thread that writes the log",
         [("src/Daemon/Text/GoErrors.cs", Files)] = "the text of a fault of a file",
@@ -85,7 +85,7 @@ public sealed class BlockingCallTests
         [("src/Net/Tls/PemFiles.cs", Files)] = "the start, a reload, and a timer that looks for new certificates",
         [("src/Storage/Files/", Files)] = "for the writers of log and snapshots, and the thread that deletes",
         [("src/Storage/Log/", Files)] = "the thread of the log writer, and the start",
-        [("src/Storage/Snapshots/", Files)] = "Raft uses work queues; downloads and backups read on the thread pool",
+        [("src/Storage/Snapshots/", Files)] = "work queues; only packing and unpacking an archive uses the thread pool",
     };
 
     [Fact]

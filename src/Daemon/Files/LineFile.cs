@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Net;
 
 namespace Consul.Fast.Daemon.Files;
 
@@ -8,6 +9,7 @@ namespace Consul.Fast.Daemon.Files;
 internal sealed class LineFile(string? path, Action<string, Exception> onError)
 {
     private readonly Lock _gate = new();
+    private readonly WorkQueue _writes = new("line-file");
     private Task _writing = Task.CompletedTask;
 
     /// <summary>Completes when all writes requested so far have ended.</summary>
@@ -21,12 +23,11 @@ internal sealed class LineFile(string? path, Action<string, Exception> onError)
     {
         if (path is null) return;
         byte[] content = Encoding.UTF8.GetBytes(string.Concat(lines.Select(static line => line + "\n")));
-        lock (_gate) _writing = WriteAfterAsync(_writing, path, content);
+        lock (_gate) _writing = _writes.RunAsync(() => Write(path, content));
     }
 
-    private async Task WriteAfterAsync(Task previous, string target, byte[] content)
+    private void Write(string target, byte[] content)
     {
-        await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
             AtomicFile.Write(target, content, durable: true);

@@ -2,6 +2,7 @@ using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -15,6 +16,7 @@ namespace Consul.Fast.Daemon.Pools;
 internal sealed class ClusterIdentity(string? file, ILogger logger, string? knownClustersFile = null)
 {
     private readonly Lock _gate = new();
+    private readonly WorkQueue _writes = new("cluster-id");
     private volatile string _id = Read(file);
 
     /// <summary>Empty on a client, on a server without a log, and while the cluster has no ID.</summary>
@@ -65,6 +67,12 @@ internal sealed class ClusterIdentity(string? file, ILogger logger, string? know
         Changed?.Invoke();
         return null;
     }
+
+    /// <summary>Runs <see cref="Learn"/> off the thread pool.</summary>
+    public Task LearnAsync(string id) => _id.Length > 0 ? Task.CompletedTask : _writes.RunAsync(() => Learn(id));
+
+    /// <summary>Runs <see cref="Replace"/> off the thread pool.</summary>
+    public Task<string?> ReplaceAsync(string id) => _writes.RunAsync(() => Replace(id));
 
     /// <summary>Discards the stored ID because the log is empty.</summary>
     public void Forget()

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Net;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Json;
 using Microsoft.Extensions.Logging;
@@ -20,6 +21,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     private static readonly JsonWriterOptions Indented = new() { Indented = true, NewLine = "\n" };
 
     private readonly Lock _gate = new();
+    private readonly WorkQueue _writes = new("keyring-file");
     private readonly CancellationTokenSource _stop = new();
     private ImmutableArray<GossipKey>? _next;
     private Task _writing = Task.CompletedTask;
@@ -107,7 +109,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     {
         while (Take() is { } keys)
         {
-            if (TryWrite(keys) || _stop.IsCancellationRequested) continue;
+            if (await _writes.RunAsync(() => TryWrite(keys)).ConfigureAwait(false) || _stop.IsCancellationRequested) continue;
             await Task.Delay(RetryDelay, time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lock (_gate) _next ??= keys;
         }

@@ -27,6 +27,7 @@ internal sealed class SnapshotService(
     Func<Stream, Stream>? adopt = null) : ISnapshots, IDisposable
 {
     private readonly SemaphoreSlim _restoring = new(1, 1);
+    private readonly WorkQueue _reads = new("snapshot-verify");
     private volatile bool _replacing;
 
     private const string SaveFailed = "Raft error when taking snapshot: ";
@@ -101,7 +102,7 @@ internal sealed class SnapshotService(
             await using Stream trial = snapshots.Open(snapshot);
             step = PackingStream.Failed;
             // Damage can be answered with an error only before the first byte is sent.
-            await Task.Run(() => trial.CopyTo(Stream.Null));
+            await _reads.RunAsync(() => trial.CopyTo(Stream.Null));
             return (new PackingStream(snapshot, state, logger), null);
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException or InvalidDataException)

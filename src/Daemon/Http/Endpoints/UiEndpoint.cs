@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http.Ui;
+using Consul.Fast.Net;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -25,6 +26,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
     ];
 
     private readonly Lazy<UiFiles> _files = new(UiFiles.Load);
+    private readonly WorkQueue _reads = new("ui-files");
     private readonly UiFolder? _folder = ui.Dir.Length > 0 ? new UiFolder(ui.Dir) : null;
 
     public void Map(RouteTable routes)
@@ -46,10 +48,12 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
         }
 
         // The disk, or the work of the first request.
-        await ConnectionThread.LeaveAsync();
-        if (isFrame) AnswerProviderFrame(exchange);
-        else if (_folder is null) AnswerBuiltIn(exchange, address);
-        else AnswerFromFolder(exchange, _folder, address);
+        await _reads.RunAsync(() =>
+        {
+            if (isFrame) AnswerProviderFrame(exchange);
+            else if (_folder is null) AnswerBuiltIn(exchange, address);
+            else AnswerFromFolder(exchange, _folder, address);
+        });
     }
 
     private static ValueTask Robots(HttpExchange exchange)

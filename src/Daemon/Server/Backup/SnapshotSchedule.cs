@@ -27,6 +27,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private readonly ILogger _logger;
     private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _changed = new(0);
+    private readonly WorkQueue _disk = new("snapshot-schedule");
     private readonly Task _running;
     private volatile SnapshotScheduleConfig _config;
     private volatile string _failure = "";
@@ -79,7 +80,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
                 }
 
                 var files = new BackupFiles(config.Path, _server.NodeName);
-                TimeSpan wait = pause > TimeSpan.Zero ? pause : UntilNext(files, config);
+                TimeSpan wait = pause > TimeSpan.Zero ? pause : await _disk.RunAsync(() => UntilNext(files, config));
                 if (wait > TimeSpan.Zero && await IsChangedWithinAsync(wait))
                 {
                     pause = TimeSpan.Zero;
@@ -141,7 +142,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
 
         _server.Metrics.AddSample("snapshot.schedule.save", Stopwatch.GetElapsedTime(start).TotalMilliseconds);
         _server.Metrics.SetGauge("snapshot.schedule.last_success", _server.Time.GetUtcNow().ToUnixTimeSeconds());
-        Prune(files, config);
+        await _disk.RunAsync(() => Prune(files, config));
         return true;
     }
 
@@ -158,7 +159,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
             await using (Stream archive = saved.Value) await WriteAsync(archive, temporary);
             ulong index = await ProveAsync(temporary);
             string path = files.PathAt(_server.Time.GetUtcNow().UtcDateTime);
-            Publish(temporary, path);
+            await _disk.RunAsync(() => Publish(temporary, path));
             BackupLog.Saved(_logger, path, index);
             return null;
         }
@@ -168,17 +169,18 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
         finally
         {
-            Remove(temporary);
+            await _disk.RunAsync(() => Remove(temporary));
         }
     }
 
     private async Task WriteAsync(Stream archive, string path)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        using var file = new WriteBackFile(path);
+        await _disk.RunAsync(() => Directory.CreateDirectory(Path.GetDirectoryName(path)!));
+        using WriteBackFile file = await _disk.RunAsync(() => new WriteBackFile(path));
         byte[] buffer = new byte[64 << 10];
-        while (await archive.ReadAsync(buffer, _stop.Token) is > 0 and int count) file.Write(buffer.AsSpan(0, count));
-        file.Complete();
+        while (await archive.ReadAsync(buffer, _stop.Token) is > 0 and int count)
+            await _disk.RunAsync(() => file.Write(buffer.AsSpan(0, count)));
+        await _disk.RunAsync(file.Complete);
     }
 
     /// <summary>Renames a verified snapshot durably, so that older snapshots can be pruned.</summary>
@@ -201,7 +203,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private async Task<ulong> ProveAsync(string path)
     {
         using ReadSnapshot snapshot = await SavedState.OpenAsync(path, _temporaryDirectory, _stop.Token);
-        ScratchState state = await Task.Run(() => ScratchState.Restore(snapshot.State), _stop.Token);
+        ScratchState state = await _disk.RunAsync(() => ScratchState.Restore(snapshot.State));
         if (state.FindFaults(snapshot.Meta.Index) is [{ } first, ..]) BackupLog.Doubtful(_logger, path, first);
         return snapshot.Meta.Index;
     }

@@ -57,7 +57,7 @@ internal sealed class ClusterNaming(
             BootstrapLog.Named(logger, id);
         }
 
-        identity.Learn(id);
+        await identity.LearnAsync(id);
         return null;
     }
 
@@ -74,7 +74,7 @@ internal sealed class ClusterNaming(
             bool isNewest = isComplete();
             string id = Stored(watches);
             if (id.Length == 0) await store.Watches.WaitAsync(watches, version, s_pause, _stop.Token);
-            else if (isNewest) identity.Learn(id);
+            else if (isNewest) await identity.LearnAsync(id);
             else await Task.Delay(s_joiningPause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }

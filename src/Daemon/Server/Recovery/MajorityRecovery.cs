@@ -94,7 +94,7 @@ internal sealed class MajorityRecovery(
         if (request.Lead) await UntilAsync(() => HasLeader || !SeesOtherServers());
         if (HasLeader) return RpcResult<bool>.Fail(RaftErrors.HasLeader);
         // The new ID cannot be rolled back, because other agents persist it as soon as they see it.
-        if (cluster.Replace(request.Cluster) is { } writeError) return RpcResult<bool>.Fail(writeError);
+        if (await cluster.ReplaceAsync(request.Cluster) is { } writeError) return RpcResult<bool>.Fail(writeError);
         if (!request.Lead) return RpcResult<bool>.Ok(true);
         if (await goOnAlone() is { } error) return RpcResult<bool>.Fail($"{error}; run the recovery again");
         if (!await UntilAsync(() => server.ConsistentReadReady)) return RpcResult<bool>.Fail("it does not lead yet, its log says why");
