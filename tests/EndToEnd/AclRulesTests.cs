@@ -28,6 +28,10 @@ public sealed class AclRulesTests
         Assert.EndsWith("\\n\" is ignored", warnings, StringComparison.Ordinal);
         await Until.True(() => agent.Output.Contains(logLine) && agent.Output.Contains("keyprefix"), "the warning in the log");
 
+        CommandResult created = await agent.Run("acl", "policy", "create", $"-token={Root}", "-name=q", "-rules=keyprefix \"a\" {}");
+        Assert.Equal(0, created.Exit);
+        Assert.StartsWith("Warning: At 1:1: unknown key \"keyprefix\" is ignored", created.Error, StringComparison.Ordinal);
+
         Task<Answer> WriteAsync(string rules) =>
             agent.Api.Put($"{route}?token={Root}", $$"""{"Name":"p","Rules":"{{JsonEncodedText.Encode(rules)}}"}""");
     }

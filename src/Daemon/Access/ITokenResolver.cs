@@ -57,16 +57,6 @@ internal sealed class ResolvedToken
     public ResolvedToken Telling(Denial denial) =>
         new() { Authorizer = Authorizer.Telling(denial), Error = Error, Token = Token, AccessorId = AccessorId };
 
-    /// <summary>Returns a copy whose <see cref="PermissionsVersion"/> names the token and the roles and policies it resolved to.</summary>
-    public ResolvedToken Versioned(IEnumerable<AclRole> roles, IEnumerable<AclPolicy> policies)
-    {
-        if (Token is null) return this;
-        IEnumerable<string> linked = roles.Select(static role => $"{role.Id}@{role.ModifyIndex}")
-            .Concat(policies.Select(static policy => $"{policy.Id}@{policy.ModifyIndex}"));
-        string version = string.Join(' ', linked.Order(StringComparer.Ordinal).Prepend($"{AccessorId}@{Token.ModifyIndex}"));
-        return new() { Authorizer = Authorizer, Token = Token, AccessorId = AccessorId, PermissionsVersion = version };
-    }
-
     /// <summary>A token is dead the moment its time has passed, wherever it is still kept.</summary>
     public bool IsExpired(TimeProvider time) =>
         Token is { ExpirationTime: { IsZero: false } end } && end.ToUtc() <= time.GetUtcNow().UtcDateTime;

@@ -1,3 +1,4 @@
+using System.Buffers;
 using Consul.Fast.Daemon.Access.Rules;
 
 namespace Consul.Fast.Daemon.Access;
@@ -9,6 +10,8 @@ internal sealed class RulesReview
     public const string Header = "X-Consul-ACL-Rules-Warning";
 
     private const int MaxWarnings = 10;
+
+    private static readonly SearchValues<string> s_commentMarkers = SearchValues.Create(["#", "//"], StringComparison.Ordinal);
 
     private readonly List<string> _warnings = [];
     private int _omitted;
@@ -30,6 +33,8 @@ internal sealed class RulesReview
         {
             new RulesDecoder(syntax == AccessRules.OldSyntax, review).Decode(RulesText.Read(text, out bool hasTrailingText));
             if (hasTrailingText) review.Warn(RuleValue.NoPlace, "the text after the JSON object is ignored");
+            if (text.Contains('\r') && text.Split('\n').Any(HasTextAfterCrInComment))
+                review.Warn(RuleValue.NoPlace, "a CR does not end a comment, so the rules after it are ignored; use LF line endings");
         }
         catch (RulesException ex)
         {
@@ -51,6 +56,12 @@ internal sealed class RulesReview
     {
         if (AllowsDuplicates) Warn(place, message + "; \"deny\" takes precedence, otherwise the last value");
         else Error ??= RulesException.Of(Locate(place, message + "; remove all but one")).Message;
+    }
+
+    private static bool HasTextAfterCrInComment(string line)
+    {
+        int comment = line.AsSpan().IndexOfAny(s_commentMarkers);
+        return comment >= 0 && line.AsSpan(comment).TrimEnd().Contains('\r');
     }
 
     private static string Locate(string place, string message) => place == RuleValue.NoPlace ? message : $"At {place}: {message}";

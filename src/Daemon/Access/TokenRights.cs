@@ -47,10 +47,11 @@ internal sealed class TokenRights(string datacenter, string node, Authorizer fal
     /// <param name="policies">Those that the token and its roles link and that exist, each once.</param>
     public ResolvedToken Resolve(AclToken token, IReadOnlyList<AclRole> roles, IReadOnlyList<AclPolicy> policies)
     {
+        string version = FormatPermissionsVersion(token, roles, policies);
         var all = new List<AccessRules>();
         if (!HasLinks(token))
         {
-            if (OldRules(token) is not { } old) return Result(token, fallback);
+            if (OldRules(token) is not { } old) return Result(token, fallback, version);
             policies = [old];
         }
 
@@ -65,7 +66,7 @@ internal sealed class TokenRights(string datacenter, string node, Authorizer fal
 
         all.AddRange(IdentityRules.Of(token.ServiceIdentities, token.NodeIdentities, datacenter));
         foreach (AclRole role in roles) all.AddRange(IdentityRules.Of(role.ServiceIdentities, role.NodeIdentities, datacenter));
-        return Result(token, Authorizer.Create(all, fallback));
+        return Result(token, Authorizer.Create(all, fallback), version);
     }
 
     /// <summary>Whether the token grants anything in the manner of today; otherwise its own rules count.</summary>
@@ -78,8 +79,15 @@ internal sealed class TokenRights(string datacenter, string node, Authorizer fal
         return token.Rules.Length == 0 ? null : new AclPolicy { Rules = token.Rules, Syntax = AccessRules.OldSyntax };
     }
 
-    private static ResolvedToken Result(AclToken token, Authorizer authorizer) =>
-        new() { Token = token, AccessorId = token.AccessorId, Authorizer = authorizer };
+    private static ResolvedToken Result(AclToken token, Authorizer authorizer, string version) =>
+        new() { Token = token, AccessorId = token.AccessorId, Authorizer = authorizer, PermissionsVersion = version };
+
+    private static string FormatPermissionsVersion(AclToken token, IReadOnlyList<AclRole> roles, IReadOnlyList<AclPolicy> policies)
+    {
+        IEnumerable<string> linked = roles.Select(static role => $"{role.Id}@{role.ModifyIndex}")
+            .Concat(policies.Select(static policy => $"{policy.Id}@{policy.ModifyIndex}"));
+        return string.Join(' ', linked.Order(StringComparer.Ordinal).Prepend($"{token.AccessorId}@{token.ModifyIndex}"));
+    }
 
     private sealed class Parsed
     {

@@ -126,7 +126,7 @@ internal sealed class RemoteTokens(
             switch (outcome)
             {
                 case Outcome.Found:
-                    ResolvedToken found = _rights.Resolve(links.Token!, links.Roles, links.Policies).Versioned(links.Roles, links.Policies);
+                    ResolvedToken found = _rights.Resolve(links.Token!, links.Roles, links.Policies);
                     return Keep(secret, found.IsExpired(time) ? ResolvedToken.NotFound : found, links.FreshUntil);
                 case Outcome.Unknown: return Keep(secret, ResolvedToken.NotFound, links.FreshUntil);
                 case Outcome.Down: return _down;

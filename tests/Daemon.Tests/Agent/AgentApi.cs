@@ -7,6 +7,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
+using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;
@@ -24,7 +25,8 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     private AgentApi(Func<AgentConfig, AgentConfig>? configure)
     {
         Agent = new AgentHarness(configure);
-        Metrics = new MetricsRegistry(Agent.Config.Telemetry, "host");
+        // The clock stands still, so that no metrics interval ends during a test.
+        Metrics = new MetricsRegistry(Agent.Config.Telemetry, "host", new SteppedTime());
         var anyPort = new IPEndPoint(IPAddress.Loopback, 0);
         AgentConfig config = Agent.Config with
         {

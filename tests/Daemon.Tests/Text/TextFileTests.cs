@@ -1,4 +1,5 @@
 using System.Text;
+using Consul.Fast.Daemon.Access;
 using Consul.Fast.Daemon.Access.Rules;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Tests.Cli;
@@ -38,9 +39,15 @@ public sealed class TextFileTests : IDisposable
         Assert.True(Load(Encoding.UTF8.GetBytes(text)).Acl.Enabled);
 
     [Fact]
-    public void Comment_does_not_hide_policy_rules_with_cr_line_endings() => Assert.Equal(
-        ["key_prefix", "operator"],
-        RulesText.Read("\ufeff# keys\rkey_prefix \"\" { policy = \"deny\" }\r// Raft\roperator = \"read\"\r").Select(static item => item.Keys[0]));
+    public void Rules_that_a_comment_hides_after_a_cr_keep_their_meaning_and_cause_a_warning()
+    {
+        const string Rules = "# keys\rkey_prefix \"\" { policy = \"write\" }\r\noperator = \"read\"\r\n";
+        Assert.Equal(["operator"], RulesText.Read(Rules).Select(static item => item.Keys[0]));
+        Assert.Contains("a CR does not end a comment", Assert.Single(Review(Rules)), StringComparison.Ordinal);
+        Assert.Empty(Review(Rules.ReplaceLineEndings("\r\n")));
+
+        static IReadOnlyList<string> Review(string rules) => RulesReview.Of(rules, AccessRules.CurrentSyntax, isStored: false).Warnings;
+    }
 
     [Fact]
     public void Syntax_error_names_its_line_with_cr_line_endings() =>

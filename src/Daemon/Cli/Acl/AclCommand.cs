@@ -36,6 +36,7 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
     protected int Print(CommandContext context, Reply reply, string prefix, bool isList = false)
     {
         if (!reply.TryRead(root => Format(root, isList), out string? text, out string error)) return context.Fail(prefix + error);
+        foreach (string warning in reply.RulesWarnings) context.Error.WriteLine($"Warning: {warning}");
         if (text.Length > 0) context.Out.WriteLine(text);
         return ExitCode.Success;
     }

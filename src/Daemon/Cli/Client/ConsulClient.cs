@@ -104,9 +104,10 @@ internal sealed class ConsulClient : IDisposable
             using HttpResponseMessage response = await ExchangeAsync(request, HttpCompletionOption.ResponseContentRead, end);
             byte[] answer = await BodyOfAsync(response, end);
             _ = ulong.TryParse(HeaderOf(response, "X-Consul-Index"), out ulong index);
+            response.Headers.TryGetValues(RulesReview.Header, out IEnumerable<string>? rulesWarnings);
             return Reply.Answer(
                 (int)response.StatusCode, answer, index, HeaderOf(response, "X-Consul-ContentHash"),
-                HeaderOf(response, "X-Consul-Default-Acl-Policy"));
+                HeaderOf(response, "X-Consul-Default-Acl-Policy"), rulesWarnings);
         }
         catch (HttpRequestException fault)
         {

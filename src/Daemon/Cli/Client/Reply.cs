@@ -29,18 +29,24 @@ internal sealed class Reply
     /// <summary>What the agent allows where no rule of access control matches.</summary>
     public string DefaultPolicy { get; init; } = "";
 
+    /// <summary>The agent's warnings about the ACL rules that the request wrote.</summary>
+    public IReadOnlyList<string> RulesWarnings { get; private init; } = [];
+
     /// <summary>Null after status 200; else the text to print after the command's own prefix.</summary>
     public string? Error { get; }
 
     /// <summary>The body of a boolean answer.</summary>
     public bool IsTrue => Encoding.UTF8.GetString(Body).Contains("true", StringComparison.Ordinal);
 
-    public static Reply Answer(int status, byte[] body, ulong index = 0, string contentHash = "", string defaultPolicy = "") =>
+    public static Reply Answer(
+        int status, byte[] body, ulong index = 0, string contentHash = "", string defaultPolicy = "",
+        IEnumerable<string>? rulesWarnings = null) =>
         new(status, body, status == 200 ? null : UnexpectedStatus(status, body))
         {
             Index = index,
             ContentHash = contentHash,
             DefaultPolicy = defaultPolicy,
+            RulesWarnings = [.. rulesWarnings ?? []],
         };
 
     public static Reply Unreachable(string error) => new(0, [], error);

@@ -74,7 +74,7 @@ internal sealed class StoredTokens(AgentConfig config, StateStore store, Func<st
             else RightsLog.PolicyMissing(logger, id, token.AccessorId);
         }
 
-        ResolvedToken found = _rights.Resolve(token, roles, policies).Versioned(roles, policies);
+        ResolvedToken found = _rights.Resolve(token, roles, policies);
         if (found.Error is { } error) RightsLog.Unresolved(logger, token.AccessorId, error);
         return found;
     }
