@@ -79,7 +79,6 @@ public sealed class BlockingCallTests
         [("src/Daemon/Text/GoErrors.cs", Files)] = "the text of a fault of a file",
         [("src/Consensus/Node/PeersRecovery.cs", Files)] = "the start",
         [("src/Gossip/Node/SnapshotFile.cs", Files)] = "the start, then a work queue",
-        [("src/Net/Buffers/ProgramPages.cs::Find", Files)] = "a file that the kernel makes up",
         [("src/Net/DiskSync.cs", Files)] = "called only by code that writes files, which is listed here",
         [("src/Net/Text/TextFile.cs", Files)] = "its callers count as blocking, and are listed here",
         [("src/Net/Tls/PemFiles.cs", Files)] = "the start, a reload, and a timer that looks for new certificates",

@@ -26,7 +26,6 @@ public sealed class TextFileTests
         ["src/Daemon/Files/LineFile.cs"] = Stored,
         ["src/Daemon/Pools/ClusterIdentity.cs"] = Stored,
 
-        ["src/Net/Buffers/ProgramPages.cs"] = SystemFiles,
         ["src/Daemon/Checks/ServicePorts.cs"] = SystemFiles,
         ["src/Daemon/Cli/Bench/ServerUse.cs"] = SystemFiles,
         ["src/Daemon/Config/Build/OpenFileLimit.cs"] = SystemFiles,

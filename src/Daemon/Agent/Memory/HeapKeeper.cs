@@ -1,5 +1,4 @@
 using System.Runtime;
-using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Daemon.Agent.Memory;
 
@@ -11,7 +10,6 @@ internal sealed class HeapKeeper : IDisposable
 
     private readonly Lock _gate = new();
     private readonly HeapRules _rules = new();
-    private readonly Lazy<ProgramPages> _program = new(ProgramPages.Find);
     private readonly ITimer _timer;
 
     public HeapKeeper(TimeProvider time) =>
@@ -54,15 +52,6 @@ internal sealed class HeapKeeper : IDisposable
                     break;
                 case HeapAction.Trim:
                     Trim();
-                    break;
-                case HeapAction.Rest:
-                    _program.Value.Release();
-                    break;
-                case HeapAction.TrimAndRest:
-                    // Looking for them makes garbage, and collecting uses pages.
-                    ProgramPages pages = _program.Value;
-                    Trim();
-                    pages.Release();
                     break;
             }
         }

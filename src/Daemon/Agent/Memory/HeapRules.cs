@@ -13,12 +13,6 @@ internal enum HeapAction
 
     /// <summary>Compact the heap and give the free memory back to the system. All threads are paused meanwhile.</summary>
     Trim,
-
-    /// <summary>Unmap the pages of the program: most were needed once.</summary>
-    Rest,
-
-    /// <summary>Both, for a heap so small that nobody notices the pause.</summary>
-    TrimAndRest,
 }
 
 /// <summary>
@@ -67,7 +61,7 @@ internal sealed class HeapRules
         (_allocated, _cpu) = (heap.Allocated, heap.Cpu);
         _sinceFull = heap.FullCollections == _fullCollections ? _sinceFull + elapsed : TimeSpan.Zero;
         _fullCollections = heap.FullCollections;
-        if (isQuiet && heap.Live <= RestLiveMax && heap.Committed <= WasteMin) return Rest(heap.Allocated);
+        if (isQuiet && heap.Live <= RestLiveMax && heap.Committed <= WasteMin) return TrimWhenIdle(heap.Allocated);
         long waste = heap.Committed - heap.Live;
         bool isWorthAPause = waste > Math.Max(WasteMin, isBusy ? BusyWasteFactor * heap.Live : heap.Live);
         // Under load the free memory is needed soon.
@@ -78,10 +72,10 @@ internal sealed class HeapRules
         return isWorthAPause ? HeapAction.CollectOrCompact : HeapAction.Collect;
     }
 
-    private HeapAction Rest(long allocated)
+    private HeapAction TrimWhenIdle(long allocated)
     {
-        if (allocated - _allocatedAtTrim < RestBytes) return HeapAction.Rest;
+        if (allocated - _allocatedAtTrim < RestBytes) return HeapAction.Nothing;
         _allocatedAtTrim = allocated;
-        return HeapAction.TrimAndRest;
+        return HeapAction.Trim;
     }
 }

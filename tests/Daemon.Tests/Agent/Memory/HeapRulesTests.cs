@@ -26,14 +26,14 @@ public sealed class HeapRulesTests
     public void Small_heap_is_left_alone() => Assert.All(Looks(200, committed: 60, live: 10), Expect(HeapAction.Nothing));
 
     [Fact]
-    public void Small_agent_rests_while_it_is_quiet_and_trims_when_garbage_has_gathered()
+    public void Small_idle_agent_trims_when_garbage_has_gathered()
     {
-        Assert.Equal(HeapAction.TrimAndRest, Look(committed: 5, live: 2, allocated: 4));
-        Assert.Equal(HeapAction.Rest, Look(committed: 5, live: 2));
+        Assert.Equal(HeapAction.Trim, Look(committed: 5, live: 2, allocated: 4));
+        Assert.Equal(HeapAction.Nothing, Look(committed: 5, live: 2));
         Assert.Equal(HeapAction.Nothing, Look(committed: 9, live: 2, allocated: 1));
-        Assert.Equal(HeapAction.TrimAndRest, Look(committed: 9, live: 2));
+        Assert.Equal(HeapAction.Trim, Look(committed: 9, live: 2));
         Assert.Equal(
-            [HeapAction.Rest, HeapAction.Rest, HeapAction.TrimAndRest, HeapAction.Rest],
+            [HeapAction.Nothing, HeapAction.Nothing, HeapAction.Trim, HeapAction.Nothing],
             Enumerable.Range(0, 4).Select(_ => Look(committed: 3, live: 2, allocated: 0.2)));
     }
 
