@@ -1,10 +1,10 @@
 using System.Buffers;
 using BenchmarkDotNet.Attributes;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Server.Rights;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -30,7 +30,7 @@ public class AccessBenchmarks : IDisposable
     private readonly TimerWheel _timers = new(TimeProvider.System);
     private readonly ServiceTags[] _services = [.. Enumerable.Range(0, 1000).Select(static i => new ServiceTags($"service-{i}", []))];
     private readonly byte[] _key = "app/42/42"u8.ToArray();
-    private StoredTokens _tokens = null!;
+    private LocalTokenResolver _tokens = null!;
 
     [GlobalSetup]
     public void Setup()
@@ -44,7 +44,7 @@ public class AccessBenchmarks : IDisposable
         ];
         store.Apply(entries, new object?[entries.Length]);
         var config = new AgentConfig { Acl = new AclConfig { Enabled = true, DefaultPolicy = "deny" } };
-        _tokens = new StoredTokens(config, store, static () => "", TimeProvider.System, NullLogger.Instance);
+        _tokens = new LocalTokenResolver(config, store, static () => "", TimeProvider.System, NullLogger.Instance);
     }
 
     [GlobalCleanup]

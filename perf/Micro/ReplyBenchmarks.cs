@@ -1,10 +1,10 @@
 using System.Buffers;
 using System.Text.Json;
 using BenchmarkDotNet.Attributes;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Storage.Records;

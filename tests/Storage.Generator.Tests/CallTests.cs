@@ -51,7 +51,7 @@ public sealed class CallTests
         Assert.Empty(generated.Errors);
         string code = generated["Sample.SampleCodec.g.cs"];
         Assert.Contains("new KeyOrder(\"\\u0004Name\\u0004Sent\\u0004Wait\"u8)", code, StringComparison.Ordinal);
-        Assert.Contains("writer.WriteInt64(global::Consul.Fast.Net.Text.GoDuration.ToNanoseconds(value.WaitTime));", code, StringComparison.Ordinal);
+        Assert.Contains("writer.WriteInt64(global::Consul.Fast.Net.GoCompat.GoDuration.ToNanoseconds(value.WaitTime));", code, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -15,7 +15,7 @@ internal sealed class AgentTls
 {
     private readonly Lock _gate = new();
 
-    private GivenCertificates? _given;
+    private AutoConfigCertificates? _given;
     private bool _verifiesNames;
 
     private AgentTls(TlsContext cluster, TlsContext https)
@@ -47,7 +47,7 @@ internal sealed class AgentTls
 
     /// <summary>Uses what came from the cluster from now on; gives the text of the fault when the old stays.</summary>
     /// <param name="verifiesNames">The servers' names are to be checked.</param>
-    public string? Take(GivenCertificates given, bool verifiesNames)
+    public string? Take(AutoConfigCertificates given, bool verifiesNames)
     {
         lock (_gate)
         {
@@ -57,7 +57,7 @@ internal sealed class AgentTls
     }
 
     /// <summary>Runs <see cref="Take"/> off the thread pool, because it reads the configured certificate files again.</summary>
-    public Task<string?> TakeAsync(GivenCertificates given, bool verifiesNames) =>
+    public Task<string?> TakeAsync(AutoConfigCertificates given, bool verifiesNames) =>
         ConfigFileQueue.Shared.RunAsync(() => Take(given, verifiesNames));
 
     /// <summary>Reloads the files of the settings in use.</summary>

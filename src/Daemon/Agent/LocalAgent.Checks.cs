@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Net;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent;

@@ -1,11 +1,11 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent.Central;
 using Consul.Fast.Daemon.Agent.Local;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Agent.Sync;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;

@@ -3,7 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Config.Definitions;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent;

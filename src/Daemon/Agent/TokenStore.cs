@@ -1,8 +1,8 @@
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

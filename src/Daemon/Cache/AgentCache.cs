@@ -1,8 +1,8 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Core;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
-using Consul.Fast.Net.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache;
@@ -54,7 +54,7 @@ internal sealed class AgentCache(
     }
 
     /// <summary>Returns the cached result if it satisfies the request and the token can be authorized without waiting.</summary>
-    public bool TryGet<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request, out CacheAnswer<TReply> answer)
+    public bool TryGet<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request, out CacheResult<TReply> answer)
         where TRequest : QueryRequest
     {
         answer = default;
@@ -64,7 +64,7 @@ internal sealed class AgentCache(
     }
 
     /// <summary>Waits for a result after <see cref="TryGet"/> had none.</summary>
-    public async ValueTask<CacheAnswer<TReply>> WaitAsync<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request)
+    public async ValueTask<CacheResult<TReply>> WaitAsync<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request)
         where TRequest : QueryRequest
     {
         ValueTask<ResolvedToken?> resolving = ResolveAsync(type.Rules, request);
@@ -72,8 +72,8 @@ internal sealed class AgentCache(
         ResolvedToken? caller = await resolving;
         while (caller?.Error is null)
         {
-            if (!hasMissed && TryGetCached(type, request, caller, out CacheAnswer<TReply> cached)) return cached;
-            CacheAnswer<TReply> fetched = await FetchAsync(type, request, caller);
+            if (!hasMissed && TryGetCached(type, request, caller, out CacheResult<TReply> cached)) return cached;
+            CacheResult<TReply> fetched = await FetchAsync(type, request, caller);
             if (fetched.Result.Error is not null) return fetched;
             ResolvedToken? current = await ResolveAsync(type.Rules, request);
             if (current is null || current.PermissionsVersion == caller?.PermissionsVersion) return fetched;
@@ -83,7 +83,7 @@ internal sealed class AgentCache(
         // The servers decide about a token that this agent cannot resolve: it may be local to the target datacenter.
         var uncached = (TRequest)request.Copy();
         uncached.AllowStale = true;
-        return new CacheAnswer<TReply>(await services.CallAsync(type.Method, uncached), IsHit: false, default);
+        return new CacheResult<TReply>(await services.CallAsync(type.Method, uncached), IsHit: false, default);
     }
 
     public void Dispose()
@@ -104,18 +104,18 @@ internal sealed class AgentCache(
         rules.IsPublic ? default : authorizer.ResolveAsync(request.Token, request.Datacenter);
 
     private bool TryGetCached<TRequest, TReply>(
-        CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller, out CacheAnswer<TReply> answer)
+        CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller, out CacheResult<TReply> answer)
         where TRequest : QueryRequest
     {
         CacheDemand demand = DemandOf(request);
         CacheKey key = type.KeyOf(request, datacenter);
         lock (Gate)
         {
-            KeptReply<TRequest, TReply> entry = Open(key, type, request, caller?.PermissionsVersion);
+            CachedReply<TRequest, TReply> entry = Open(key, type, request, caller?.PermissionsVersion);
             if (entry.Satisfies(demand, Now))
             {
                 entry.Metrics.NoteHit();
-                answer = new CacheAnswer<TReply>(entry.Reply, IsHit: true, entry.Age(Now));
+                answer = new CacheResult<TReply>(entry.Reply, IsHit: true, entry.Age(Now));
                 return true;
             }
 
@@ -126,7 +126,7 @@ internal sealed class AgentCache(
     }
 
     /// <summary>Waits for the entry's next fetch that satisfies the request.</summary>
-    private async ValueTask<CacheAnswer<TReply>> FetchAsync<TRequest, TReply>(
+    private async ValueTask<CacheResult<TReply>> FetchAsync<TRequest, TReply>(
         CacheType<TRequest, TReply> type, TRequest request, ResolvedToken? caller)
         where TRequest : QueryRequest
     {
@@ -138,15 +138,15 @@ internal sealed class AgentCache(
         ulong? known = null;
         while (true)
         {
-            KeptReply<TRequest, TReply> entry;
-            Task<KeptReply<TRequest, TReply>.FetchEnd> fetched;
+            CachedReply<TRequest, TReply> entry;
+            Task<CachedReply<TRequest, TReply>.FetchEnd> fetched;
             TimeSpan left;
             lock (Gate)
             {
                 // After the first round the caller's permissions may be older than the entry's, so they must not evict it.
                 entry = Open(key, type, request, known is null ? caller?.PermissionsVersion : null);
                 // Another fetch may have ended in between.
-                if (entry.Satisfies(demand, Now)) return new CacheAnswer<TReply>(entry.Reply, IsHit: false, default);
+                if (entry.Satisfies(demand, Now)) return new CacheResult<TReply>(entry.Reply, IsHit: false, default);
                 known ??= entry.Index;
                 left = start + IndexRollback.LimitWait(limit, demand.MinIndex, entry.Index, entry.RolledBackFrom) - Now;
                 if (left <= TimeSpan.Zero || request.Cancellation.IsCancellationRequested) return OutOfTime(entry, limit);
@@ -161,7 +161,7 @@ internal sealed class AgentCache(
             // An index that went back is news too: the servers have another state, restored from a snapshot.
             if (!type.Rules.Blocks || demand.MinIndex == 0 || reply.Meta.Index > demand.MinIndex || reply.Meta.Index < known)
             {
-                return new CacheAnswer<TReply>(reply, IsHit: false, default);
+                return new CacheResult<TReply>(reply, IsHit: false, default);
             }
 
             demand = demand with { MustRevalidate = false };
@@ -171,31 +171,31 @@ internal sealed class AgentCache(
     private static CacheDemand DemandOf(QueryRequest request) =>
         new(request.MinQueryIndex, request.MaxAge, request.MustRevalidate, request.StaleIfError);
 
-    private KeptReply<TRequest, TReply> Open<TRequest, TReply>(
+    private CachedReply<TRequest, TReply> Open<TRequest, TReply>(
         in CacheKey key, CacheType<TRequest, TReply> type, TRequest request, string? permissionsVersion)
-        where TRequest : QueryRequest => (KeptReply<TRequest, TReply>)Core.Open(
+        where TRequest : QueryRequest => (CachedReply<TRequest, TReply>)Core.Open(
             key,
             (Cache: this, type, request),
-            static (key, state) => new KeptReply<TRequest, TReply>(state.Cache, key, state.type, state.request),
+            static (key, state) => new CachedReply<TRequest, TReply>(state.Cache, key, state.type, state.request),
             Now,
             permissionsVersion);
 
-    private CacheAnswer<TReply> OnError<TRequest, TReply>(
-        KeptReply<TRequest, TReply> entry, in CacheDemand demand, in RpcResult<TReply> failure)
+    private CacheResult<TReply> OnError<TRequest, TReply>(
+        CachedReply<TRequest, TReply> entry, in CacheDemand demand, in RpcResult<TReply> failure)
         where TRequest : QueryRequest
     {
         lock (Gate)
         {
             return entry.SatisfiesOnError(demand, Now)
-                ? new CacheAnswer<TReply>(entry.Reply, IsHit: true, entry.Age(Now))
-                : new CacheAnswer<TReply>(failure, IsHit: false, default);
+                ? new CacheResult<TReply>(entry.Reply, IsHit: true, entry.Age(Now))
+                : new CacheResult<TReply>(failure, IsHit: false, default);
         }
     }
 
     /// <summary>A wait without news ends with the last answer.</summary>
-    private static CacheAnswer<TReply> OutOfTime<TRequest, TReply>(KeptReply<TRequest, TReply> entry, TimeSpan limit)
+    private static CacheResult<TReply> OutOfTime<TRequest, TReply>(CachedReply<TRequest, TReply> entry, TimeSpan limit)
         where TRequest : QueryRequest => entry.Value is not null
-            ? new CacheAnswer<TReply>(entry.Reply, IsHit: false, default)
-            : new CacheAnswer<TReply>(
+            ? new CacheResult<TReply>(entry.Reply, IsHit: false, default)
+            : new CacheResult<TReply>(
                 RpcResult<TReply>.Fail($"no answer from the servers within {GoDuration.Format(limit)}"), IsHit: false, default);
 }

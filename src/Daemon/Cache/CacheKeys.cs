@@ -1,7 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Consul.Fast.Daemon.Cache.Core;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Cache;
 

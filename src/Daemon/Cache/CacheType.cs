@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Cache.Core;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Cache;
 

@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Cache.Core;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 

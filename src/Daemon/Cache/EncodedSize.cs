@@ -1,5 +1,5 @@
 using System.Buffers;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Cache;

@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
 

@@ -1,4 +1,5 @@
 using System.IO.Pipes;
+using Consul.Fast.Daemon.Outbound;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Daemon.Checks;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;

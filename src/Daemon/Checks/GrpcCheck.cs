@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Text;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;

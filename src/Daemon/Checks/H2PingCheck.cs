@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net.Security;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;

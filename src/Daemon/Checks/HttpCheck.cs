@@ -1,6 +1,6 @@
 using System.Text;
-using Consul.Fast.Daemon.Checks.Web;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;

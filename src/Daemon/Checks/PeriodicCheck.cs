@@ -1,4 +1,5 @@
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;

@@ -1,4 +1,5 @@
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;

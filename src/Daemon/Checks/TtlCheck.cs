@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Unicode;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Records;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;

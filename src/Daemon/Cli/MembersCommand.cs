@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli;

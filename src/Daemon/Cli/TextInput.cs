@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli;

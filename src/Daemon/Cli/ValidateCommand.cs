@@ -41,7 +41,7 @@ internal sealed class ValidateCommand : FlagCommand
             ConfigEnvironment environment = ConfigEnvironment.ForHost();
             LoadedConfig loaded = ConfigLoader.Load(
                 new ConfigInput(new ConfigObject(), arguments, _format.Value, [], Dev: null), environment);
-            LateFaults late = LateFaults.Of(loaded.Config);
+            ConfigPreflight late = ConfigPreflight.Of(loaded.Config);
             if (late.Errors.Count > 0) return context.Fail($"Config validation failed: {ErrorList.Format(late.Errors)}");
             if (_quiet.Value) return ExitCode.Success;
             string[] warnings = [.. loaded.Warnings, .. late.Warnings, .. EffectNotes.Of(loaded)];

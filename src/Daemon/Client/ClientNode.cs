@@ -1,8 +1,8 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
@@ -41,7 +41,7 @@ internal sealed class ClientNode : IAsyncDisposable
             new RemoteMethods(caller), new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));
         if (!config.Acl.Enabled) return;
         var source = new ServerTokenSource(() => Services, config.Node.Datacenter, config.Node.Datacenter);
-        Tokens = new RemoteTokens(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
+        Tokens = new RemoteTokenResolver(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
     }
 
     /// <summary>The servers of the own datacenter; empty until somebody finds them.</summary>

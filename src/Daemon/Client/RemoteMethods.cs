@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Client;
 

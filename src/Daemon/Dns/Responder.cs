@@ -34,7 +34,7 @@ internal sealed class Responder
     private readonly AnswerFinder _finder;
     private readonly Recursors _recursors;
     private readonly Func<bool, ulong> _version;
-    private readonly AnswerStore _store = new();
+    private readonly DnsResponseCache _store = new();
     private readonly IMetricSeries _zoneTimes;
     private readonly IMetricSeries _reverseTimes;
     private readonly ILogger _logger;

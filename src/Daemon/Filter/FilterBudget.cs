@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Filter;
 

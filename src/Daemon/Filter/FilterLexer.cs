@@ -1,3 +1,5 @@
+using Consul.Fast.Net.GoCompat;
+
 namespace Consul.Fast.Daemon.Filter;
 
 /// <summary>The smallest parts of the filter grammar. Whatever does not fit is noted as expected at its position.</summary>

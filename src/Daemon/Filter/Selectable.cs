@@ -1,5 +1,4 @@
-using Consul.Fast.Net.Text;
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Filter;
 

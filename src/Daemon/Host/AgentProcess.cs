@@ -1,8 +1,7 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Agent.Execution;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Dns;
@@ -11,6 +10,7 @@ using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Watch;
@@ -44,7 +44,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly TokenStore _tokens;
     private readonly ServerNode? _server;
     private readonly ClientNode? _client;
-    private readonly KeptAnswers _kept;
+    private readonly AgentCaches _kept;
     private readonly LocalAgentHost _local;
     private readonly AgentHistory? _history;
     private readonly HttpServer _http;
@@ -54,7 +54,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private readonly RemoteExecution? _execution;
     private ConfigWatch? _files;
     private readonly AgentCertificate? _certificate;
-    private readonly MeshTrust? _trust;
+    private readonly CaRootsWatcher? _trust;
     private readonly Lazy<Task> _leave;
     private volatile AgentConfig _config;
 
@@ -88,10 +88,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
         RpcServices services = _server?.Services ?? _client!.Services;
         ITokenResolver callers = _server?.Tokens ?? _client!.Tokens;
-        _kept = new KeptAnswers(config, services, callers, _client, _tls.Cluster, context);
+        _kept = new AgentCaches(config, services, callers, _client, _tls.Cluster, context);
         _certificate = _client is null ? null : CertificateOf(_client);
         bool certifies = config.AutoEncrypt.AllowTls || (config.AutoConfig.Authorizes && config.Connect.Enabled);
-        _trust = certifies ? new MeshTrust(_kept.Cache, _tls, context.Time, _logger) : null;
+        _trust = certifies ? new CaRootsWatcher(_kept.Cache, _tls, context.Time, _logger) : null;
         _local = new LocalAgentHost(
             config, config.Node.Id, _tokens, callers, services, _tls.Cluster, () => _pools.Lan.Members.Count, _timers, context.Metrics,
             context.Logging);

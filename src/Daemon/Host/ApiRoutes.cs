@@ -1,11 +1,12 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 
 namespace Consul.Fast.Daemon.Host;
@@ -14,13 +15,13 @@ namespace Consul.Fast.Daemon.Host;
 internal static class ApiRoutes
 {
     public static RouteTable Create(
-        RpcServices services, KeptAnswers kept, LocalAgent agent, TokenStore tokens, ITokenResolver callers, UserEvents events,
+        RpcServices services, AgentCaches kept, LocalAgent agent, TokenStore tokens, ITokenResolver callers, UserEvents events,
         IAgentControl control, Func<AgentConfig> config, AgentHistory? history, AgentProcessContext context, RequestWatch? watch)
     {
         string datacenter = context.Config.Node.Datacenter;
         var routes = new RouteTable(watch);
-        var rights = new AgentRights(callers, kept.Cache.Authorizer, context.Config.Node.Name);
-        var memory = new AnswerMemory();
+        var rights = new AgentAuthorization(callers, kept.Cache.Authorizer, context.Config.Node.Name);
+        var memory = new ResponseCacheBudget();
         MapPage(routes, context.Config);
         if (context.Config.Acl.Enabled)
             AclEndpoint.Map(routes, services, callers, context.Config.Node.PrimaryDatacenter);

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;

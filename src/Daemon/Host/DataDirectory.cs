@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Host;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;

@@ -1,7 +1,8 @@
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Http;
 

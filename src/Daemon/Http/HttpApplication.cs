@@ -1,5 +1,6 @@
 using System.Diagnostics;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;

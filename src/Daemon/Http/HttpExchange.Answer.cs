@@ -3,7 +3,7 @@ using System.IO.Compression;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Http;
@@ -253,7 +253,7 @@ internal sealed partial class HttpExchange
         if (HttpMethods.IsHead(Method)) return new ValueTask(started);
         PipeWriter writer = _responseBody.Writer;
         if (!started.IsCompletedSuccessfully || _shared.Length > SharedAtOnceBytes) return CompletePiecesAsync(started, writer, _shared);
-        if (writer is AnswerWriter direct) direct.WriteShared(_shared);
+        if (writer is ResponseWriter direct) direct.WriteShared(_shared);
         else Copy(_shared.Span, writer);
         return default;
     }

@@ -1,6 +1,7 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Http;
 
@@ -46,7 +46,7 @@ internal sealed partial class HttpExchange
         AgentCache cache, CacheType<TRequest, TReply> type, TRequest request)
         where TRequest : QueryRequest
     {
-        CacheAnswer<TReply> answer = await AskAsync(cache, type, request);
+        CacheResult<TReply> answer = await AskAsync(cache, type, request);
         if (answer.Result.Error is not null) return answer.Result;
         if (IsTooStale(request, answer.Result)) return await cache.Services.CallAsync(type.Method, request);
         SetCacheHeaders(answer.IsHit, answer.Age);
@@ -55,11 +55,11 @@ internal sealed partial class HttpExchange
         return answer.Result;
     }
 
-    private ValueTask<CacheAnswer<TReply>> AskAsync<TRequest, TReply>(AgentCache cache, CacheType<TRequest, TReply> type, TRequest request)
+    private ValueTask<CacheResult<TReply>> AskAsync<TRequest, TReply>(AgentCache cache, CacheType<TRequest, TReply> type, TRequest request)
         where TRequest : QueryRequest
     {
-        if (TryWake(request, out ValueTask<CacheAnswer<TReply>> woken)) return woken;
-        if (cache.TryGet(type, request, out CacheAnswer<TReply> kept)) return new(kept);
+        if (TryWake(request, out ValueTask<CacheResult<TReply>> woken)) return woken;
+        if (cache.TryGet(type, request, out CacheResult<TReply> kept)) return new(kept);
         request.Cancellation = Aborted;
         return SleepOn(request, cache.WaitAsync(type, request), AsleepInCache<TReply>());
     }

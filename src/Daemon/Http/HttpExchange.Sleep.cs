@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
@@ -8,26 +9,26 @@ namespace Consul.Fast.Daemon.Http;
 /// Blocking queries that hold no exchange while they wait. Their handler runs twice: the first time its call is taken from it, it
 /// is told of a failure, and its answer is dropped; the second time, when the call has ended, it gets the result in place of a new call.
 /// So a handler must change nothing before its first blocking call; and what it answers must not depend on who asks (<see
-/// cref="Direct.SharedAnswer"/>).
+/// cref="Direct.SharedResponse"/>).
 /// </content>
 internal sealed partial class HttpExchange
 {
     private bool _maySleep;
 
     /// <summary>The call that has ended, in the handler's second run until it is taken.</summary>
-    internal SleepingCall? Woken { get; private set; }
+    internal ParkedQuery? Woken { get; private set; }
 
     /// <summary>The call that the connection has to wait for, after the handler's first run.</summary>
-    internal SleepingCall? Sleeping { get; private set; }
+    internal ParkedQuery? Sleeping { get; private set; }
 
     /// <summary>What a handler that asks a cache is told in its first run.</summary>
-    public static CacheAnswer<T> AsleepInCache<T>() => new(Asleep<T>(), IsHit: false, default);
+    public static CacheResult<T> AsleepInCache<T>() => new(Asleep<T>(), IsHit: false, default);
 
     /// <summary>The result of the first run's call, in the second.</summary>
     public bool TryWake<T>(QueryRequest? request, out ValueTask<T> call)
     {
         call = default;
-        if (Woken is not SleepingCall<T> woken) return false;
+        if (Woken is not ParkedQuery<T> woken) return false;
         Woken = null;
         request?.IsAnsweredHere = woken.Request!.IsAnsweredHere;
         call = woken.Call;
@@ -49,7 +50,7 @@ internal sealed partial class HttpExchange
 
     /// <summary>For a connection that can begin the request again.</summary>
     /// <param name="woken">Null in the first run.</param>
-    internal void AllowSleep(SleepingCall? woken) => (_maySleep, Woken) = (woken is null, woken);
+    internal void AllowSleep(ParkedQuery? woken) => (_maySleep, Woken) = (woken is null, woken);
 
     private static RpcResult<T> Asleep<T>() => RpcResult<T>.Fail("asleep");
 
@@ -58,7 +59,7 @@ internal sealed partial class HttpExchange
         bool sleeps = _maySleep && request is not { MinQueryIndex: 0 } && !call.IsCompleted && HttpMethods.IsGet(Method);
         _maySleep = false;
         if (!sleeps) return call;
-        Sleeping = new SleepingCall<T>(request, call, isSame);
+        Sleeping = new ParkedQuery<T>(request, call, isSame);
         // The call goes on with them.
         (_keyRequest, _argumentBytes) = (null, null);
         return new ValueTask<T>(asleep);

@@ -1,5 +1,6 @@
 using System.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;

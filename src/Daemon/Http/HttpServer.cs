@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Daemon.Http.Direct;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.Tls;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,4 @@
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Http;
 

@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
-using Consul.Fast.Storage.Json;
 
 namespace Consul.Fast.Daemon.Json;
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Json;
 

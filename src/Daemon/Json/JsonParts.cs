@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;

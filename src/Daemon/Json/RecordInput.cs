@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 

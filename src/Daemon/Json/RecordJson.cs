@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;

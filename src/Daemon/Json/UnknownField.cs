@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Json;
 

@@ -1,8 +1,8 @@
 using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;

@@ -17,7 +17,7 @@ internal sealed class GossipPools : IAsyncDisposable
     private readonly AgentConfig _config;
     private readonly OwnPool _lan;
     private readonly OwnPool? _wan;
-    private readonly ClusterBorder _border;
+    private readonly ForeignServerFilter _border;
     private readonly WanFlooder? _flooder;
     private readonly PoolKeyring? _lanKeys;
     private readonly PoolKeyring? _wanKeys;
@@ -36,10 +36,10 @@ internal sealed class GossipPools : IAsyncDisposable
         _wanLogger = loggers.CreateLogger($"agent.{role}.serf.wan");
         Member self = LocalMember.Create(config);
         Cluster = ClusterIdentity.Of(config, _logger);
-        _border = new ClusterBorder(Cluster, () => _lan!.Everybody, _logger);
+        _border = new ForeignServerFilter(Cluster, () => _lan!.Everybody, _logger);
         _lan = new OwnPool(self, _lanKeys?.Keys, _border);
         LanEvents = new PoolEvents(_lanLogger, _border);
-        var wanBorder = new ClusterBorder(Cluster, () => _wan!.Everybody, _logger, isWan: true);
+        var wanBorder = new ForeignServerFilter(Cluster, () => _wan!.Everybody, _logger, isWan: true);
         WanEvents = new PoolEvents(_wanLogger, wanBorder);
         Announcements = new ConsulEvents(_logger);
         LanEvents.UserEventFired += Announcements.OnUserEvent;

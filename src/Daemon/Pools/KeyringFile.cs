@@ -2,11 +2,10 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
-using Consul.Fast.Storage.Json;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;

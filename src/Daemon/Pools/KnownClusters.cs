@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;

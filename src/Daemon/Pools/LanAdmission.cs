@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// that it can run on the pool's loop.
 /// </summary>
 /// <param name="border">Refuses the pools of other clusters.</param>
-internal sealed class LanAdmission(string node, string nodeId, string datacenter, ClusterBorder border) : IPoolAdmission
+internal sealed class LanAdmission(string node, string nodeId, string datacenter, ForeignServerFilter border) : IPoolAdmission
 {
     /// <summary>The pool of all agents; there are no other segments.</summary>
     private const string Segment = "";

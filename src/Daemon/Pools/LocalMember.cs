@@ -2,7 +2,7 @@ using System.Globalization;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Pools;
 

@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// itself, and calls that need others are refused. Thread safe.
 /// </summary>
 /// <param name="border">Hides foreign servers; null to hide none.</param>
-internal sealed class OwnPool(Member self, Keyring? keyring, ClusterBorder? border = null) : IGossipPool, IAsyncDisposable
+internal sealed class OwnPool(Member self, Keyring? keyring, ForeignServerFilter? border = null) : IGossipPool, IAsyncDisposable
 {
     private readonly Channel<PoolEvent> _none = Channel.CreateBounded<PoolEvent>(1);
     private volatile IReadOnlyList<Member> _alone = [self];

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// be quick and queue what takes time. Subscribe before <see cref="Start"/>.
 /// </summary>
 /// <param name="border">Checks servers before they are passed on; null to pass on all.</param>
-internal sealed class PoolEvents(ILogger logger, ClusterBorder? border = null)
+internal sealed class PoolEvents(ILogger logger, ForeignServerFilter? border = null)
 {
     private Task _reading = Task.CompletedTask;
 

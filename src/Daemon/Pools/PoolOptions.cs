@@ -14,7 +14,7 @@ internal static class PoolOptions
     /// <summary>Below the data directory.</summary>
     private const string SnapshotFolder = "serf";
 
-    public static GossipNodeOptions Lan(AgentConfig config, Member self, ClusterBorder border) => new()
+    public static GossipNodeOptions Lan(AgentConfig config, Member self, ForeignServerFilter border) => new()
     {
         Name = self.Name,
         Bind = config.Addresses.SerfLanBind,

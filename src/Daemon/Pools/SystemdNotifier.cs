@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Pools;
 

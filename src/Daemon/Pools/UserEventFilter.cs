@@ -1,5 +1,5 @@
 using Consul.Fast.Gossip.Wire;
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 

@@ -16,7 +16,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
 
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
-    private readonly Namesakes _namesakes = new(datacenter);
+    private readonly DuplicateDatacenterDetector _namesakes = new(datacenter);
     private readonly long _start = time.GetTimestamp();
     private readonly CancellationTokenSource _stop = new();
     private Task _loop = Task.CompletedTask;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;

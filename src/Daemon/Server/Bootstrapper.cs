@@ -2,7 +2,7 @@ using System.Threading.Channels;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;

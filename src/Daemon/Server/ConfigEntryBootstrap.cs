@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Server;
 /// Writes the configuration entries that the configuration names and that are missing, when this server begins to lead. What is there
 /// is never touched.
 /// </summary>
-internal sealed class ConfigEntryBootstrap(IServerContext server, CommandProposer commands) : ILeaderDuty
+internal sealed class ConfigEntryBootstrap(IServerContext server, CommandProposer commands) : ILeaderRoutine
 {
     private volatile IReadOnlyList<IConfigEntry> _entries = [];
 

@@ -1,6 +1,6 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.State;
 
@@ -26,7 +26,7 @@ internal interface IServerContext
     string Datacenter { get; }
 
     /// <summary>Where the objects of access control live.</summary>
-    AclPlace Acl => AclPlace.None;
+    PrimaryRouting Acl => PrimaryRouting.None;
 
     /// <summary>All datacenters with servers, the own one first.</summary>
     IReadOnlyList<string> Datacenters => [Datacenter];

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 
@@ -12,7 +12,7 @@ internal static class IntentionGate
     /// <returns>Null when they may, otherwise the error.</returns>
     public static string? Refusal(IServerContext server)
     {
-        if (!server.Acl.HasMesh) return AclPlace.MeshDisabled;
+        if (!server.Acl.HasMesh) return PrimaryRouting.MeshDisabled;
         string? format = server.Store.Current.SystemMetadata(SystemMetadataEntry.IntentionFormat, watches: null);
         return format == SystemMetadataEntry.IntentionsAreConfigEntries ? null : NotMigrated;
     }

@@ -1,5 +1,5 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Server;
 

@@ -2,13 +2,13 @@ using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Node;
 using Consul.Fast.Consensus.Transport;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Server.Backup;
@@ -21,13 +21,13 @@ using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Port;
 using Consul.Fast.Daemon.Server.Recovery;
 using Consul.Fast.Daemon.Server.Replication;
-using Consul.Fast.Daemon.Server.Rights;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Net.Transport;
@@ -76,7 +76,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     private readonly RaftNode _raft;
     private readonly Bootstrapper? _bootstrapper;
     private readonly LeaveSequence _leave;
-    private readonly ClusterNaming _naming;
+    private readonly ClusterIdAssigner _naming;
     private readonly ConfigEntryBootstrap _entries;
     private readonly LeaderLoop _leader;
     private readonly ServerAutopilot _autopilot;
@@ -134,13 +134,13 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _autopilot = new ServerAutopilot(config, _raft, lan, wan, Store, commands, Probe, admission, time, metrics, loggers);
         var acl = new AclContext(this, new BlockingQuery(this, gate), commands, others);
         var sessions = new SessionTimers(Store, commands, timers, logger, metrics);
-        _naming = new ClusterNaming(Store, commands, cluster, () => _raft.Status.CompleteAt is not null, logger);
+        _naming = new ClusterIdAssigner(Store, commands, cluster, () => _raft.Status.CompleteAt is not null, logger);
         var replication = new AclReplication(acl, config.Acl.EnableTokenReplication, replicationToken, aclLogger);
         var connect = new ConnectContext(this, commands, others, ConnectOptionsOf(config, replicationToken));
         var authority = new CertificateAuthority(connect, loggers.CreateLogger("agent.server.connect"));
         _entries = new ConfigEntryBootstrap(this, commands) { Entries = config.BootstrapEntries };
         _leader = LeaderOf(
-            commands, sessions, [_naming, new AclDuty(acl, config.Acl.Tokens.Master, logger), replication, authority],
+            commands, sessions, [_naming, new AclLeaderRoutine(acl, config.Acl.Tokens.Master, logger), replication, authority],
             MeshDuties(acl, commands, others, replicationToken, replication.Failures, loggers));
         _gauges = new ServerGauges(this, sessions, lan, _storage.Log, metrics);
         _snapshots = SnapshotsOf(gate, loggers.CreateLogger("agent.server.snapshot"));
@@ -169,11 +169,11 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     }
 
     /// <summary>What the leader does for the mesh and its federation, once all servers know of it.</summary>
-    private IEnumerable<ILeaderDuty> MeshDuties(
+    private IEnumerable<ILeaderRoutine> MeshDuties(
         AclContext acl, CommandProposer commands, DatacenterCaller others, Func<string> replicationToken, ReplicationFailures failures,
         ILoggerFactory loggers) =>
     [
-        new FederationUpkeep(
+        new FederationStateSync(
             this, acl.Queries, commands, others, () => _servers.All.All(static server => server.KnowsFederationStates), replicationToken,
             failures, _logger),
         new IntentionMigration(
@@ -217,7 +217,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     private Bootstrapper BootstrapperOf(int expected) => new(
         new BootstrapSettings(expected, Datacenter), _lan, HasRaftState, Probe.GetPeersAsync, _raft.BootstrapAsync, Time, _logger);
 
-    private static AclPlace PlaceOf(AgentConfig config, Func<string> replicationToken) => new(
+    private static PrimaryRouting PlaceOf(AgentConfig config, Func<string> replicationToken) => new(
         config.Acl.Enabled, config.Node.Datacenter, config.Node.PrimaryDatacenter,
         () => config.Acl.EnableTokenReplication && replicationToken().Length > 0)
     {
@@ -245,23 +245,23 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         return new StartupTokenResolver(
             TokensOf(_config, master, logger), Store, _storage.Log, () => _raft.Status, CreateScratch, master, logger);
 
-        (StateStore, StoredTokens) CreateScratch()
+        (StateStore, LocalTokenResolver) CreateScratch()
         {
             var scratch = new StateStore(new WatchHub(timers), Time);
-            return (scratch, new StoredTokens(_config, scratch, master, Time, logger));
+            return (scratch, new LocalTokenResolver(_config, scratch, master, Time, logger));
         }
     }
 
     private ITokenResolver TokensOf(AgentConfig config, Func<string> master, ILogger logger)
     {
-        var stored = new LateTokens(
-            new StoredTokens(config, Store, master, Time, logger), Store,
+        var stored = new LeaderFallbackResolver(
+            new LocalTokenResolver(config, Store, master, Time, logger), Store,
             () => _raft.Status is { Role: not RaftRole.Leader, LeaderAddress.Length: > 0 },
             request => _routes.Others.CallAsync(AclTokenMethods.Read, request), Datacenter);
         if (Acl.IsPrimary) return stored;
         var primary = new ServerTokenSource(() => Services, Datacenter, Acl.Primary);
-        var remote = new RemoteTokens(config, new SecondaryTokenSource(Store, primary), master, Time, Metrics, logger);
-        return config.Acl.EnableTokenReplication ? new CopiedTokens(Store, stored, remote) : remote;
+        var remote = new RemoteTokenResolver(config, new SecondaryTokenSource(Store, primary), master, Time, Metrics, logger);
+        return config.Acl.EnableTokenReplication ? new ReplicatedTokenResolver(Store, stored, remote) : remote;
     }
 
     private RpcPool PoolOf(RpcDialer dialer, TimerWheel timers, ILoggerFactory loggers) => new(
@@ -274,7 +274,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         this, gate, _storage.Snapshots, _storage.TemporaryDirectory, _leader.RetakeAsync, logger, _naming.Adopt);
 
     private LeaderLoop LeaderOf(
-        CommandProposer commands, SessionTimers sessions, IReadOnlyList<ILeaderDuty> duties, IEnumerable<ILeaderDuty> mesh) => new(
+        CommandProposer commands, SessionTimers sessions, IReadOnlyList<ILeaderRoutine> duties, IEnumerable<ILeaderRoutine> mesh) => new(
         _raft,
         sessions,
         new TombstoneReaper(Store, commands, Time, _logger, Metrics),
@@ -330,7 +330,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
 
     public string Datacenter => _config.Node.Datacenter;
 
-    public AclPlace Acl { get; }
+    public PrimaryRouting Acl { get; }
 
     public IReadOnlyList<string> Datacenters => KnownDatacenters.Of(Datacenter, _wan);
 

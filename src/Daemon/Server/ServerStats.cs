@@ -2,7 +2,7 @@ using System.Globalization;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Telemetry;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server;
 

@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Checks.Web;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,5 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Outbound;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Watch;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Outbound;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Watch;

@@ -1,5 +1,4 @@
-using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Watch;

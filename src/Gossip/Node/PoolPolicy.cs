@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Core.Messages;
 using Consul.Fast.Gossip.Core.Options;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Wire;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Gossip.Node;

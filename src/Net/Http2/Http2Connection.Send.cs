@@ -67,7 +67,7 @@ public sealed partial class Http2Connection
         lock (_gate)
         {
             if (stream.IsClosed) return;
-            ReadOnlySpan<byte> head = stream.HasHead ? default : _service.AnswerHead.Span;
+            ReadOnlySpan<byte> head = stream.HasHead ? default : _service.ResponseHead.Span;
             QueueFrame(Http2FrameType.Headers, Http2Flags.EndHeaders | Http2Flags.EndStream, stream.Id, head, trailers);
             // The rest of a request that was answered early is not wanted.
             if (!stream.IsRequestOver) QueueError(stream.Id, Http2Error.None);
@@ -161,7 +161,7 @@ public sealed partial class Http2Connection
     {
         if (stream.HasHead) return;
         stream.HasHead = true;
-        QueueFrame(Http2FrameType.Headers, Http2Flags.EndHeaders, stream.Id, _service.AnswerHead.Span);
+        QueueFrame(Http2FrameType.Headers, Http2Flags.EndHeaders, stream.Id, _service.ResponseHead.Span);
     }
 
     private void QueueFrame(

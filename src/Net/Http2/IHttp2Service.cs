@@ -4,7 +4,7 @@ namespace Consul.Fast.Net.Http2;
 public interface IHttp2Service
 {
     /// <summary>The head of every answer, from <see cref="HeaderEncoder.Answer"/>.</summary>
-    ReadOnlyMemory<byte> AnswerHead { get; }
+    ReadOnlyMemory<byte> ResponseHead { get; }
 
     /// <summary>Whether this much of a request's body is enough to answer. What comes later is dropped.</summary>
     bool IsEnough(ReadOnlySpan<byte> body);

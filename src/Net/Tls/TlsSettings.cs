@@ -39,7 +39,7 @@ public sealed record TlsSettings
     public bool VerifyServerHostname { get; init; }
 
     /// <summary>What came from the cluster; null for nothing.</summary>
-    public GivenCertificates? Given { get; init; }
+    public AutoConfigCertificates? Given { get; init; }
 
     /// <summary>The certificate comes from the cluster later, so that nobody misses it yet.</summary>
     public bool AwaitsCertificate { get; init; }

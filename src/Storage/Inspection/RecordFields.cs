@@ -1,6 +1,6 @@
 using System.Globalization;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.MsgPack;
-using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Storage.Inspection;
 

@@ -1,6 +1,6 @@
 using System.Buffers;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.MsgPack;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.Queries;
 

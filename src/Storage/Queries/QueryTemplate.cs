@@ -1,4 +1,4 @@
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Queries;

@@ -1,4 +1,4 @@
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.Queries;
 

@@ -1,5 +1,5 @@
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Protobuf;
-using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Storage.Records;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.Snapshots;
 

@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.State;
 public sealed partial class ClusterState
 {
     /// <summary>One row, null when it is missing. Watched be it there or not.</summary>
-    private TRow? Row<TRow>(RareTable<TRow> table, ReadOnlySpan<byte> key, WatchSet? watches)
+    private TRow? Row<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> key, WatchSet? watches)
         where TRow : class
     {
         watches?.AddKey(WatchTable.Rare, table.TopicOf(key));
@@ -15,7 +15,7 @@ public sealed partial class ClusterState
     }
 
     /// <summary>The rows whose key starts with <paramref name="prefix"/>, all for the empty one; in key order.</summary>
-    private List<TRow> Rows<TRow>(RareTable<TRow> table, ReadOnlySpan<byte> prefix, WatchSet? watches)
+    private List<TRow> Rows<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
         watches?.AddPrefix(WatchTable.Rare, table.TopicOf(prefix));
         return ToList(Tables.Rare.Of(table).WithPrefix(prefix));

@@ -1,5 +1,5 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Queries;
 using Consul.Fast.Storage.Records;
@@ -11,16 +11,16 @@ namespace Consul.Fast.Storage.State;
 internal static class QueryCommands
 {
     /// <summary>By id.</summary>
-    public static readonly RareTable<PreparedQuery> Table = new();
+    public static readonly GenericTable<PreparedQuery> Table = new();
 
     /// <summary>Those that have a name.</summary>
-    public static readonly RareTable<PreparedQuery> ByName = new();
+    public static readonly GenericTable<PreparedQuery> ByName = new();
 
     /// <summary>Templates by the beginning of the names they answer to, which may be empty.</summary>
-    public static readonly RareTable<PreparedQuery> Templates = new();
+    public static readonly GenericTable<PreparedQuery> Templates = new();
 
     /// <summary>Those that end with a session, by its id and their own.</summary>
-    public static readonly RareTable<PreparedQuery> BySession = new();
+    public static readonly GenericTable<PreparedQuery> BySession = new();
 
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
     {

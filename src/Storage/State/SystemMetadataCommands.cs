@@ -10,7 +10,7 @@ namespace Consul.Fast.Storage.State;
 internal static class SystemMetadataCommands
 {
     /// <summary>By key.</summary>
-    public static readonly RareTable<SystemMetadataEntry> Table = new();
+    public static readonly GenericTable<SystemMetadataEntry> Table = new();
 
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
     {

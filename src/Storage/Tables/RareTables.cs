@@ -5,7 +5,7 @@ internal sealed class RareTables(object?[] maps)
 {
     public static readonly RareTables Empty = new([]);
 
-    public ByteMap<TRow> Of<TRow>(RareTable<TRow> table) =>
+    public ByteMap<TRow> Of<TRow>(GenericTable<TRow> table) =>
         table.Place < maps.Length && maps[table.Place] is ByteMap<TRow> map ? map : ByteMap<TRow>.Empty;
 
     /// <summary>This version with another map in one place.</summary>
@@ -24,7 +24,7 @@ internal sealed class RareTablesEdit(RareTables tables)
     private readonly List<Opened> _opened = [];
     private RareTables _frozen = tables;
 
-    public ByteMapEdit<TRow> Of<TRow>(RareTable<TRow> table)
+    public ByteMapEdit<TRow> Of<TRow>(GenericTable<TRow> table)
     {
         foreach (Opened opened in _opened)
         {
@@ -58,7 +58,7 @@ internal sealed class RareTablesEdit(RareTables tables)
         public abstract void Reset(RareTables version);
     }
 
-    private sealed class Opened<TRow>(RareTable<TRow> table, RareTables version) : Opened(table.Place)
+    private sealed class Opened<TRow>(GenericTable<TRow> table, RareTables version) : Opened(table.Place)
     {
         public ByteMapEdit<TRow> Edit { get; } = new(version.Of(table));
 

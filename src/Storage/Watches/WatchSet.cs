@@ -65,6 +65,6 @@ public enum WatchTable : byte
     /// <summary>Rows of the index table, by lower-cased name: the cheapest watch for a service (<c>service.web</c>).</summary>
     Index,
 
-    /// <summary>Rows of all other tables; by <see cref="Tables.RareTable{TRow}.TopicOf"/>.</summary>
+    /// <summary>Rows of all other tables; by <see cref="Tables.GenericTable{TRow}.TopicOf"/>.</summary>
     Rare,
 }

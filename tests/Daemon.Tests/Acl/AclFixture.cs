@@ -22,7 +22,7 @@ public sealed class AclFixture : IAsyncLifetime
     {
         Server = await TestServer.StartAsync(
             new HttpOptions { DefaultAclPolicy = "deny" }, time: new WallClock(new DateTimeOffset(2026, 12, 18, 15, 0, 0, TimeSpan.Zero)), acl: _acl);
-        var duty = new AclDuty(Server.AclContext!, Master, NullLogger.Instance);
+        var duty = new AclLeaderRoutine(Server.AclContext!, Master, NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
         _acl.Ids.Enqueue(PolicyId);

@@ -49,7 +49,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Answers_are_those_of_a_real_server()
     {
-        var duty = new AclDuty(_server.AclContext!, Master, NullLogger.Instance);
+        var duty = new AclLeaderRoutine(_server.AclContext!, Master, NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
         _acl.Ids.Enqueue("278088e4-1046-ffeb-c248-045983bb6741");

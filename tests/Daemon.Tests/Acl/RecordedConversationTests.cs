@@ -37,7 +37,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     public async Task Answers_and_commands_are_those_of_a_real_server()
     {
         _server.Raft.LastIndex = 3;
-        var duty = new AclDuty(_server.AclContext!, master: "", NullLogger.Instance);
+        var duty = new AclLeaderRoutine(_server.AclContext!, master: "", NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
 

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Forwarding;
@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 /// <summary>Access control of a test's server.</summary>
 internal sealed class TestAcl
 {
-    public AclPlace Place { get; init; } = new(isEnabled: true, "dc1", "dc1", static () => false);
+    public PrimaryRouting Place { get; init; } = new(isEnabled: true, "dc1", "dc1", static () => false);
 
     /// <summary>Where the file that allows another first token may be; empty for nowhere.</summary>
     public string DataDirectory { get; init; } = "";

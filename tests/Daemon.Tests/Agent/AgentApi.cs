@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
@@ -54,15 +55,15 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
 
     public string? ReloadFault { get; set; }
 
-    public static async Task<AgentApi> StartAsync(Func<AgentConfig, AgentConfig>? configure = null, AgentRights? rights = null)
+    public static async Task<AgentApi> StartAsync(Func<AgentConfig, AgentConfig>? configure = null, AgentAuthorization? rights = null)
     {
         var api = new AgentApi(configure);
         await api.Pools.StartAsync(rpcPort: 0);
-        api._server = await HttpTestServer.StartAsync(routes => api.Map(routes, rights ?? AgentRights.Open));
+        api._server = await HttpTestServer.StartAsync(routes => api.Map(routes, rights ?? AgentAuthorization.Open));
         return api;
     }
 
-    public void Map(RouteTable routes, AgentRights rights) => new AgentEndpoint(
+    public void Map(RouteTable routes, AgentAuthorization rights) => new AgentEndpoint(
         Agent.Agent, Agent.Host.Tokens, this, () => Agent.Config, Metrics, Logging, rights, TimeProvider.System).Map(routes);
 
     public Task<RawAnswer> GetAsync(string target, params string[] headers) => _server.SendRawAsync("GET", target, "", headers);

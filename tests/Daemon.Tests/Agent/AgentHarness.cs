@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;

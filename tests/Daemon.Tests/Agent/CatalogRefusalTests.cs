@@ -1,6 +1,6 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent.Sync;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

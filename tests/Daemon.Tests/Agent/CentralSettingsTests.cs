@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Daemon.Tests.Mesh;
 using Consul.Fast.Storage.Records;

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Tests.Config;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent;

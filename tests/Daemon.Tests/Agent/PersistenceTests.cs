@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent;

@@ -1,9 +1,10 @@
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Cache;
@@ -23,15 +24,15 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task All_who_wait_share_one_fetch_and_later_ones_ask_nobody()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>>[] asked = [.. Enumerable.Range(0, 200).Select(_ => GetAsync(Request()))];
+        Task<CacheResult<IReadOnlyList<ServiceTags>>>[] asked = [.. Enumerable.Range(0, 200).Select(_ => GetAsync(Request()))];
         (await _catalog.NextAsync()).Answer(5, "web");
-        foreach (Task<CacheAnswer<IReadOnlyList<ServiceTags>>> one in asked)
+        foreach (Task<CacheResult<IReadOnlyList<ServiceTags>>> one in asked)
         {
-            CacheAnswer<IReadOnlyList<ServiceTags>> answer = await one.WaitAsync(Patience);
+            CacheResult<IReadOnlyList<ServiceTags>> answer = await one.WaitAsync(Patience);
             Assert.Equal((false, "web"), (answer.IsHit, Assert.Single(answer.Result.Value).Service));
         }
 
-        CacheAnswer<IReadOnlyList<ServiceTags>> hit = await GetAsync(Request());
+        CacheResult<IReadOnlyList<ServiceTags>> hit = await GetAsync(Request());
         Assert.Equal((true, 5UL, TimeSpan.Zero), (hit.IsHit, hit.Result.Meta.Index, hit.Age));
         // The only other call is the one that waits for the next change.
         Call refresh = await _catalog.NextAsync();
@@ -42,24 +43,24 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task Change_wakes_who_waits_for_it()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
         await first.WaitAsync(Patience);
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
         Call refresh = await _catalog.NextAsync();
         Assert.False(waiting.IsCompleted);
         refresh.Answer(6, "db");
-        CacheAnswer<IReadOnlyList<ServiceTags>> answer = await waiting.WaitAsync(Patience);
+        CacheResult<IReadOnlyList<ServiceTags>> answer = await waiting.WaitAsync(Patience);
         Assert.Equal((false, 6UL, "db"), (answer.IsHit, answer.Result.Meta.Index, Assert.Single(answer.Result.Value).Service));
     }
 
     [Fact]
     public async Task Restored_older_state_is_news()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(50, "web");
         await first.WaitAsync(Patience);
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 50));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 50));
         (await _catalog.NextAsync()).Answer(20, "old");
         Assert.Equal(20UL, (await waiting.WaitAsync(Patience)).Result.Meta.Index);
     }
@@ -67,12 +68,12 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task Request_that_missed_a_restore_returns_early()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(50, "web");
         await first.WaitAsync(Patience);
         (await _catalog.NextAsync()).Answer(20, "old");
         await _catalog.NextAsync();
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> late = GetAsync(Request(index: 50)), current = GetAsync(Request(index: 20));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> late = GetAsync(Request(index: 50)), current = GetAsync(Request(index: 20));
         _time.Advance(TimeSpan.FromSeconds(1));
         Assert.Equal(20UL, (await late.WaitAsync(Patience)).Result.Meta.Index);
         Assert.False(current.IsCompleted);
@@ -81,22 +82,22 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task Wait_without_a_change_ends_with_the_last_answer()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
         await first.WaitAsync(Patience);
         await _catalog.NextAsync();
         int timers = _time.Waiting;
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5, wait: TimeSpan.FromSeconds(2)));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5, wait: TimeSpan.FromSeconds(2)));
         await UntilAsync(() => _time.Waiting > timers);
         _time.Advance(TimeSpan.FromSeconds(2));
-        CacheAnswer<IReadOnlyList<ServiceTags>> answer = await waiting.WaitAsync(Patience);
+        CacheResult<IReadOnlyList<ServiceTags>> answer = await waiting.WaitAsync(Patience);
         Assert.Equal((false, 5UL), (answer.IsHit, answer.Result.Meta.Index));
     }
 
     [Fact]
     public async Task Without_any_answer_a_wait_ends_with_an_error()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(wait: TimeSpan.FromSeconds(2)));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(wait: TimeSpan.FromSeconds(2)));
         await _catalog.NextAsync();
         await UntilAsync(() => _time.Waiting > 0);
         _time.Advance(TimeSpan.FromSeconds(2));
@@ -106,15 +107,15 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task Outage_is_told_to_who_waits_and_shows_as_age_to_others()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
         await first.WaitAsync(Patience);
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
         (await _catalog.NextAsync()).Fail(RpcErrors.NoServers);
         Assert.Equal(RpcErrors.NoServers, (await waiting.WaitAsync(Patience)).Result.Error);
         Call next = await _catalog.NextAsync();
         _time.Advance(TimeSpan.FromSeconds(7));
-        CacheAnswer<IReadOnlyList<ServiceTags>> hit = await GetAsync(Request());
+        CacheResult<IReadOnlyList<ServiceTags>> hit = await GetAsync(Request());
         Assert.Equal((true, TimeSpan.FromSeconds(7)), (hit.IsHit, hit.Age));
         next.Answer(5, "web");
         await _catalog.NextAsync();
@@ -124,7 +125,7 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task Failure_is_not_remembered()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         for (int i = 0; i < 6; i++)
         {
             (await _catalog.NextAsync()).Fail(RpcErrors.NoServers);
@@ -141,12 +142,12 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task Deleted_token_reads_nothing_any_more()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
         await first.WaitAsync(Patience);
         (await _catalog.NextAsync()).Fail("rpc error making call: ACL not found");
         await UntilAsync(() => _cache.Core.Count == 0);
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> second = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> second = GetAsync(Request());
         (await _catalog.NextAsync()).Fail("rpc error making call: ACL not found");
         Assert.Equal("rpc error making call: ACL not found", (await second.WaitAsync(Patience)).Result.Error);
         Assert.Equal(0, _catalog.Waiting);
@@ -155,13 +156,13 @@ public sealed class AgentCacheTests : IDisposable
     [Fact]
     public async Task Entry_that_has_to_go_sends_its_waiters_to_the_next_one()
     {
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
         await first.WaitAsync(Patience);
         Call old = await _catalog.NextAsync();
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5));
         _cache.Reload(CacheLimits.Default with { Bytes = 1 });
-        Task<CacheAnswer<IReadOnlyList<ServiceTags>>> other = GetAsync(Request(token: "other"));
+        Task<CacheResult<IReadOnlyList<ServiceTags>>> other = GetAsync(Request(token: "other"));
         (await _catalog.NextAsync()).Answer(5, "db");
         Assert.Equal("db", Assert.Single((await other.WaitAsync(Patience)).Result.Value).Service);
         Assert.True(old.Request.Cancellation.IsCancellationRequested);
@@ -202,8 +203,8 @@ public sealed class AgentCacheTests : IDisposable
         while (!condition()) await Task.Delay(5, deadline.Token);
     }
 
-    private async Task<CacheAnswer<IReadOnlyList<ServiceTags>>> GetAsync(DcSpecificRequest request) =>
-        _cache.TryGet(CacheTypes.CatalogListServices, request, out CacheAnswer<IReadOnlyList<ServiceTags>> answer)
+    private async Task<CacheResult<IReadOnlyList<ServiceTags>>> GetAsync(DcSpecificRequest request) =>
+        _cache.TryGet(CacheTypes.CatalogListServices, request, out CacheResult<IReadOnlyList<ServiceTags>> answer)
             ? answer
             : await _cache.WaitAsync(CacheTypes.CatalogListServices, request);
 

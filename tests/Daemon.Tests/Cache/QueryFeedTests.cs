@@ -1,8 +1,9 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Views;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 

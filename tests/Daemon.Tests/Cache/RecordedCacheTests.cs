@@ -1,13 +1,14 @@
 using System.Text.RegularExpressions;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Views;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
-using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Http;
+using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -43,7 +44,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
     public async Task InitializeAsync() => _agent = await HttpTestServer.StartAsync(
         routes =>
         {
-            var memory = new AnswerMemory();
+            var memory = new ResponseCacheBudget();
             new CatalogEndpoint(_servers.Services, _cache, memory).Map(routes);
             new HealthEndpoint(_servers.Services, _cache, _views, memory).Map(routes);
         },

@@ -1,6 +1,6 @@
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Storage.Commands;
@@ -14,7 +14,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     private HttpTestServer _server = null!;
 
     public async Task InitializeAsync() =>
-        _server = await HttpTestServer.StartAsync(new CatalogEndpoint(_catalog.Calls, Caches.Of(_catalog.Calls), new AnswerMemory()).Map, new HttpOptions { Datacenter = "dc1" });
+        _server = await HttpTestServer.StartAsync(new CatalogEndpoint(_catalog.Calls, Caches.Of(_catalog.Calls), new ResponseCacheBudget()).Map, new HttpOptions { Datacenter = "dc1" });
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 

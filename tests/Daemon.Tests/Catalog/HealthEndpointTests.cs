@@ -1,6 +1,6 @@
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Storage.Records;
@@ -13,7 +13,7 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     private HttpTestServer _server = null!;
 
     public async Task InitializeAsync() => _server = await HttpTestServer.StartAsync(
-        new HealthEndpoint(_health.Calls, Caches.Of(_health.Calls), views: null, new AnswerMemory()).Map);
+        new HealthEndpoint(_health.Calls, Caches.Of(_health.Calls), views: null, new ResponseCacheBudget()).Map);
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 

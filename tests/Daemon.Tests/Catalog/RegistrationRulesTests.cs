@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Catalog;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 

@@ -4,7 +4,7 @@ using System.Text;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Tests.Http;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Checks;

@@ -1,7 +1,6 @@
 using System.IO.Compression;
 using System.Text;
-using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 

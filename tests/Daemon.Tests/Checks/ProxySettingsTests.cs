@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 

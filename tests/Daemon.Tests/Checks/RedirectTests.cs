@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 

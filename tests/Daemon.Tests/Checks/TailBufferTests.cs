@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Outbound;
 using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Checks;

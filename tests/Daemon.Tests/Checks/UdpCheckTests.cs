@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Checks;

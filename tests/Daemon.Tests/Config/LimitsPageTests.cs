@@ -5,7 +5,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 

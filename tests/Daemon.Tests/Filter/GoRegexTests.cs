@@ -1,4 +1,4 @@
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Filter;

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Filter;

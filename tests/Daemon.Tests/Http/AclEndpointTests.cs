@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 

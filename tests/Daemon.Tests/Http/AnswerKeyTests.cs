@@ -1,5 +1,6 @@
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 

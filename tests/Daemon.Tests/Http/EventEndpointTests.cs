@@ -19,7 +19,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     private HttpTestServer _server = null!;
 
     public async Task InitializeAsync() =>
-        _server = await HttpTestServer.StartAsync(new EventEndpoint(_internals.Calls, _events, TimeProvider.System, AgentRights.Open).Map);
+        _server = await HttpTestServer.StartAsync(new EventEndpoint(_internals.Calls, _events, TimeProvider.System, AgentAuthorization.Open).Map);
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Tests.Http;
@@ -19,7 +19,7 @@ public sealed class HeavyPayloadTests
     {
         string[] rows = [.. Enumerable.Range(0, 10).Select(i => new string((char)('a' + i), length))];
         bool? wasQueued = null;
-        var cache = new ListAnswerCache<string>(new AnswerMemory(), Write, ReferenceEquals);
+        var cache = new JsonListCache<string>(new ResponseCacheBudget(), Write, ReferenceEquals);
         await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add(
             "/v1/list", "GET", exchange => cache.SendAsync(exchange, new DcSpecificRequest { IsAnsweredHere = isCached }, "key", rows)));
         server.Client.DefaultRequestHeaders.Add("Accept-Encoding", "gzip");

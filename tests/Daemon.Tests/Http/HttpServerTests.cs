@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Runtime.Versioning;
 using System.Text;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Tests.Pools;
 using Microsoft.Extensions.Logging.Abstractions;
 

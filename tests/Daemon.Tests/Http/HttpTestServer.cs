@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;

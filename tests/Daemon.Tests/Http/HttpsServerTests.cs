@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Net.Tests.Tls;
 using Consul.Fast.Net.Tls;

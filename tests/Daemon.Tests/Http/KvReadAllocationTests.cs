@@ -1,12 +1,14 @@
 using System.Text;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Telemetry.Metrics;
-using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -53,5 +53,5 @@ public sealed class ProfileEndpointTests
     }
 
     private static Task<HttpTestServer> StartAsync(Func<bool> debug) =>
-        HttpTestServer.StartAsync(new ProfileEndpoint(() => new AgentConfig { Node = new NodeConfig { EnableDebug = debug() } }, AgentRights.Open).Map);
+        HttpTestServer.StartAsync(new ProfileEndpoint(() => new AgentConfig { Node = new NodeConfig { EnableDebug = debug() } }, AgentAuthorization.Open).Map);
 }

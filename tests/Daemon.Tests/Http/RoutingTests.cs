@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Net.GoCompat;
 using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Json;

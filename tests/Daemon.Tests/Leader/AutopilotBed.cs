@@ -1,9 +1,9 @@
 using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Telemetry.Metrics;

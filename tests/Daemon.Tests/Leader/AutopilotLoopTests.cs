@@ -1,7 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;

@@ -207,7 +207,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         while (!condition()) await Task.Delay(5, deadline.Token);
     }
 
-    private sealed class Duty : ILeaderDuty
+    private sealed class Duty : ILeaderRoutine
     {
         private int _starts;
 

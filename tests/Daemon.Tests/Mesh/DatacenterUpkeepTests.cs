@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Intentions;
@@ -30,7 +30,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         var time = new HurriedTime();
         _primary = await TestServer.StartAsync(time: time);
         _port = TestPort.Open(_primary);
-        var place = new AclPlace(isEnabled: false, "dc2", "dc1", static () => false) { HasMesh = true };
+        var place = new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false) { HasMesh = true };
         _other = await TestServer.StartAsync(time: time, name: "n2", datacenter: "dc2", place: place);
         _other.Datacenters.Add("dc1", "n1", _port.Address);
         _primary.KnownDatacenters = ["dc1", "dc2"];
@@ -47,14 +47,14 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
     public async Task Every_datacenter_learns_of_all_mesh_gateways()
     {
         using var leadership = new CancellationTokenSource();
-        FederationUpkeep[] duties = [Telling(_primary), Telling(_other)];
-        foreach (FederationUpkeep duty in duties) Assert.Null(await duty.StartAsync(leadership.Token));
+        FederationStateSync[] duties = [Telling(_primary), Telling(_other)];
+        foreach (FederationStateSync duty in duties) Assert.Null(await duty.StartAsync(leadership.Token));
         await RegisterAsync(_other, "g2");
         await RegisterAsync(_primary, "g1");
         await BothTell("g1", "g2");
         Assert.Equal(200, (await _other.PutAsync("/v1/catalog/deregister", """{"Node":"g2"}""")).Status);
         await BothTell("g1");
-        foreach (FederationUpkeep duty in duties) await duty.StopAsync();
+        foreach (FederationStateSync duty in duties) await duty.StopAsync();
 
         async Task BothTell(params string[] nodes)
         {
@@ -119,7 +119,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         Assert.Equal(200, (await server.PutAsync("/v1/catalog/register", body)).Status);
     }
 
-    private static FederationUpkeep Telling(TestServer server) => new(
+    private static FederationStateSync Telling(TestServer server) => new(
         server, server.Queries, server.Commands, server.OtherDatacenters, static () => true, static () => "",
         new ReplicationFailures(server.Time), NullLogger.Instance);
 

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Tests.Access;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -48,7 +48,7 @@ public sealed partial class MeshRefusalTests
     [Fact]
     public async Task Without_a_mesh_there_are_no_intentions()
     {
-        var place = new AclPlace(isEnabled: false, "dc1", "dc1", static () => false);
+        var place = new PrimaryRouting(isEnabled: false, "dc1", "dc1", static () => false);
         await using TestServer server = await TestServer.StartAsync(place: place);
         int asked = 0;
         foreach (MeshExchange recorded in MeshExchange.Read("http-connect-disabled"))

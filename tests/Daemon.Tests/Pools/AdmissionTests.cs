@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Tests.Pools;
 public sealed class AdmissionTests
 {
     private static readonly LanAdmission s_lan = new(
-        "me", "me-id", "dc1", new ClusterBorder(new ClusterIdentity(null, NullLogger.Instance), static () => [], NullLogger.Instance));
+        "me", "me-id", "dc1", new ForeignServerFilter(new ClusterIdentity(null, NullLogger.Instance), static () => [], NullLogger.Instance));
 
     [Fact]
     public void Agents_of_the_datacenter_are_admitted_to_its_pool()

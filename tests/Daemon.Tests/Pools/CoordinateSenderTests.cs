@@ -1,11 +1,12 @@
 using System.Net;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Tests.Agent;
-using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Daemon.Tests.Rpc;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Pools;

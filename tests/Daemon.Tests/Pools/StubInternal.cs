@@ -1,6 +1,7 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Pools;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;

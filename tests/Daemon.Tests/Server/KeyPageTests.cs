@@ -1,9 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server;
-using Consul.Fast.Daemon.Tests.Access;
+using Consul.Fast.Daemon.Server.Services;
+using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 
@@ -123,7 +124,7 @@ public sealed class KeyPageTests : IAsyncLifetime
     private void Write(string op, byte[] key)
     {
         ValueTask<RpcResult<bool>> written = _server.Services.CallAsync(
-            Daemon.Calls.Methods.KvsMethods.Apply, new KvsRequest { Op = op, DirEnt = new DirEntry { Key = key, Value = [] } });
+            Daemon.Rpc.Methods.KvsMethods.Apply, new KvsRequest { Op = op, DirEnt = new DirEntry { Key = key, Value = [] } });
         Assert.Null(written.AsTask().GetAwaiter().GetResult().Error);
     }
 

@@ -1,5 +1,6 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Storage.State;
 

@@ -1,5 +1,5 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
 

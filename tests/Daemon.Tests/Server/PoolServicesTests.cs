@@ -1,7 +1,8 @@
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Tests.Pools;
 
 namespace Consul.Fast.Daemon.Tests.Server;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server;

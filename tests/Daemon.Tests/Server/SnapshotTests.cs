@@ -1,8 +1,8 @@
 using System.IO.Compression;
 using System.Text;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

@@ -3,20 +3,22 @@ using System.Net.Http.Headers;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Forwarding;
-using Consul.Fast.Daemon.Server.Rights;
+using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Daemon.Tests.Cache;
@@ -50,9 +52,9 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     private readonly TestAcl? _acl;
     private HttpTestServer _http = null!;
 
-    private TestServer(ServerOptions options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, AclPlace? place)
+    private TestServer(ServerOptions options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? place)
     {
-        Acl = acl?.Place ?? place ?? new AclPlace(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
+        Acl = acl?.Place ?? place ?? new PrimaryRouting(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
         Datacenter = datacenter;
         Options = options;
         Time = time;
@@ -64,7 +66,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         if (access is { Enabled: true })
         {
             var config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Acl = access };
-            Tokens = new StoredTokens(config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
+            Tokens = new LocalTokenResolver(config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
         }
 
         Commands = new CommandProposer(Raft);
@@ -157,7 +159,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public string Datacenter { get; }
 
-    public AclPlace Acl { get; }
+    public PrimaryRouting Acl { get; }
 
     /// <summary>With access control only.</summary>
     public AclContext? AclContext { get; }
@@ -186,7 +188,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public static async Task<TestServer> StartAsync(
         HttpOptions? http = null, ServerOptions? options = null, TimeProvider? time = null, string name = "n1",
-        string datacenter = "dc1", TestAcl? acl = null, AclConfig? access = null, bool isEmpty = false, AclPlace? place = null)
+        string datacenter = "dc1", TestAcl? acl = null, AclConfig? access = null, bool isEmpty = false, PrimaryRouting? place = null)
     {
         var server = new TestServer(
             options ?? new ServerOptions { RpcHoldTimeout = TimeSpan.FromMilliseconds(300) }, time ?? TimeProvider.System, name, datacenter, acl, access,
@@ -294,13 +296,13 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         new SessionEndpoint(Services).Map(routes);
         new TxnEndpoint(Services).Map(routes);
         new PreparedQueryEndpoint(Services, _cache).Map(routes);
-        var memory = new AnswerMemory();
+        var memory = new ResponseCacheBudget();
         new CatalogEndpoint(Services, _cache, memory).Map(routes);
         new HealthEndpoint(Services, _cache, views: null, memory).Map(routes);
-        new InternalUiEndpoint(Services, history: null, new AgentRights(Tokens, Delivery, "n1")).Map(routes);
+        new InternalUiEndpoint(Services, history: null, new AgentAuthorization(Tokens, Delivery, "n1")).Map(routes);
         new MeshUiEndpoint(Services, Datacenter, ["consul.", ""]).Map(routes);
         new IntentionEndpoint(Services, _cache).Map(routes);
-        new AuthorizeEndpoint(_cache, new AgentRights(Tokens, Delivery, "n1")).Map(routes);
+        new AuthorizeEndpoint(_cache, new AgentAuthorization(Tokens, Delivery, "n1")).Map(routes);
         new FederationEndpoint(Services).Map(routes);
         new CoordinateEndpoint(Services, () => CoordinatesDisabled).Map(routes);
         new ConfigEntryEndpoint(Services).Map(routes);

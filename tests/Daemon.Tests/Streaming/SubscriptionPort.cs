@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Daemon.Server.Rights;
+using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Daemon.Tests.Config;
@@ -53,7 +53,7 @@ internal sealed class SubscriptionPort : IProtocolHandlers, IAsyncDisposable
         var timers = new TimerWheel();
         AgentConfig config = ConfigSetup.Server(hcl).Config;
         ITokenResolver tokens = config.Acl.Enabled
-            ? new StoredTokens(config, store, static () => "", TimeProvider.System, NullLogger.Instance) : OpenAccess.Instance;
+            ? new LocalTokenResolver(config, store, static () => "", TimeProvider.System, NullLogger.Instance) : OpenAccess.Instance;
         var server = new GrpcServer(
             config, store, awaitState, others, new TcpDialer(), tokens, timers, NoMetrics.Instance, NullLogger.Instance);
         return Task.FromResult(new SubscriptionPort(server, timers) { Others = others });

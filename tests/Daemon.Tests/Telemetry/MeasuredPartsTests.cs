@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;

@@ -1,9 +1,10 @@
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Traffic;

@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Tests.Cli;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Daemon.Watch;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Watch;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Tests.Watch;
 

@@ -38,7 +38,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
     /// <summary>Requests whose <see cref="Http2Stream.Gone"/> has fired.</summary>
     public int Gone => Volatile.Read(ref _gone);
 
-    ReadOnlyMemory<byte> IHttp2Service.AnswerHead { get; } = HeaderEncoder.Answer();
+    ReadOnlyMemory<byte> IHttp2Service.ResponseHead { get; } = HeaderEncoder.Answer();
 
     public static byte[] Frame(Http2FrameType type, int flags, int stream, params ReadOnlySpan<byte> payload)
     {

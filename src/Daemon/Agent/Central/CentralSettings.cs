@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Agent.Persistence;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;

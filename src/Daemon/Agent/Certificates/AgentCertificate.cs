@@ -1,7 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -56,7 +56,7 @@ internal sealed class AgentCertificate(
     private async Task UseAsync(IssuedCert certificate, IReadOnlyList<CARoot> roots)
     {
         _index = certificate.ModifyIndex;
-        var given = new GivenCertificates(
+        var given = new AutoConfigCertificates(
             certificate.CertPem, certificate.PrivateKeyPem, _authorities, [.. roots.Select(static root => root.RootCert)]);
         if (await tls.TakeAsync(given, _verifiesNames) is { } unusable) throw new ConfigException(unusable);
     }

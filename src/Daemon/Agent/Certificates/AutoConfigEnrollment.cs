@@ -1,10 +1,10 @@
 using System.Net;
 using Consul.Fast.Daemon.Agent.Persistence;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
@@ -29,7 +29,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     public Func<string, string, Task>? TokenReplaced { get; set; }
 
     /// <summary>What the servers gave last, as a source of the configuration.</summary>
-    public ConfigObject Source => GivenSource.Of(_given.Config);
+    public ConfigObject Source => AutoConfigSource.Of(_given.Config);
 
     protected override string HostsKey => "auto_config.server_addresses";
 
@@ -59,7 +59,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     public override Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) => Task.FromResult(SignedOf(_given));
 
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
-        KeepAsync(_given with { Certificate = certificate, CaRoots = GivenRoots.Of(roots.Value, roots.Meta.Index) });
+        KeepAsync(_given with { Certificate = certificate, CaRoots = AutoConfigRoots.Of(roots.Value, roots.Meta.Index) });
 
     protected override IReadOnlyList<string> Hosts()
     {
@@ -89,9 +89,9 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     }
 
     /// <summary>Token and certificate are of no use to an agent that has been given another name since.</summary>
-    private bool IsOfThisNode(GivenSettings kept)
+    private bool IsOfThisNode(AutoConfigValues kept)
     {
-        AgentConfig with = load(GivenSource.Of(kept)).Config;
+        AgentConfig with = load(AutoConfigSource.Of(kept)).Config;
         return with.Node.Name == kept.NodeName && with.Node.Datacenter == kept.Datacenter;
     }
 

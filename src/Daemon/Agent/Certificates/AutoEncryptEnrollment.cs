@@ -1,8 +1,8 @@
 using System.Net;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;

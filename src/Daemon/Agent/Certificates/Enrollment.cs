@@ -1,9 +1,10 @@
 using System.Net;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;

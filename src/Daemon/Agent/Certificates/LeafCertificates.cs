@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
@@ -23,23 +23,23 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     private static readonly TimeSpan s_pauseAfterError = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
-    private readonly Dictionary<string, KeptLeaf> _leaves = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CachedLeaf> _leaves = new(StringComparer.Ordinal);
     private DateTimeOffset _cleanedAt = time.GetUtcNow();
 
     /// <summary>The certificate with its key.</summary>
-    public async ValueTask<CacheAnswer<IssuedCert>> GetAsync(LeafRequest request)
+    public async ValueTask<CacheResult<IssuedCert>> GetAsync(LeafRequest request)
     {
-        KeptLeaf leaf = await OpenAuthorizedAsync(request);
-        CacheAnswer<IssuedCert> answer = await ReadAsync(leaf, request);
+        CachedLeaf leaf = await OpenAuthorizedAsync(request);
+        CacheResult<IssuedCert> answer = await ReadAsync(leaf, request);
         if (request.MinIndex == 0 || answer.Result.Error is not null) return answer;
-        KeptLeaf current = await OpenAuthorizedAsync(request);
+        CachedLeaf current = await OpenAuthorizedAsync(request);
         return current == leaf ? answer : await ReadAsync(current, request with { MinIndex = 0 });
     }
 
     /// <summary>Takes a certificate that came another way, to renew it as all others.</summary>
     public void Keep(LeafRequest request, IssuedCert certificate)
     {
-        KeptLeaf leaf = Open(request);
+        CachedLeaf leaf = Open(request);
         lock (leaf.Gate) leaf.Life.Accept(certificate, AuthorityOf(certificate), time.GetUtcNow(), Random.Shared.NextDouble());
     }
 
@@ -47,34 +47,34 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     /// Returns the request's entry. A service's entry is replaced if the token's permissions have changed and do not include
     /// <c>service:write</c>; the CA then decides about a new certificate. Other changes keep it, so editing a policy rotates nothing.
     /// </summary>
-    private async ValueTask<KeptLeaf> OpenAuthorizedAsync(LeafRequest request)
+    private async ValueTask<CachedLeaf> OpenAuthorizedAsync(LeafRequest request)
     {
         ResolvedToken? caller = request.Service.Length == 0 ? null : await cache.Authorizer.ResolveAsync(request.Token, request.Datacenter);
         lock (_gate)
         {
-            KeptLeaf leaf = Open(request);
+            CachedLeaf leaf = Open(request);
             if (caller is null || caller.PermissionsVersion == leaf.PermissionsVersion) return leaf;
             if (!caller.Authorizer.MayWrite(AccessResource.Service, request.Service))
-                _leaves[request.Key] = leaf = new KeptLeaf { AskedAt = leaf.AskedAt };
+                _leaves[request.Key] = leaf = new CachedLeaf { AskedAt = leaf.AskedAt };
             leaf.PermissionsVersion = caller.PermissionsVersion;
             return leaf;
         }
     }
 
-    private async ValueTask<CacheAnswer<IssuedCert>> ReadAsync(KeptLeaf leaf, LeafRequest request)
+    private async ValueTask<CacheResult<IssuedCert>> ReadAsync(CachedLeaf leaf, LeafRequest request)
     {
         bool waits = request.MinIndex > 0;
         lock (leaf.Gate)
         {
             // Whoever waits keeps it in order, so that it need not be looked at again.
             if (!waits && leaf is { Waiting: > 0, Life.Certificate: { } present })
-                return new CacheAnswer<IssuedCert>(present, IsHit: true, time.GetUtcNow() - leaf.Life.FetchedAt);
+                return new CacheResult<IssuedCert>(present, IsHit: true, time.GetUtcNow() - leaf.Life.FetchedAt);
             if (waits) leaf.Waiting++;
         }
 
         try
         {
-            return new CacheAnswer<IssuedCert>(await FollowAsync(leaf, request), IsHit: false, default);
+            return new CacheResult<IssuedCert>(await FollowAsync(leaf, request), IsHit: false, default);
         }
         finally
         {
@@ -85,7 +85,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         }
     }
 
-    private async ValueTask<RpcResult<IssuedCert>> FollowAsync(KeptLeaf leaf, LeafRequest request)
+    private async ValueTask<RpcResult<IssuedCert>> FollowAsync(CachedLeaf leaf, LeafRequest request)
     {
         long start = time.GetTimestamp();
         TimeSpan limit = request.Wait > TimeSpan.Zero && request.Wait < s_longestWait ? request.Wait : s_longestWait;
@@ -140,7 +140,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         Cancellation = request.Cancellation,
     });
 
-    private async Task<RpcResult<IssuedCert>> SignAsync(KeptLeaf leaf, LeafRequest request, string trustDomain)
+    private async Task<RpcResult<IssuedCert>> SignAsync(CachedLeaf leaf, LeafRequest request, string trustDomain)
     {
         string asked = request.Datacenter.Length > 0 ? request.Datacenter : datacenter;
         SpiffeId id = request.Node.Length > 0
@@ -181,7 +181,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         return CertificateText.AuthorityKeyId(certificate);
     }
 
-    private KeptLeaf Open(LeafRequest request)
+    private CachedLeaf Open(LeafRequest request)
     {
         DateTimeOffset now = time.GetUtcNow();
         lock (_gate)
@@ -192,7 +192,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
                 _cleanedAt = now;
             }
 
-            if (!_leaves.TryGetValue(request.Key, out KeptLeaf? leaf)) _leaves.Add(request.Key, leaf = new KeptLeaf());
+            if (!_leaves.TryGetValue(request.Key, out CachedLeaf? leaf)) _leaves.Add(request.Key, leaf = new CachedLeaf());
             leaf.AskedAt = now;
             return leaf;
         }

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 

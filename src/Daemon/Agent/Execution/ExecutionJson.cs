@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Execution;
 

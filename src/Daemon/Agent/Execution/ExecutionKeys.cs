@@ -1,7 +1,8 @@
 using System.Text;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

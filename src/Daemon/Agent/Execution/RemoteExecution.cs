@@ -1,11 +1,11 @@
 using System.Globalization;
 using System.Text;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Gossip.Wire;
 using Consul.Fast.Net;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 

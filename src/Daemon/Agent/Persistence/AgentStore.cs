@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Files;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Mesh;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 

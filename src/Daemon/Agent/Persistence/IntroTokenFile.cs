@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;

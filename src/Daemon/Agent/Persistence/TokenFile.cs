@@ -3,7 +3,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 

@@ -1,7 +1,7 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Cache.Views.Core;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Storage.Records;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Views.Core;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 

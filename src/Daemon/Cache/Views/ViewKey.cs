@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Streaming.Wire;
 
 namespace Consul.Fast.Daemon.Cache.Views;

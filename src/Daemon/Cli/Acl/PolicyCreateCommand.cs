@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Access.Rules;
+using Consul.Fast.Daemon.Acl.Rules;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Json;

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Http;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 

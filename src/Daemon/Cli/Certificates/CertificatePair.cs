@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Consul.Fast.Daemon.Mesh;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;

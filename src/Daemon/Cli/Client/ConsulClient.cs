@@ -3,9 +3,10 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Client;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Consul.Fast.Daemon.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 

@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Cli.Connect;

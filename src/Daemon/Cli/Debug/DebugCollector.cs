@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
@@ -14,14 +14,14 @@ namespace Consul.Fast.Daemon.Cli.Debug;
 internal sealed class DebugCollector(ConsulClient client, string folder, Action<string> say, CancellationToken end)
 {
     /// <summary>What an agent may take longer than it was asked to.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentQueue<string> _faults = new();
 
     /// <summary>Gives the faults.</summary>
     public async Task<IReadOnlyCollection<string>> CaptureStaticAsync(List<DebugSource> sources)
     {
-        using var limit = Limit(Patience);
+        using var limit = Limit(RequestTimeout);
         await CaptureAsync(sources, folder, limit.Token);
         string[] faults = [.. _faults];
         _faults.Clear();
@@ -32,7 +32,7 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
     public async Task<IReadOnlyCollection<string>> CaptureDynamicAsync(IReadOnlyList<string> targets, TimeSpan duration, TimeSpan interval)
     {
         using var over = Limit(duration);
-        using var limit = Limit(duration + Patience);
+        using var limit = Limit(duration + RequestTimeout);
         string first = NewFolder();
         List<Task> captures =
         [

@@ -1,8 +1,7 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;

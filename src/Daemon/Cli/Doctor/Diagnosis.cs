@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
 

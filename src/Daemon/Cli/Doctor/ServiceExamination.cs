@@ -1,8 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 

@@ -4,7 +4,7 @@ using System.Threading.Channels;
 using Consul.Fast.Daemon.Agent.Execution;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Kv;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Execution;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;

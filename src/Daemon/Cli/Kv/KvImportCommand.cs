@@ -1,7 +1,7 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 

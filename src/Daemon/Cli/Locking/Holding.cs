@@ -39,7 +39,7 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
             client, Define, LockTimings.RenewalInterval, static _ => { }, "failed to create session: ");
         try
         {
-            if (!await TakeAsync(new Patience(options.Timeout), stop)) return false;
+            if (!await TakeAsync(new WaitDeadline(options.Timeout), stop)) return false;
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
@@ -80,8 +80,8 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
     /// <summary>The members of the session beside its time to live.</summary>
     protected virtual void Define(Utf8JsonWriter session) => session.WriteString("Name", options.SessionName);
 
-    /// <summary>Returns true once the session holds it, false when there is no patience left.</summary>
-    protected abstract Task<bool> TakeAsync(Patience patience, CancellationToken stop);
+    /// <summary>Returns true once the session holds it, false when there is no deadline left.</summary>
+    protected abstract Task<bool> TakeAsync(WaitDeadline deadline, CancellationToken stop);
 
     protected abstract Task GiveBackAsync();
 

@@ -27,12 +27,12 @@ internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions op
         session.WriteString("LockDelay", $"{LockTimings.LockDelay.TotalSeconds}s");
     }
 
-    protected override async Task<bool> TakeAsync(Patience patience, CancellationToken stop)
+    protected override async Task<bool> TakeAsync(WaitDeadline deadline, CancellationToken stop)
     {
         ulong index = 0;
         do
         {
-            (KvPair? pair, ulong seen) = await Keys.GetAsync(key, new KeyWait(index, patience.Left), "failed to read lock: ", stop);
+            (KvPair? pair, ulong seen) = await Keys.GetAsync(key, new KeyWait(index, deadline.Left), "failed to read lock: ", stop);
             if (pair is not null) Check(pair);
             if (pair?.Session == Session) return true;
             index = seen;
@@ -42,9 +42,9 @@ internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions op
             (pair, index) = await Keys.GetAsync(key, default, "", stop);
             if (pair is { Session.Length: > 0 }) continue;
             index = 0;
-            if (!patience.IsOver) await Task.Delay(patience.Left < DelayPause ? patience.Left : DelayPause, stop);
+            if (!deadline.IsOver) await Task.Delay(deadline.Left < DelayPause ? deadline.Left : DelayPause, stop);
         }
-        while (!patience.IsOver);
+        while (!deadline.IsOver);
         return false;
     }
 

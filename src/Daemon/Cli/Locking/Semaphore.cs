@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Cli.Kv;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
@@ -29,7 +29,7 @@ internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit,
         session.WriteEndArray();
     }
 
-    protected override async Task<bool> TakeAsync(Patience patience, CancellationToken stop)
+    protected override async Task<bool> TakeAsync(WaitDeadline deadline, CancellationToken stop)
     {
         const string doing = "failed to make contender entry: ";
         if (!await Keys.AcquireAsync(OwnKey(), [], SemaphoreEntry.Flags, Session, doing))
@@ -37,7 +37,7 @@ internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit,
         ulong index = 0;
         do
         {
-            (KvPair[] pairs, ulong seen) = await Keys.ListAsync(prefix, new KeyWait(index, patience.Left), "failed to read prefix: ", stop);
+            (KvPair[] pairs, ulong seen) = await Keys.ListAsync(prefix, new KeyWait(index, deadline.Left), "failed to read prefix: ", stop);
             SemaphoreEntry entry = Living(pairs);
             if (entry.Limit != limit)
                 throw new CallFailedException($"semaphore limit conflict (lock: {entry.Limit}, local: {limit})");
@@ -48,7 +48,7 @@ internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit,
             // Another contender was faster; what it has changed must be read at once.
             index = 0;
         }
-        while (!patience.IsOver);
+        while (!deadline.IsOver);
         return false;
     }
 

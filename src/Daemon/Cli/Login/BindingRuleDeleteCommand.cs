@@ -1,6 +1,6 @@
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Records;
 

@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 

@@ -1,5 +1,5 @@
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;

@@ -1,6 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Cli.Client;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config.Flags;
-using Consul.Fast.Daemon.Text;
 using Consul.Fast.Net;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;

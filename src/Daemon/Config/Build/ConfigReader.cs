@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Config.Templates;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;

@@ -1,7 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Net.Text;
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Config.Build;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Config.Sources;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Build;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Config.Sources;
 using Consul.Fast.Daemon.Filter;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Entries;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Flags;
 

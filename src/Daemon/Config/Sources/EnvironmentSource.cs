@@ -3,7 +3,7 @@ using System.Text;
 using Consul.Fast.Daemon.Config.Flags;
 using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 

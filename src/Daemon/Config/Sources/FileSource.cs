@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Consul.Fast.Daemon.Config.Hcl;
 using Consul.Fast.Daemon.Config.Schema;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Config.Sources;
@@ -44,7 +44,8 @@ internal static class FileSource
     public static bool TryParseRaw(ReadOnlyMemory<byte> saved, [NotNullWhen(true)] out ConfigObject? raw, out string error)
     {
         raw = null;
-        return TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out error) && TryRead(text.Span, json: false, out raw, out error);
+        return TextDecoder.TryDecode(saved, out ReadOnlyMemory<byte> text, out error)
+            && TryRead(text.Span, json: false, out raw, out error);
     }
 
     /// <summary>JSON in an HCL text follows HCL where it is more generous.</summary>

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Consul.Fast.Storage.Json;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Consul.Fast.Storage.Patterns;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Metrics;
 using Microsoft.Extensions.Logging;
 
@@ -20,7 +21,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
     {
         if (cache is null || !inquiry.Settings.Config.UseCache) return await ReadAsync(type.Method, request, inquiry);
         Prepare(request, inquiry);
-        if (!cache.TryGet(type, request, out CacheAnswer<T> answer)) answer = await cache.WaitAsync(type, request);
+        if (!cache.TryGet(type, request, out CacheResult<T> answer)) answer = await cache.WaitAsync(type, request);
         bool isTooOld = request.AllowStale && IsTooOld(answer.Result, inquiry);
         return isTooOld ? await AskLeaderAsync(type.Method, request) : answer.Result;
     }

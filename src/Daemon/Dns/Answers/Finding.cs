@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Dns.Wire;
+using Consul.Fast.Daemon.Rpc.Methods;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 

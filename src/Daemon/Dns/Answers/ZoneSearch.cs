@@ -1,10 +1,11 @@
 using System.Net;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Dns.Recursion;
 using Consul.Fast.Daemon.Dns.Wire;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 

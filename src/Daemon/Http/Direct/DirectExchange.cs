@@ -15,7 +15,7 @@ internal sealed class DirectExchange
     : IFeatureCollection, IHostContextContainer<HttpExchange>, IHttpRequestFeature, IHttpResponseFeature, IHttpResponseBodyFeature,
     IHttpRequestLifetimeFeature, IHttpConnectionFeature, IRequestBodyPipeFeature
 {
-    private readonly AnswerHead _answer = new();
+    private readonly ResponseHead _answer = new();
     private DirectSession _session = null!;
     private ReadOnlySequence<byte> _bodyBytes;
     private PipeReader? _body;

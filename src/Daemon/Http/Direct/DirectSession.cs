@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Http;
 
@@ -23,7 +24,7 @@ internal sealed class DirectSession
     private readonly HttpApplication _application;
     private readonly int _headMax;
     private readonly DirectInput _input = new();
-    private readonly AnswerWriter _output;
+    private readonly ResponseWriter _output;
 
     /// <summary>Null before the first request, and from when one sleeps until the next.</summary>
     private DirectExchange? _exchange;
@@ -38,12 +39,12 @@ internal sealed class DirectSession
         _polled = poller.Add(connection.Socket);
         _application = application;
         _headMax = headMax;
-        _output = new AnswerWriter(connection.Socket);
+        _output = new ResponseWriter(connection.Socket);
     }
 
     public DirectConnection Connection => _connection;
 
-    public AnswerWriter Output => _output;
+    public ResponseWriter Output => _output;
 
     /// <summary>What has come and is not answered.</summary>
     public ReadOnlyMemory<byte> Unread => _input.Unread;
@@ -62,7 +63,7 @@ internal sealed class DirectSession
     /// <exception cref="SocketException">The client broke the connection.</exception>
     public async Task<bool> AnswerAllAsync()
     {
-        SleepingCall? slept = null;
+        ParkedQuery? slept = null;
         for (int turns = 0; !_isAborted;)
         {
             HeadKind kind = ReadHead();
@@ -83,12 +84,12 @@ internal sealed class DirectSession
 
                 if (_isAborted) return true;
                 if (goesOn && _output.UnflushedBytes < UnsentMax) continue;
-                await DueAnswers.SendAsync(_output);
+                await ResponseBatch.SendAsync(_output);
                 if (!await FlushAsync() || !goesOn || _isStopping) return true;
                 continue;
             }
 
-            await DueAnswers.SendAsync(_output);
+            await ResponseBatch.SendAsync(_output);
             if (!await FlushAsync()) return true;
             if (kind == HeadKind.Special) return false;
             if (kind == HeadKind.Plain) _input.Reserve(Head.WholeLength);
@@ -138,7 +139,7 @@ internal sealed class DirectSession
 
     /// <summary>Ends a request that slept, and was sent another one's answer.</summary>
     /// <param name="start">Timestamp of when it began.</param>
-    public void EndShared(SharedAnswer answer, long start)
+    public void EndShared(SharedResponse answer, long start)
     {
         answer.Route.Timings?.Record(HttpMethods.Get, start, isFailed: false);
         Consume(answer.RequestLength);
@@ -159,7 +160,7 @@ internal sealed class DirectSession
         return kind == HeadKind.Plain && Head.Length > _headMax ? HeadKind.Special : kind;
     }
 
-    private HttpExchange Begin(SleepingCall? woken)
+    private HttpExchange Begin(ParkedQuery? woken)
     {
         _isIdle = false;
         Exchange.Begin(this, _input.Body(Head));
@@ -169,14 +170,14 @@ internal sealed class DirectSession
     }
 
     /// <returns>What the request waits for, which then stays unread; null when it is answered.</returns>
-    private SleepingCall? End(HttpExchange context, SleepingCall? woken)
+    private ParkedQuery? End(HttpExchange context, ParkedQuery? woken)
     {
-        SleepingCall? sleeping = context.Sleeping;
+        ParkedQuery? sleeping = context.Sleeping;
         if (sleeping is null)
         {
             _output.End();
             if (woken is not null && GoesOn && !_isAborted && context is { ErrorText: null, Woken: null, Route: { } route })
-                WokenWatches.Answer?.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastAnswer);
+                WakeBatch.Answer?.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastAnswer);
         }
 
         _application.DisposeContext(context, null);

@@ -1,11 +1,12 @@
 using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Http.Routing;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
 /// A session while its request sleeps. Awaiting it gives the ended call for the handler, or null when another watch's answer was sent.
 /// </summary>
-internal sealed class DirectWatch(DirectSession session, SleepingCall call) : INotifyCompletion
+internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INotifyCompletion
 {
     private Action? _continuation;
     private bool _isAnswered;
@@ -20,16 +21,16 @@ internal sealed class DirectWatch(DirectSession session, SleepingCall call) : IN
         call.OnEnded(Wake);
     }
 
-    public SleepingCall? GetResult() => _isAnswered ? null : call;
+    public ParkedQuery? GetResult() => _isAnswered ? null : call;
 
     /// <summary>Whether its handler would write these bytes.</summary>
-    public bool Fits(SharedAnswer answer) => session.MayShare && answer.IsFor(call, session.Unread.Span);
+    public bool Fits(SharedResponse answer) => session.MayShare && answer.IsFor(call, session.Unread.Span);
 
     /// <summary>Sends an answer that <see cref="Fits"/>.</summary>
-    public void Send(SharedAnswer answer) => session.Output.Repeat(answer.Bytes);
+    public void Send(SharedResponse answer) => session.Output.Repeat(answer.Bytes);
 
     /// <summary>Ends the request that was sent this answer.</summary>
-    public void End(SharedAnswer answer)
+    public void End(SharedResponse answer)
     {
         session.EndShared(answer, call.Start);
         _isAnswered = true;
@@ -41,6 +42,6 @@ internal sealed class DirectWatch(DirectSession session, SleepingCall call) : IN
     private void Wake()
     {
         call.TakeResult();
-        if (!WokenWatches.TryAdd(this)) GoOn();
+        if (!WakeBatch.TryAdd(this)) GoOn();
     }
 }

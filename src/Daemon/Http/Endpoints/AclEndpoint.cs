@@ -1,5 +1,6 @@
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;

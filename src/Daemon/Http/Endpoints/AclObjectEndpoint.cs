@@ -1,5 +1,6 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;

@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Access.Rules;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Acl.Rules;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;

@@ -1,8 +1,9 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -10,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>The checks of this agent: <c>/v1/agent/check…</c>.</summary>
-internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
+internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization rights)
 {
     public void Map(RouteTable routes)
     {
@@ -27,7 +28,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
     {
         if (exchange.RefusesNamespace()) return;
         IReadOnlyList<HealthCheck> all = agent.State.Checks();
-        if (!caller.ReadsCatalog) all = [.. all.Where(check => LocalEntryRights.MayRead(caller, check, agent.State))];
+        if (!caller.ReadsCatalog) all = [.. all.Where(check => LocalEntryAuthorization.MayRead(caller, check, agent.State))];
         if (all.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         if (await FilterAsync(exchange, all) is not { } checks) return;
         exchange.Json(checks, static (writer, value) =>
@@ -83,7 +84,8 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
         }
 
         string checkId = check.CheckId.Length > 0 ? check.CheckId : check.Name;
-        string? refusal = await agent.Changes.RunAsync(() => LocalEntryRights.RefuseCheck(caller, checkId, check.ServiceId, agent.State)
+        string? refusal = await agent.Changes.RunAsync(() =>
+            LocalEntryAuthorization.RefuseCheck(caller, checkId, check.ServiceId, agent.State)
             ?? agent.AddCheck(check, exchange.Token(), DefinitionSource.Remote, persist: true));
         if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(refusal);
@@ -93,7 +95,8 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
     {
         if (exchange.RefusesNamespace()) return;
         string? fault = await agent.Changes.RunAsync(
-            () => LocalEntryRights.RefuseCheckChange(caller, exchange.Argument, agent.State) ?? agent.RemoveCheck(exchange.Argument));
+            () => LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
+                ?? agent.RemoveCheck(exchange.Argument));
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);
     }
@@ -123,7 +126,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentRights rights)
     private async ValueTask SetAsync(HttpExchange exchange, Authorizer caller, string status, string output)
     {
         await ConnectionThread.LeaveAsync();
-        string? fault = LocalEntryRights.RefuseCheckChange(caller, exchange.Argument, agent.State)
+        string? fault = LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
             ?? await agent.UpdateTtlAsync(exchange.Argument, status, output);
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);

@@ -1,8 +1,10 @@
 using System.Globalization;
 using Consul.Fast.Daemon.Agent.Certificates;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
@@ -18,7 +20,7 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
 
     private HttpHandler IfEnabled(HttpHandler handler) => isEnabled ? handler : static exchange =>
     {
-        exchange.Error(AclPlace.MeshDisabled);
+        exchange.Error(PrimaryRouting.MeshDisabled);
         return default;
     };
 
@@ -53,7 +55,7 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
             Wait = options.MaxQueryTime,
             Cancellation = options.Cancellation,
         };
-        CacheAnswer<IssuedCert> answer = await exchange.WaitAsync(() => leaves.GetAsync(request), HttpExchange.AsleepInCache<IssuedCert>());
+        CacheResult<IssuedCert> answer = await exchange.WaitAsync(() => leaves.GetAsync(request), HttpExchange.AsleepInCache<IssuedCert>());
         if (answer.Result.Error is { } error)
         {
             exchange.Error(error);

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 
@@ -8,7 +9,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>Everything below <c>/v1/agent/</c>.</summary>
 internal sealed class AgentEndpoint(
     LocalAgent agent, TokenStore tokens, IAgentControl control, Func<AgentConfig> config, MetricsRegistry metrics, AgentLogging logging,
-    AgentRights rights, TimeProvider time)
+    AgentAuthorization rights, TimeProvider time)
 {
     public void Map(RouteTable routes)
     {

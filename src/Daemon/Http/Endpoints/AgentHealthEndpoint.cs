@@ -1,13 +1,14 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>The health of this agent's services for load balancers, as a status code.</summary>
-internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, AgentRights rights)
+internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, AgentAuthorization rights)
 {
     private const string PlainText = "text/plain";
 

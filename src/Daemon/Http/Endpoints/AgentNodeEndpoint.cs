@@ -1,8 +1,9 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Text;
@@ -14,7 +15,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>The agent itself: <c>/v1/agent/self</c>, members, maintenance, life cycle.</summary>
 /// <param name="config">The configuration in force; a reload replaces it.</param>
-internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control, Func<AgentConfig> config, AgentRights rights)
+internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control, Func<AgentConfig> config, AgentAuthorization rights)
 {
     private const string AllSegments = "_all";
 

@@ -1,11 +1,12 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Agent.Persistence;
 using Consul.Fast.Daemon.Config.Definitions;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Microsoft.AspNetCore.Http;
@@ -13,7 +14,7 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>The services of this agent: <c>/v1/agent/service…</c>.</summary>
-internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter, TimeProvider time, AgentRights rights)
+internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter, TimeProvider time, AgentAuthorization rights)
 {
     private static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(300);
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(600);
@@ -152,17 +153,18 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         if (!rights.AreAsked) return null;
         NodeService service = ServiceConversion.ToService(definition);
         if (service.Id.Length == 0) service = service with { Id = service.Service };
-        if (LocalEntryRights.RefuseService(caller, service, agent.State) is { } refused) return refused;
+        if (LocalEntryAuthorization.RefuseService(caller, service, agent.State) is { } refused) return refused;
         if (SidecarRegistration.WhoOf(definition, exchange.Token()) is not var (sidecar, token)) return null;
         ResolvedToken its = await rights.OfAsync(token);
-        return its.Error ?? LocalEntryRights.RefuseService(its.Authorizer, sidecar, agent.State);
+        return its.Error ?? LocalEntryAuthorization.RefuseService(its.Authorizer, sidecar, agent.State);
     }
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
         if (exchange.RefusesNamespace()) return;
         string? fault = await agent.Changes.RunAsync(
-            () => LocalEntryRights.RefuseServiceChange(caller, exchange.Argument, agent.State) ?? agent.RemoveService(exchange.Argument));
+            () => LocalEntryAuthorization.RefuseServiceChange(caller, exchange.Argument, agent.State)
+                ?? agent.RemoveService(exchange.Argument));
         if (fault is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
         exchange.Finish(fault);
     }
@@ -177,7 +179,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         }
 
         if (!exchange.TryReadEnable(out bool enable) || exchange.RefusesNamespace()) return;
-        if (LocalEntryRights.RefuseServiceChange(caller, id, agent.State) is { } refused)
+        if (LocalEntryAuthorization.RefuseServiceChange(caller, id, agent.State) is { } refused)
         {
             exchange.Error(refused);
             return;

@@ -1,6 +1,7 @@
 using System.Diagnostics;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
 using Microsoft.AspNetCore.Http;
@@ -9,7 +10,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>Telemetry of the agent: <c>/v1/agent/metrics</c> and the log stream <c>/v1/agent/monitor</c>.</summary>
-internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLogging logging, AgentRights rights, ILogger logger)
+internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLogging logging, AgentAuthorization rights, ILogger logger)
 {
     /// <summary>A log stream does not resolve its token for every line, because a failed resolution logs a line itself.</summary>
     private static readonly TimeSpan s_reauthorizeInterval = TimeSpan.FromSeconds(1);

@@ -1,8 +1,9 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -10,7 +11,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/agent/token/</c>: the tokens of the agent itself, set while it runs.</summary>
 /// <param name="isControlled">Whether this agent has access control; without it there is nothing to set.</param>
-internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControlled, AgentRights rights, ILogger logger)
+internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControlled, AgentAuthorization rights, ILogger logger)
 {
     public void Map(RouteTable routes) => routes.Add("/v1/agent/token/", "PUT", rights.Writes(AccessResource.Agent, SetAsync));
 

@@ -1,5 +1,6 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Microsoft.AspNetCore.Http;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/agent/top</c>: counts requests for some seconds. Shows no secrets, and only names that the caller may read.</summary>
-internal sealed class AgentTopEndpoint(RequestWatch watch, AgentRights rights)
+internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization rights)
 {
     private const int SecondsMax = 60;
     private const int RowsMax = 100;

@@ -1,9 +1,10 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
@@ -12,7 +13,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <c>/v1/agent/connect/authorize</c>: whether a service takes a connection from the bearer of a certificate. The agent decides by the
 /// intentions that it keeps; permissions for single requests count as a refusal.
 /// </summary>
-internal sealed class AuthorizeEndpoint(AgentCache cache, AgentRights rights)
+internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rights)
 {
     public void Map(RouteTable routes) => routes.Add("/v1/agent/connect/authorize", "POST", AuthorizeAsync);
 

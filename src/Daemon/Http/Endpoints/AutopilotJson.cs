@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;

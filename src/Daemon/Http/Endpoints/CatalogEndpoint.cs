@@ -1,9 +1,11 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -14,7 +16,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="services">Where the catalog is read and written.</param>
 /// <param name="cache">Where it is read when a request allows it.</param>
 /// <param name="memory">Bounds the answers that are kept.</param>
-internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, AnswerMemory memory)
+internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, ResponseCacheBudget memory)
 {
     private const string DecodeFailed = "Request decode failed: ";
 
@@ -26,9 +28,9 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, An
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<GatewayService>> s_writeLinks =
         ReadAnswers.ListWriter<GatewayService>(RecordJson.Write);
 
-    private readonly ListAnswerCache<Node> _nodes = new(memory, s_writeNodes, ReferenceEquals);
-    private readonly ListAnswerCache<ServiceTags> _services = new(memory, WriteServices, SameTags);
-    private readonly ListAnswerCache<ServiceInstance> _instances = new(memory, s_writeInstances, SameRows);
+    private readonly JsonListCache<Node> _nodes = new(memory, s_writeNodes, ReferenceEquals);
+    private readonly JsonListCache<ServiceTags> _services = new(memory, WriteServices, SameTags);
+    private readonly JsonListCache<ServiceInstance> _instances = new(memory, s_writeInstances, SameRows);
 
     public void Map(RouteTable routes)
     {

@@ -1,12 +1,12 @@
 using System.Net;
 using System.Text.Json;
-using Consul.Fast.Daemon.Checks.Web;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 

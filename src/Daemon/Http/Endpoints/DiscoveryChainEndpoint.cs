@@ -1,9 +1,10 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config.Entries;
 using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;

@@ -1,16 +1,18 @@
 using System.Globalization;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Gossip.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/event/</c>: user events, fired by a server, listed as this agent received them.</summary>
-internal sealed class EventEndpoint(RpcServices services, UserEvents events, TimeProvider time, AgentRights rights)
+internal sealed class EventEndpoint(RpcServices services, UserEvents events, TimeProvider time, AgentAuthorization rights)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(600);
 

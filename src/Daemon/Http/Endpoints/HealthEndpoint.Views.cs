@@ -1,9 +1,9 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 

@@ -1,11 +1,13 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Views;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
 
@@ -16,7 +18,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="cache">Where it is read when a request allows it.</param>
 /// <param name="views">Follow the services that are asked for; null when the servers are asked each time.</param>
 /// <param name="memory">Bounds the answers that are kept.</param>
-internal sealed partial class HealthEndpoint(RpcServices services, AgentCache cache, ServiceViews? views, AnswerMemory memory)
+internal sealed partial class HealthEndpoint(RpcServices services, AgentCache cache, ServiceViews? views, ResponseCacheBudget memory)
 {
     private const string ServiceMissing = "Missing service name";
     private const string BadPassing = "Invalid value for ?passing";
@@ -33,9 +35,9 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<HealthCheck>> s_writeChecks =
         ReadAnswers.ListWriter<HealthCheck>(RecordJson.Write);
 
-    private readonly ListAnswerCache<CheckServiceNode> _all = new(memory, s_writeInstances, ReadAnswers.SameRows);
-    private readonly ListAnswerCache<CheckServiceNode> _passing = new(memory, s_writePassing, ReadAnswers.SameRows);
-    private readonly ListAnswerCache<HealthCheck> _inState = new(memory, s_writeChecks, ReferenceEquals);
+    private readonly JsonListCache<CheckServiceNode> _all = new(memory, s_writeInstances, ReadAnswers.SameRows);
+    private readonly JsonListCache<CheckServiceNode> _passing = new(memory, s_writePassing, ReadAnswers.SameRows);
+    private readonly JsonListCache<HealthCheck> _inState = new(memory, s_writeChecks, ReferenceEquals);
 
     public void Map(RouteTable routes)
     {

@@ -2,11 +2,13 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Summaries;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -18,7 +20,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="services">Where it is read.</param>
 /// <param name="history">Null when no interface is served.</param>
 /// <param name="rights">Whose token may read what this agent has seen.</param>
-internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentRights rights)
+internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentAuthorization rights)
 {
     private const int DefaultKeys = 1000;
     private const int MostKeys = 10_000;

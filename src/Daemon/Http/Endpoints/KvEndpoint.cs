@@ -3,10 +3,12 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Daemon.Server;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Services;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
@@ -16,7 +18,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary><c>/v1/kv/</c>.</summary>
 /// <param name="services">Where keys are read and written.</param>
 /// <param name="memory">Bounds the answers that are kept.</param>
-internal sealed class KvEndpoint(RpcServices services, AnswerMemory memory)
+internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memory)
 {
     private const string RawContentType = "text/plain";
 
@@ -26,10 +28,10 @@ internal sealed class KvEndpoint(RpcServices services, AnswerMemory memory)
     /// <summary>What an entry takes in a list beside its value, roughly.</summary>
     private const int EntryBytes = 128;
 
-    private readonly ListAnswerCache<DirEntry> _lists = new(memory, KvEntryJson.WriteList, ReferenceEquals);
+    private readonly JsonListCache<DirEntry> _lists = new(memory, KvEntryJson.WriteList, ReferenceEquals);
 
     public KvEndpoint(RpcServices services)
-        : this(services, new AnswerMemory())
+        : this(services, new ResponseCacheBudget())
     {
     }
 

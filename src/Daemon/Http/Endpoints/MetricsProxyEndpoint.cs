@@ -1,14 +1,14 @@
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Outbound;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/internal/ui/metrics-proxy/</c>: lets the page read from the operator's metrics server.</summary>
-internal sealed class MetricsProxyEndpoint(AgentRights rights, ILogger logger)
+internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger logger)
 {
     /// <summary>Prometheus gives a query two minutes.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(130);

@@ -1,6 +1,7 @@
 using System.Globalization;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Telemetry.Profiles;
 using Microsoft.AspNetCore.Http;
 
@@ -11,7 +12,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// unless debugging is enabled. Serves what the process can measure itself, in the
 /// format of Go's profiles; the others are refused with the reason.
 /// </summary>
-internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentRights rights)
+internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorization rights)
 {
     private const int ProfileSecondsDefault = 30;
     private const int TraceSecondsDefault = 1;

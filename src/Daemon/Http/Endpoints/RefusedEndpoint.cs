@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Text;
 using Microsoft.AspNetCore.Http;
 

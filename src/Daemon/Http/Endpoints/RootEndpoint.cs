@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Http.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;

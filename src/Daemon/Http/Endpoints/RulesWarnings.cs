@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Daemon.Server;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Server.Services;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;

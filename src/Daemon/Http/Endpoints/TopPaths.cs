@@ -1,5 +1,6 @@
 using System.Text;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Telemetry.Traffic;
 using Consul.Fast.Daemon.Text;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Microsoft.AspNetCore.Http;
 

@@ -1,5 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Net;
 using Microsoft.AspNetCore.Http;

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Http.Ui;
 

@@ -1,5 +1,5 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;
@@ -17,7 +17,7 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
     /// <summary>Makes random ids.</summary>
     public Func<string> RandomId { get; init; } = static () => Guid.NewGuid().ToString();
 
-    public AclPlace Place => Server.Acl;
+    public PrimaryRouting Place => Server.Acl;
 
     public ClusterState State => Server.Store.Current;
 

@@ -1,5 +1,5 @@
 using System.Buffers;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;

@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;

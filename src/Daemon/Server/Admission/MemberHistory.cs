@@ -1,6 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Admission;

@@ -1,14 +1,14 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Gossip.Membership;
 
 namespace Consul.Fast.Daemon.Server.Admission;
 
 /// <summary>
 /// Decides on the leader whether a server may be added to Raft. Adding a server of another cluster would overwrite its log.
-/// <see cref="ClusterBorder"/> has already hidden servers that announce another cluster ID. A server that announces none is admitted
+/// <see cref="ForeignServerFilter"/> has already hidden servers that announce another cluster ID. A server that announces none is admitted
 /// only if its log is empty, or if it is a former member that has not joined another cluster. Thread safe.
 /// </summary>
 internal sealed class ServerAdmission(

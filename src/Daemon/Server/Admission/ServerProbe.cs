@@ -1,6 +1,7 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 
 namespace Consul.Fast.Daemon.Server.Admission;
 

@@ -1,8 +1,9 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net;
 using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Inspection;

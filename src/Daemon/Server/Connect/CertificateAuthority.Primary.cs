@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

@@ -1,7 +1,7 @@
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Storage.Records;
 

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Server.Connect;
 /// The certificate authority of the mesh, which the leader runs. In the primary datacenter it has the root; in others a certificate
 /// of the primary's, by which it signs what their services need. Failures never hold up the leader: it tries again.
 /// </summary>
-internal sealed partial class CertificateAuthority(ConnectContext context, ILogger logger) : ILeaderDuty
+internal sealed partial class CertificateAuthority(ConnectContext context, ILogger logger) : ILeaderRoutine
 {
     /// <summary>How often old roots are looked for, and how far the intermediate is through its life.</summary>
     private static readonly TimeSpan s_upkeep = TimeSpan.FromHours(1);

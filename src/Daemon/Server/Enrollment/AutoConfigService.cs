@@ -1,16 +1,16 @@
 using System.Net;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
 
@@ -53,7 +53,7 @@ internal sealed class AutoConfigService(
             request.Node, $"Auto Config Token for Node {GoText.Quote(request.Node)}");
         return token.Error is { } unwritten
             ? Fail($"Failed to generate an ACL token for node {GoText.Quote(request.Node)} - {unwritten}")
-            : response.Value with { Config = SettingsOf(request.Node, new GivenTokens { Agent = token.Value.SecretId }) };
+            : response.Value with { Config = SettingsOf(request.Node, new AutoConfigTokens { Agent = token.Value.SecretId }) };
     }
 
     private async ValueTask<RpcResult<AutoConfigResponse>> CertifyAsync(AutoConfigRequest request)
@@ -78,28 +78,28 @@ internal sealed class AutoConfigService(
         return new AutoConfigResponse
         {
             Certificate = certificate,
-            CaRoots = GivenRoots.Of(roots.Value, roots.Index),
+            CaRoots = AutoConfigRoots.Of(roots.Value, roots.Index),
             ExtraCaCertificates = tls.OwnAuthorities,
         };
     }
 
-    private GivenSettings SettingsOf(string node, GivenTokens? tokens) => new()
+    private AutoConfigValues SettingsOf(string node, AutoConfigTokens? tokens) => new()
     {
         Datacenter = config.Node.Datacenter,
         PrimaryDatacenter = config.Node.PrimaryDatacenter,
         NodeName = node,
         Acl = AclOf(config.Acl, tokens),
-        Gossip = new GivenGossip
+        Gossip = new AutoConfigGossip
         {
             RetryJoinLan = [.. lan.Members.Where(IsServer).Select(static one => new IPEndPoint(one.Address, one.Port).ToString())],
-            Encryption = lan.Keyring?.Primary is not { } key ? null : new GivenEncryption
+            Encryption = lan.Keyring?.Primary is not { } key ? null : new AutoConfigEncryption
             {
                 Key = key.ToBase64(),
                 VerifyIncoming = config.Gossip.EncryptVerifyIncoming,
                 VerifyOutgoing = config.Gossip.EncryptVerifyOutgoing,
             },
         },
-        Tls = new GivenTls
+        Tls = new AutoConfigTls
         {
             VerifyOutgoing = tls.Settings.VerifyOutgoing,
             VerifyServerHostname = tls.Settings.VerifyServerHostname,
@@ -109,7 +109,7 @@ internal sealed class AutoConfigService(
         },
     };
 
-    private static GivenAcl AclOf(AclConfig own, GivenTokens? tokens) => new()
+    private static AutoConfigAcl AclOf(AclConfig own, AutoConfigTokens? tokens) => new()
     {
         Enabled = own.Enabled,
         PolicyTtl = GoDuration.Format(own.PolicyTtl),

@@ -1,10 +1,10 @@
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Login;
 using Consul.Fast.Daemon.Server.Login.Jwt;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Enrollment;

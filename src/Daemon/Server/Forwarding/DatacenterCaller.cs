@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Storage.Commands;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,6 @@
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;

@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 

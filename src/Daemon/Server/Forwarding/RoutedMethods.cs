@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 /// <param name="acl">Where the objects of access control live.</param>
 /// <param name="limiter">Bounds the calls when they are this agent's own; null for those of others.</param>
 internal sealed class RoutedMethods(
-    MethodTable local, LeaderCaller leader, DatacenterCaller others, AclPlace acl, RpcLimiter? limiter) : IMethodBinder
+    MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter) : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
         new Routed<TRequest, TReply>(method, local.Bind(method), leader, others, acl, limiter).CallAsync;
@@ -16,7 +16,7 @@ internal sealed class RoutedMethods(
     /// <summary>A method that runs here at once costs little more than without a route.</summary>
     private sealed class Routed<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> answer, LeaderCaller leader,
-        DatacenterCaller others, AclPlace acl, RpcLimiter? limiter)
+        DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter)
     {
         public ValueTask<RpcResult<TReply>> CallAsync(TRequest request)
         {

@@ -1,4 +1,5 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 

@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;

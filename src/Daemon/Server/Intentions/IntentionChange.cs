@@ -1,7 +1,7 @@
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
@@ -46,7 +46,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
 
     private static IntentionChange Create(ClusterState state, Authorizer rights, Intention asked, GoTime now)
     {
-        if (!IntentionRights.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
+        if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
         if (asked.Id.Length > 0) return Refuse("ID must be empty when creating a new intention");
         string id;
         do id = Guid.NewGuid().ToString();
@@ -59,7 +59,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
         (Intention? stored, string? fault) = Find(state, asked.Id);
         if (fault is not null) return Refuse($"Intention lookup failed: {fault}");
         if (stored is null) return Refuse($"Cannot modify non-existent intention: '{asked.Id}'");
-        if (!IntentionRights.MayWrite(rights, stored)) return Refuse(AccessErrors.PermissionDenied);
+        if (!IntentionAuthorization.MayWrite(rights, stored)) return Refuse(AccessErrors.PermissionDenied);
         return stored.DestinationName == asked.DestinationName
             ? Written(asked, asked.Id, now)
             : Refuse("Cannot modify DestinationNS or DestinationName for an intention once it exists.");
@@ -79,7 +79,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
     private static IntentionChange Upsert(ClusterState state, Authorizer rights, Intention asked)
     {
         if (asked.Id.Length > 0) return Refuse("ID must not be specified");
-        if (!IntentionRights.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
+        if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
         if (asked.Meta is { Count: > 0 } meta)
         {
             // It belongs to the whole entry. Who read it with an intention may send it back with it.
@@ -95,7 +95,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
 
     private static IntentionChange Delete(ClusterState state, Authorizer rights, Intention asked)
     {
-        if (!IntentionRights.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
+        if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
         var missing = new List<string>();
         if (asked.SourceName.Length == 0) missing.Add("SourceName is missing");
         if (asked.DestinationName.Length == 0) missing.Add("DestinationName is missing");
@@ -109,7 +109,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
         (Intention? stored, string? fault) = Find(state, id);
         if (fault is not null) return Refuse($"Intention lookup failed: {fault}");
         if (stored is null) return Refuse($"Cannot delete non-existent intention: '{id}'");
-        return IntentionRights.MayWrite(rights, stored)
+        return IntentionAuthorization.MayWrite(rights, stored)
             ? new IntentionChange(new IntentionMutation(id, ServiceName.None, ServiceName.None, Value: null), id)
             : Refuse(AccessErrors.PermissionDenied);
     }

@@ -1,6 +1,6 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Replication;
@@ -21,7 +21,7 @@ namespace Consul.Fast.Daemon.Server.Intentions;
 /// <param name="token">By which the primary datacenter is asked.</param>
 internal sealed class IntentionMigration(
     IServerContext server, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll, Func<string> token, ILogger logger)
-    : ILeaderDuty
+    : ILeaderRoutine
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
 

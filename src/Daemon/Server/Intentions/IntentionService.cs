@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Services;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;
@@ -49,7 +51,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
         if (Fault(request.Exact) is { } fault) return RpcResult<IndexedIntentions>.Fail(fault);
         RpcResult<Intention?> found = await queries.RunAsync(request, request, Find);
         if (found.Error is { } error) return RpcResult<IndexedIntentions>.Fail(error);
-        return IntentionRights.MayRead(caller.Authorizer, found.Value!)
+        return IntentionAuthorization.MayRead(caller.Authorizer, found.Value!)
             ? RpcResult<IndexedIntentions>.Ok(new IndexedIntentions("", [found.Value!]), found.Meta)
             : RpcResult<IndexedIntentions>.Fail(AccessErrors.PermissionDenied);
     }

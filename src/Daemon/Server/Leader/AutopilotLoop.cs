@@ -21,7 +21,7 @@ internal sealed class AutopilotLoop(
     AutopilotIntervals intervals,
     TimeProvider time,
     IMetrics metrics,
-    ILogger logger) : IAutopilot, ILeaderDuty
+    ILogger logger) : IAutopilot, ILeaderRoutine
 {
     /// <summary>A server that is alone and well does not change by itself: this is often enough.</summary>
     private static readonly TimeSpan s_quietUpdate = TimeSpan.FromMilliseconds(500);

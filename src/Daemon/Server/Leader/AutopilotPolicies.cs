@@ -1,7 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;

@@ -21,7 +21,7 @@ internal sealed class LeaderLoop(
     TimeProvider time,
     ILogger logger,
     IMetrics? metrics = null,
-    IReadOnlyList<ILeaderDuty>? duties = null) : IAsyncDisposable
+    IReadOnlyList<ILeaderRoutine>? duties = null) : IAsyncDisposable
 {
     /// <summary>Queued events of members; more are dropped, the reconciliation of all members makes up for them.</summary>
     private const int MemberEventsMax = 256;
@@ -36,7 +36,7 @@ internal sealed class LeaderLoop(
     private readonly Channel<LeaderEvent> _events =
         Channel.CreateUnbounded<LeaderEvent>(new UnboundedChannelOptions { SingleReader = true });
     private readonly IMetrics _metrics = metrics ?? NoMetrics.Instance;
-    private readonly IReadOnlyList<ILeaderDuty> _duties = duties ?? [];
+    private readonly IReadOnlyList<ILeaderRoutine> _duties = duties ?? [];
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
     private readonly long _started = time.GetTimestamp();
@@ -259,7 +259,7 @@ internal sealed class LeaderLoop(
         long start = Stopwatch.GetTimestamp();
         tombstones.Start(consensus.Status.LastLogIndex);
         sessions.Start();
-        foreach (ILeaderDuty duty in _duties)
+        foreach (ILeaderRoutine duty in _duties)
         {
             if (await duty.StartAsync(leadership) is { } error) return error;
         }

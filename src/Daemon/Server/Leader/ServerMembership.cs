@@ -3,7 +3,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;

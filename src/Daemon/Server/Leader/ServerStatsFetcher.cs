@@ -1,7 +1,7 @@
 using Consul.Fast.Consensus.Autopilot;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.Server.Login;
 

@@ -1,5 +1,4 @@
-using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Checks.Web;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Server.Login.Jwt;
 using Consul.Fast.Daemon.Server.Login.Kubernetes;
 using Consul.Fast.Storage.Records;

@@ -2,13 +2,14 @@ using System.Buffers;
 using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Acl;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Consensus.Transport;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Subscriptions;
 using Consul.Fast.Net.Metrics;
@@ -56,7 +56,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _metrics = metrics;
         _logger = loggers.CreateLogger("agent.server.rpc");
         _server = new RpcServer(methods, new RpcServerSettings(), timers, _logger, metrics);
-        string refusal = config.Connect.Enabled ? InsecureMethods.NotAllowed : AclPlace.MeshDisabled;
+        string refusal = config.Connect.Enabled ? InsecureMethods.NotAllowed : PrimaryRouting.MeshDisabled;
         RpcRegistry insecure = InsecureMethods.Create(
             services, tls, config.AutoEncrypt.AllowTls ? null : refusal, settings is null ? null : settings.ConfigureAsync);
         _insecure = new RpcServer(insecure, new RpcServerSettings(), timers, _logger, metrics);

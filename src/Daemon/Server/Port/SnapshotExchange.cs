@@ -1,6 +1,7 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.MsgPack;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Server.Port;

@@ -1,7 +1,8 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Microsoft.Extensions.Logging;

@@ -1,9 +1,10 @@
 using System.Net;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Text;
 using Consul.Fast.Gossip.Membership;

@@ -1,5 +1,6 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Storage.Records;
@@ -13,7 +14,7 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// </summary>
 /// <param name="copiesTokens">Tokens are copied too, so that they are good here without the primary.</param>
 /// <param name="token">The secret for it; empty while nothing is to be copied.</param>
-internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<string> token, ILogger logger) : ILeaderDuty
+internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<string> token, ILogger logger) : ILeaderRoutine
 {
     private readonly Lock _gate = new();
     private AclReplicationStatus _status = new();
@@ -38,7 +39,7 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
     /// <inheritdoc/>
     public ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        AclPlace place = acl.Place;
+        PrimaryRouting place = acl.Place;
         if (!place.IsEnabled || place.IsPrimary) return default;
         Failures.Clear();
         string type = copiesTokens ? "tokens" : "policies";

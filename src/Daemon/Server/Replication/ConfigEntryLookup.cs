@@ -1,6 +1,6 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Server.Replication;

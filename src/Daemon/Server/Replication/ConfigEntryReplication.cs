@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// <param name="token">Returns the replication token.</param>
 internal sealed class ConfigEntryReplication(
     IServerContext server, CommandProposer commands, DatacenterCaller others, Func<string> token, ReplicationFailures failures,
-    ILogger logger) : ILeaderDuty
+    ILogger logger) : ILeaderRoutine
 {
     private CancellationTokenSource? _leading;
     private Task _work = Task.CompletedTask;

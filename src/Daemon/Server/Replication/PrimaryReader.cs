@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Microsoft.Extensions.Logging;
 

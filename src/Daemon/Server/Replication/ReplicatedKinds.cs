@@ -1,6 +1,7 @@
-using Consul.Fast.Daemon.Access;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -97,7 +98,7 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
     public override string Permission => "acl:write";
 
     public override ListedObject Describe(TokenStub listed) =>
-        new(listed.AccessorId, listed.Hash, listed.SecretId == AclRights.Hidden ? "" : listed.SecretId);
+        new(listed.AccessorId, listed.Hash, listed.SecretId == AclAuthorization.Hidden ? "" : listed.SecretId);
 
     public override IEnumerable<ListedObject> Here(AclContext acl) => acl.State.AclTokens(null).Value.Where(static token => !token.Local)
         .Select(static token => new ListedObject(token.AccessorId, token.Hash, token.SecretId));

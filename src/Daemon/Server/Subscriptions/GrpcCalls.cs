@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Http2;
 using Consul.Fast.Net.Metrics;
@@ -34,7 +34,7 @@ internal sealed class GrpcCalls(
 
     public OpenCount Connections { get; } = new(metrics, "grpc.server.connections", "grpc.server.connection.count");
 
-    public ReadOnlyMemory<byte> AnswerHead { get; } = HeaderEncoder.Answer(new HeaderField("content-type", "application/grpc"));
+    public ReadOnlyMemory<byte> ResponseHead { get; } = HeaderEncoder.Answer(new HeaderField("content-type", "application/grpc"));
 
     public bool IsEnough(ReadOnlySpan<byte> body) => GrpcFrame.Look(body, RequestBytesMax, out _) != GrpcFrameStatus.Incomplete;
 
@@ -151,7 +151,7 @@ internal sealed class GrpcCalls(
             {
                 // The guard runs concurrently and does not see an expiry, so every delivery is checked as well.
                 if (!await guard.IsUnchangedAsync(secret, caller)) return;
-                byte[] messages = EventRights.Shown(caller.Authorizer, told);
+                byte[] messages = EventAuthorization.Shown(caller.Authorizer, told);
                 if (messages.Length > 0 && !await output.WriteAsync(messages)) return;
             }
         }

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Datacenters;
 using Consul.Fast.Net.Http2;

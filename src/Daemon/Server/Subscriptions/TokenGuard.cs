@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Access;
+using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;

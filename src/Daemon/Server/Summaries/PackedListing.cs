@@ -1,5 +1,5 @@
 using System.IO.Compression;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Summaries;

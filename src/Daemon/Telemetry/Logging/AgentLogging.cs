@@ -1,7 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;

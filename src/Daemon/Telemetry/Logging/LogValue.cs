@@ -1,7 +1,7 @@
 using System.Collections;
 using System.Globalization;
 using Consul.Fast.Daemon.Text;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 

@@ -1,4 +1,4 @@
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 

@@ -11,7 +11,7 @@ internal static class DebugGroupCode
     public static string Of(HostModel host)
     {
         var code = new CodeText();
-        code.Line("using Consul.Fast.Net.Text;").Line();
+        code.Line("using Consul.Fast.Net.GoCompat;").Line();
         code.Line($"namespace {host.Namespace};").Line();
         code.Open($"partial class {host.Name}");
         for (int i = 0; i < host.Structs.Count; i++)

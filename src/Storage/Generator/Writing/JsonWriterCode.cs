@@ -8,7 +8,7 @@ internal static class JsonWriterCode
     public static string Of(HostModel host)
     {
         var code = new CodeText();
-        code.Line("using System.Text.Json;").Line("using Consul.Fast.Daemon.Json;").Line("using Consul.Fast.Net.Text;").Line();
+        code.Line("using System.Text.Json;").Line("using Consul.Fast.Daemon.Json;").Line("using Consul.Fast.Net.GoCompat;").Line();
         code.Line($"namespace {host.Namespace};").Line();
         code.Open($"partial class {host.Name}");
         for (int i = 0; i < host.Structs.Count; i++)

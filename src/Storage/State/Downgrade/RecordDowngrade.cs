@@ -1,6 +1,6 @@
 using System.Buffers;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.MsgPack;
-using Consul.Fast.Net.Text;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.Records;

@@ -1,12 +1,13 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Core;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Dns.Wire;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using System.Text;
-using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Direct;
+using Consul.Fast.Daemon.Http.Routing;
 using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Tests.Http.Direct;

@@ -1,6 +1,6 @@
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Admission;
 using Consul.Fast.Daemon.Tests.Leader;

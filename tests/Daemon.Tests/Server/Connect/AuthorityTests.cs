@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Net.Tls;

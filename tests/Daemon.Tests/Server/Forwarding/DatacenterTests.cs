@@ -1,8 +1,8 @@
 using System.Net;
 using System.Text;
 using Consul.Fast.Consensus;
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;

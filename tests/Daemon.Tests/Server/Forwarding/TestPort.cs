@@ -1,7 +1,7 @@
 using System.Net;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Port;
-using Consul.Fast.Daemon.Tests.Calls;
+using Consul.Fast.Daemon.Tests.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;

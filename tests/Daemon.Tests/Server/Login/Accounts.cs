@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;
 

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Tests.Http;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;

@@ -1,5 +1,5 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Tests.Server.Forwarding;
@@ -25,7 +25,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _server = await TestServer.StartAsync(datacenter: "dc2", place: new AclPlace(isEnabled: false, "dc2", "dc1", static () => false));
+        _server = await TestServer.StartAsync(datacenter: "dc2", place: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
         _primary = TestPort.Open(new MethodTable()
             .Serve(ConfigEntryMethods.ListAll, _ => new(_listError is null
                 ? RpcResult<IReadOnlyList<IConfigEntry>>.Ok([.. _there], new QueryMeta(7, 0, KnownLeader: true))

@@ -1,5 +1,5 @@
 using System.Text;
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Replication;
 using Consul.Fast.Daemon.Tests.Acl;
@@ -37,12 +37,12 @@ internal sealed class ReplicationFixture : IAsyncDisposable
 
     public static async Task<ReplicationFixture> StartAsync()
     {
-        var place = new AclPlace(isEnabled: true, "dc2", "dc1", static () => true) { HasMesh = true };
-        var primaryPlace = new AclPlace(isEnabled: true, "dc1", "dc1", static () => false) { HasMesh = true };
+        var place = new PrimaryRouting(isEnabled: true, "dc2", "dc1", static () => true) { HasMesh = true };
+        var primaryPlace = new PrimaryRouting(isEnabled: true, "dc1", "dc1", static () => false) { HasMesh = true };
         var fixture = new ReplicationFixture(
             await TestServer.StartAsync(acl: new TestAcl { Place = primaryPlace }),
             await TestServer.StartAsync(name: "n2", datacenter: "dc2", acl: new TestAcl { Place = place }));
-        var duty = new AclDuty(fixture.Primary.AclContext!, AclFixture.Master, NullLogger.Instance);
+        var duty = new AclLeaderRoutine(fixture.Primary.AclContext!, AclFixture.Master, NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
         await fixture.Primary.MigrateIntentionsAsync();

@@ -1,4 +1,4 @@
-using Consul.Fast.Daemon.Calls;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Intentions;

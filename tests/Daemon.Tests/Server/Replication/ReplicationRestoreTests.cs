@@ -1,5 +1,6 @@
-using Consul.Fast.Daemon.Calls;
-using Consul.Fast.Daemon.Calls.Methods;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Replication;
@@ -100,7 +101,7 @@ public sealed class ReplicationRestoreTests : IAsyncLifetime
             RpcResult<IReadOnlyList<FederationState>>.Ok([], new QueryMeta(request.AllowStale ? staleIndex : 10, 0, KnownLeader: true))));
         await using TestPort port = TestPort.Open(methods);
         await using TestServer secondary = await TestServer.StartAsync(
-            datacenter: "dc2", place: new AclPlace(isEnabled: false, "dc2", "dc1", static () => false));
+            datacenter: "dc2", place: new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false));
         secondary.Datacenters.Add("dc1", "n1", port.Address);
         var reader = new PrimaryReader(secondary, secondary.OtherDatacenters, static () => "", NullLogger.Instance);
         Assert.Equal(9UL, (await reader.WatchAsync(FederationMethods.List, new DcSpecificRequest { AllowStale = true })).Meta.Index);

@@ -2,9 +2,9 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Text.Json;
-using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Mesh;
+using Consul.Fast.Daemon.Outbound;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;

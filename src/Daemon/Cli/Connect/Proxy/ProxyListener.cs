@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;

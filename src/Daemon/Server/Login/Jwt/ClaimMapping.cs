@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
-using Consul.Fast.Daemon.Json;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;

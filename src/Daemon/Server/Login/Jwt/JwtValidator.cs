@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography.X509Certificates;
-using Consul.Fast.Daemon.Checks.Web;
-using Consul.Fast.Net.Text;
+using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 

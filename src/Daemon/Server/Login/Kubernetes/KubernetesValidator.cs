@@ -1,8 +1,8 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
-using Consul.Fast.Daemon.Checks.Web;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Server.Login.Jwt;
 using Consul.Fast.Storage.Records;
 

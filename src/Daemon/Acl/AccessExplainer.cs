@@ -1,0 +1,129 @@
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Acl;
+
+/// <summary>Rules with the place where they come from.</summary>
+/// <param name="Origin">What people call it.</param>
+internal sealed record RuleSource(string Origin, AccessRules Rules);
+
+/// <summary>A rule that had a say, as it would be written.</summary>
+internal sealed record DecidingRule(string Text, string Origin);
+
+/// <summary>Why something is allowed or not.</summary>
+/// <param name="Rules">Those that decided; none when no rule matches and the default policy did.</param>
+/// <param name="Remedy">
+/// A rule that would allow it, added to any policy of the token; null when it is allowed or a denial stands against it.
+/// </param>
+internal sealed record AccessExplanation(bool IsAllowed, IReadOnlyList<DecidingRule> Rules, string? Remedy);
+
+/// <summary>
+/// Says which rules decide a question. Whether it is allowed is left to the <see cref="Authorizer"/>, so that both never differ.
+/// </summary>
+/// <param name="fallback">What counts where no rule matches.</param>
+internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authorizer fallback)
+{
+    /// <param name="wanted">To read, to write, or for keys to list.</param>
+    public AccessExplanation Explain(AccessResource resource, AccessLevel wanted, string name)
+    {
+        bool isAllowed = IsAllowed(sources.Select(static source => source.Rules), resource, wanted, name);
+        DecidingRule[] deciding = IsPlain(resource) ? [.. Settings(resource)] : [.. Matching(resource, wanted, name, isAllowed)];
+        return new AccessExplanation(isAllowed, deciding, isAllowed ? null : Remedy(resource, wanted, name));
+    }
+
+    /// <summary>The resources without names.</summary>
+    private static bool IsPlain(AccessResource resource) =>
+        resource is AccessResource.Acl or AccessResource.Keyring or AccessResource.Operator;
+
+    private bool IsAllowed(IEnumerable<AccessRules> rules, AccessResource resource, AccessLevel wanted, string name)
+    {
+        var rights = Authorizer.Create(rules, fallback);
+        return wanted switch
+        {
+            AccessLevel.Read => rights.MayRead(resource, name),
+            AccessLevel.List => rights.MayListKeys(System.Text.Encoding.UTF8.GetBytes(name)),
+            _ => rights.MayWrite(resource, name),
+        };
+    }
+
+    private IEnumerable<DecidingRule> Settings(AccessResource resource)
+    {
+        (RuleSource Source, AccessLevel Level)[] given = [.. sources.Select(source => (source, LevelOf(source.Rules, resource)))
+            .Where(static setting => setting.Item2 != AccessLevel.None)];
+        AccessLevel strongest = given.Select(static setting => setting.Level).DefaultIfEmpty(AccessLevel.None).Max();
+        return given.Where(setting => setting.Level == strongest)
+            .Select(setting => new DecidingRule(Write(resource, setting.Level), setting.Source.Origin));
+    }
+
+    private static AccessLevel LevelOf(AccessRules rules, AccessResource resource) => resource switch
+    {
+        AccessResource.Acl => rules.Acl,
+        AccessResource.Keyring => rules.Keyring,
+        _ => rules.Operator,
+    };
+
+    /// <summary>The rule for this very name, otherwise the longest that it begins with; from every policy that has it and counts.</summary>
+    private IEnumerable<DecidingRule> Matching(AccessResource resource, AccessLevel wanted, string name, bool isAllowed)
+    {
+        AccessResource written = resource == AccessResource.Intention ? AccessResource.Service : resource;
+        (AccessRule Rule, string Origin)[] all =
+        [
+            .. from source in sources from rule in source.Rules.Named where rule.Resource == written select (rule, source.Origin),
+        ];
+        // A question about all services is decided by any rule that grants, or refuses.
+        IEnumerable<(AccessRule Rule, string Origin)> matching = resource == AccessResource.Intention && name == "*"
+            ? all.Where(found => IntentionsOf(found.Rule).Grants(wanted) == isAllowed)
+            : Nearest(all, name);
+        (AccessRule Rule, string Origin)[] nearest = [.. matching];
+        AccessLevel strongest = nearest.Select(found => Effective(resource, found.Rule)).DefaultIfEmpty(AccessLevel.None).Max();
+        return nearest.Where(found => name == "*" || Effective(resource, found.Rule) == strongest)
+            .Select(static found => new DecidingRule(Write(found.Rule), found.Origin));
+    }
+
+    private static (AccessRule Rule, string Origin)[] Nearest((AccessRule Rule, string Origin)[] rules, string name)
+    {
+        (AccessRule Rule, string Origin)[] exact = [.. rules.Where(found => !found.Rule.IsPrefix && found.Rule.Name == name)];
+        if (exact.Length > 0) return exact;
+        (AccessRule Rule, string Origin)[] covering =
+            [.. rules.Where(found => found.Rule.IsPrefix && name.StartsWith(found.Rule.Name, StringComparison.Ordinal))];
+        int longest = covering.Select(static found => found.Rule.Name.Length).DefaultIfEmpty(0).Max();
+        return [.. covering.Where(found => found.Rule.Name.Length == longest)];
+    }
+
+    private static AccessLevel Effective(AccessResource resource, AccessRule rule) =>
+        resource == AccessResource.Intention ? IntentionsOf(rule) : rule.Level;
+
+    private static AccessLevel IntentionsOf(AccessRule rule) =>
+        rule.Intentions != AccessLevel.None ? rule.Intentions : rule.ImpliesIntentions ? AccessLevel.Read : AccessLevel.Deny;
+
+    /// <summary>The plainest rule that would allow it, if one more rule can.</summary>
+    private string? Remedy(AccessResource resource, AccessLevel wanted, string name)
+    {
+        AccessRules added = resource switch
+        {
+            AccessResource.Acl => new AccessRules { Acl = wanted },
+            AccessResource.Keyring => new AccessRules { Keyring = wanted },
+            AccessResource.Operator => new AccessRules { Operator = wanted },
+            AccessResource.Intention when name == "*" =>
+                Named(new AccessRule(AccessResource.Service, IsPrefix: true, "", AccessLevel.Read, wanted)),
+            AccessResource.Intention => Named(new AccessRule(AccessResource.Service, IsPrefix: false, name, AccessLevel.Read, wanted)),
+            _ => Named(new AccessRule(resource, IsPrefix: false, name, wanted)),
+        };
+        if (!IsAllowed([.. sources.Select(static source => source.Rules), added], resource, wanted, name)) return null;
+        return IsPlain(resource) ? Write(resource, wanted) : Write(added.Named[0]);
+    }
+
+    private static AccessRules Named(AccessRule rule) => new() { Named = [rule] };
+
+    private static string Write(AccessResource resource, AccessLevel level) => $"{Word(resource)} = \"{Word(level)}\"";
+
+    private static string Write(AccessRule rule)
+    {
+        string intentions = rule.Intentions == AccessLevel.None ? "" : $" intentions = \"{Word(rule.Intentions)}\"";
+        string block = Word(rule.Resource) + (rule.IsPrefix ? "_prefix" : "");
+        return $"{block} {GoText.Quote(rule.Name)} {{ policy = \"{Word(rule.Level)}\"{intentions} }}";
+    }
+
+    /// <summary>As rules write it.</summary>
+    private static string Word<T>(T value)
+        where T : struct, Enum => value.ToString().ToLowerInvariant();
+}

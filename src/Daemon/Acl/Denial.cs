@@ -1,0 +1,52 @@
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Acl;
+
+/// <summary>The last right that one request asked for in vain, for a refusal that names it. Not thread safe.</summary>
+internal sealed class Denial
+{
+    /// <summary>Carries the explanation over HTTP, where the body stays the short one that clients of Consul 1.10 know.</summary>
+    public const string Header = "X-Consul-Denied";
+
+    private const string Named = ": token with AccessorID ";
+    private const string Anonymous = ": anonymous token lacks ";
+    private const int NameLengthMax = 200;
+
+    private (AccessResource Resource, string Name, AccessLevel Level)? _last;
+
+    /// <summary>The refusal of a caller for whom <paramref name="allows"/> has said no; it is asked once more.</summary>
+    public static string Of<T>(ResolvedToken caller, T argument, Func<Authorizer, T, bool> allows)
+    {
+        var denial = new Denial();
+        allows(caller.Authorizer.Telling(denial), argument);
+        return denial.TextFor(caller);
+    }
+
+    /// <summary>An error without its explanation, and that; null when it has none.</summary>
+    public static (string Error, string? Explanation) Split(string error)
+    {
+        int at = error.IndexOf(AccessErrors.PermissionDenied + Named, StringComparison.Ordinal);
+        if (at < 0) at = error.IndexOf(AccessErrors.PermissionDenied + Anonymous, StringComparison.Ordinal);
+        if (at < 0) return (error, null);
+        int end = at + AccessErrors.PermissionDenied.Length;
+        return (error[..end], error[(end + ": ".Length)..]);
+    }
+
+    public void Note(AccessResource resource, string name, AccessLevel level) =>
+        _last = resource == AccessResource.Snapshot ? (AccessResource.Acl, "", AccessLevel.Write) : (resource, name, level);
+
+    public string TextFor(ResolvedToken caller)
+    {
+        if (_last is not var (resource, name, level)) return AccessErrors.PermissionDenied;
+        string right = $"permission '{resource}:{level}'".ToLowerInvariant();
+        if (resource is not (AccessResource.Acl or AccessResource.Keyring or AccessResource.Mesh or AccessResource.Operator))
+            right += $" on {Quote(name)}";
+        return AccessErrors.PermissionDenied + (caller.IsAnonymous
+            ? $"{Anonymous}{right}. The anonymous token is used implicitly when a request does not specify a token."
+            : $"{Named}'{caller.AccessorId}' lacks {right}");
+    }
+
+    /// <summary>Without blanks: errors are told apart by phrases anywhere in them, and a name must not be taken for one.</summary>
+    private static string Quote(string name) =>
+        GoText.Quote(name.Length > NameLengthMax ? name[..NameLengthMax] + "..." : name).Replace(" ", @"\x20", StringComparison.Ordinal);
+}

@@ -1,0 +1,104 @@
+using System.Runtime.InteropServices;
+using System.Text;
+
+namespace Consul.Fast.Daemon.Acl;
+
+/// <summary>
+/// Unites the rules of several policies. It keeps levels of its own and never touches the policies, which other tokens use too.
+/// </summary>
+internal sealed class RuleMerger
+{
+    /// <summary>The resources with names that are texts, intentions among them, which follow from the rules for services.</summary>
+    public static readonly IReadOnlyList<AccessResource> NamedByText =
+    [
+        AccessResource.Agent, AccessResource.Event, AccessResource.Node, AccessResource.Query, AccessResource.Service,
+        AccessResource.Intention, AccessResource.Session,
+    ];
+
+    private readonly Dictionary<(AccessResource Resource, string Name), Levels> _named = [];
+
+    /// <summary>Services and intentions have the same names.</summary>
+    private readonly Dictionary<string, char[]> _names = new(StringComparer.Ordinal);
+
+    public AccessLevel Acl { get; private set; }
+
+    public AccessLevel Keyring { get; private set; }
+
+    public AccessLevel Operator { get; private set; }
+
+    public bool DeniesMesh { get; private set; }
+
+    public bool IsEmpty =>
+        _named.Count == 0 && !DeniesMesh && Acl == AccessLevel.None && Keyring == AccessLevel.None && Operator == AccessLevel.None;
+
+    public void Add(AccessRules rules)
+    {
+        Acl = AccessLevels.Stronger(Acl, rules.Acl);
+        Keyring = AccessLevels.Stronger(Keyring, rules.Keyring);
+        Operator = AccessLevels.Stronger(Operator, rules.Operator);
+        DeniesMesh |= rules.DeniesMesh;
+        foreach (AccessRule rule in rules.Named)
+        {
+            ref Levels levels = ref CollectionsMarshal.GetValueRefOrAddDefault(_named, (rule.Resource, rule.Name), out _);
+            if (rule.IsPrefix) levels.Prefix.Add(rule);
+            else levels.Exact.Add(rule);
+        }
+    }
+
+    /// <summary>Null when nothing is said about the resource.</summary>
+    public RuleTable<char>? Table(AccessResource resource)
+    {
+        bool intentions = resource == AccessResource.Intention;
+        (string Name, Levels Levels)[] rules = Of(intentions ? AccessResource.Service : resource);
+        return rules.Length == 0 ? null : new RuleTable<char>(rules.Select(rule =>
+            (CharsOf(rule.Name), rule.Levels.Exact.Of(intentions), rule.Levels.Prefix.Of(intentions))));
+    }
+
+    /// <inheritdoc cref="Table"/>
+    public RuleTable<byte>? KeyTable()
+    {
+        (string Name, Levels Levels)[] rules = Of(AccessResource.Key);
+        return rules.Length == 0 ? null : new RuleTable<byte>(rules.Select(static rule =>
+            (Encoding.UTF8.GetBytes(rule.Name), rule.Levels.Exact.Policy, rule.Levels.Prefix.Policy)));
+    }
+
+    private char[] CharsOf(string name)
+    {
+        if (!_names.TryGetValue(name, out char[]? chars)) _names.Add(name, chars = name.ToCharArray());
+        return chars;
+    }
+
+    private (string Name, Levels Levels)[] Of(AccessResource resource) =>
+        [.. _named.Where(rule => rule.Key.Resource == resource).Select(static rule => (rule.Key.Name, rule.Value))];
+
+    /// <summary>What is said about one name, and about all that begin with it.</summary>
+    private struct Levels
+    {
+        public MergedRule Exact;
+        public MergedRule Prefix;
+    }
+
+    private struct MergedRule
+    {
+        private AccessLevel _intentions;
+        private bool _impliesIntentions;
+
+        public AccessLevel Policy { get; private set; }
+
+        public void Add(in AccessRule rule)
+        {
+            if (rule.Level > Policy) _impliesIntentions = rule.ImpliesIntentions;
+            else if (rule.Level == Policy) _impliesIntentions |= rule.ImpliesIntentions;
+            Policy = AccessLevels.Stronger(Policy, rule.Level);
+            _intentions = AccessLevels.Stronger(_intentions, rule.Intentions);
+        }
+
+        /// <summary>Intentions about which nothing is said follow from the merged level.</summary>
+        public readonly AccessLevel Of(bool intentions)
+        {
+            if (!intentions || Policy == AccessLevel.None) return Policy;
+            if (_intentions != AccessLevel.None) return _intentions;
+            return _impliesIntentions ? AccessLevel.Read : AccessLevel.Deny;
+        }
+    }
+}

@@ -1,0 +1,117 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json;
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Acl.Rules;
+
+/// <summary>
+/// Rewrites rules of the old system, whose names are prefixes, in today's words: <c>key</c> becomes <c>key_prefix</c>. Everything else
+/// stays, comments included; what comes out is laid out anew.
+/// </summary>
+internal static class RuleTranslator
+{
+    private static readonly HashSet<string> s_renamed = ["agent", "key", "node", "query", "service", "session", "event"];
+
+    /// <param name="error">What is wrong with the text; empty on success.</param>
+    public static bool TryTranslate(string text, out string translated, out string error)
+    {
+        translated = error = "";
+        try
+        {
+            // Read as rules first, so that both forms are refused for the same faults in the same words.
+            IReadOnlyList<RuleItem> items = RulesText.Read(text);
+            bool isJson = text.AsSpan().TrimStart().StartsWith('{');
+            translated = isJson
+                ? new RulePrinter([]).Print(OfJson(text))
+                : new RulePrinter(RuleComments.Of(text, out Dictionary<string, int> ends)).Print(OfHcl(items, text.Split('\n'), ends));
+            return true;
+        }
+        catch (RulesException fault)
+        {
+            error = fault.Message.Replace("Failed to parse ACL rules: ", "Failed to parse rules: ", StringComparison.Ordinal);
+            return false;
+        }
+    }
+
+    /// <param name="ends">The line in which each block ends, by the place where it begins.</param>
+    private static PrintedItem[] OfHcl(IReadOnlyList<RuleItem> items, string[] lines, Dictionary<string, int> ends) =>
+        [.. items.Select(item => OfHcl(item, lines, ends))];
+
+    private static PrintedItem OfHcl(RuleItem item, string[] lines, Dictionary<string, int> ends)
+    {
+        (int line, int column) = PlaceOf(item.Place);
+        bool isQuoted = lines[line - 1][column - 1] == '"';
+        string[] keys = [KeyOf(item.Keys[0], isQuoted), .. item.Keys.Skip(1).Select(GoText.Quote)];
+        return item.Value is RuleBlock block
+            ? new PrintedItem(line, keys, "", OfHcl(block.Items, lines, ends)) { End = ends.GetValueOrDefault(block.Place, line) }
+            : new PrintedItem(line, keys, Literal(item.Value, lines), null);
+    }
+
+    /// <summary>A value as it stands in the text.</summary>
+    private static string Literal(RuleValue value, string[] lines)
+    {
+        switch (value)
+        {
+            case RuleText text:
+                (int line, int column) = PlaceOf(text.Place);
+                return lines[line - 1][column - 1] is '"' or '<' ? GoText.Quote(text.Text) : text.Text;
+            case RuleFlag flag:
+                (line, column) = PlaceOf(flag.Place);
+                return lines[line - 1].AsSpan(column - 1).StartsWith("true") ? "true" : "false";
+            case RuleList list: return $"[{string.Join(", ", list.Values.Select(item => Literal(item, lines)))}]";
+            default: return "{}";
+        }
+    }
+
+    private static (int Line, int Column) PlaceOf(string place)
+    {
+        int colon = place.IndexOf(':');
+        return (Number(place.AsSpan(0, colon)), Number(place.AsSpan(colon + 1)));
+
+        static int Number(ReadOnlySpan<char> digits) => int.Parse(digits, CultureInfo.InvariantCulture);
+    }
+
+    private static PrintedItem[] OfJson(string text)
+    {
+        var options = new JsonReaderOptions { AllowTrailingCommas = true, MaxDepth = RulesText.MaxDepth + 2 };
+        var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(text), options);
+        using JsonDocument document = JsonDocument.ParseValue(ref reader);
+        return [.. document.RootElement.EnumerateObject().SelectMany(OfMember)];
+    }
+
+    private static IEnumerable<PrintedItem> OfMember(JsonProperty member) => OfJson([KeyOf(member.Name, isQuoted: true)], member.Value);
+
+    /// <summary>An object in which every member is an object stands for several blocks, each with a member's name behind its own.</summary>
+    private static IEnumerable<PrintedItem> OfJson(string[] keys, JsonElement value)
+    {
+        if (value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(static item => item.ValueKind == JsonValueKind.Object))
+            return value.EnumerateArray().SelectMany(item => OfJson(keys, item));
+        if (value.ValueKind != JsonValueKind.Object) return [new PrintedItem(0, keys, JsonLiteral(value), null)];
+        JsonProperty[] members = [.. value.EnumerateObject()];
+        return members.Length > 0 && Array.TrueForAll(members, static member => member.Value.ValueKind == JsonValueKind.Object)
+            ? members.SelectMany(member => OfJson([.. keys, GoText.Quote(member.Name)], member.Value))
+            : [new PrintedItem(0, keys, "", [.. members.SelectMany(OfMember)])];
+    }
+
+    private static string JsonLiteral(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.String => GoText.Quote(value.GetString()!),
+        JsonValueKind.Null => "\"\"",
+        JsonValueKind.Array => $"[{string.Join(", ", value.EnumerateArray().Select(JsonLiteral))}]",
+        _ => value.GetRawText(),
+    };
+
+    private static string KeyOf(string word, bool isQuoted) =>
+        s_renamed.Contains(word) ? word + "_prefix" : isQuoted && word != "policy" ? GoText.Quote(word) : word;
+}
+
+/// <summary>An item to print: a block when it has items, otherwise a value.</summary>
+/// <param name="Line">Where it began; 0 where no comments are.</param>
+internal sealed record PrintedItem(int Line, IReadOnlyList<string> Keys, string Value, IReadOnlyList<PrintedItem>? Items)
+{
+    /// <summary>The line in which it ends.</summary>
+    public int End { get; init; } = Line;
+
+    public string Name => string.Join(' ', Keys);
+}

@@ -1,0 +1,205 @@
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Acl.Rules;
+
+/// <summary>
+/// Turns a parsed text into rules. Unknown and duplicate keys are only reported, because stored policies must stay readable.
+/// </summary>
+/// <param name="old">The syntax of legacy tokens: there are no <c>acl</c> and <c>_prefix</c> rules, and all names are prefixes.</param>
+/// <param name="review">Receives the mistakes that do not stop decoding; null to ignore them.</param>
+internal sealed class RulesDecoder(bool old, RulesReview? review = null)
+{
+    private const int MaxQuotedLength = 64;
+
+    private static readonly string[] s_settings = ["acl", "keyring", "mesh", "operator"];
+    private static readonly string[] s_fields = ["policy"];
+    private static readonly string[] s_serviceFields = ["policy", "intentions"];
+
+    /// <exception cref="RulesException">A level or the shape of a value is wrong.</exception>
+    public AccessRules Decode(IReadOnlyList<RuleItem> items)
+    {
+        if (!old && Find(items, "revision").FirstOrDefault() is { Value: { } revision })
+            throw RulesException.At(revision.Place, "root.revision: unknown kind to decode into: uint64");
+        RuleKind[] kinds = [.. RuleKind.All.Where(kind => !old || !kind.IsPrefix)];
+        WarnAboutUnknownKeys(items, [.. s_settings.Where(word => !old || word != "acl"), .. kinds.Select(static kind => kind.Word)], "");
+        string acl = old ? "" : Setting(items, "acl");
+        List<WrittenRule>[] written = [.. kinds.Select(kind => RulesOf(items, kind))];
+        (string keyring, string operators) = (Setting(items, "keyring"), Setting(items, "operator"));
+
+        CheckSetting("acl", acl);
+        for (int i = 0; i < kinds.Length; i++) Check(kinds[i], written[i]);
+        CheckSetting("keyring", keyring);
+        CheckSetting("operator", operators);
+        return new AccessRules
+        {
+            Acl = SettingLevel(acl),
+            Keyring = SettingLevel(keyring),
+            Operator = SettingLevel(operators),
+            DeniesMesh = DecodeMesh(items),
+            Named = [.. kinds.SelectMany((kind, i) => written[i].Select(rule => Convert(kind, rule)))],
+        };
+    }
+
+    private AccessRule Convert(RuleKind kind, WrittenRule rule) => new(
+        kind.Resource, kind.IsPrefix || old, rule.Name, AccessLevels.Parse(rule.Policy), AccessLevels.Parse(rule.Intentions),
+        rule.Policy is "read" or "write");
+
+    /// <summary>As in Consul, a setting with capital letters is valid but grants nothing.</summary>
+    private static AccessLevel SettingLevel(string text) =>
+        text.Any(char.IsAsciiLetterUpper) && !IsDeny(text) ? AccessLevel.None : AccessLevels.Parse(text);
+
+    private static bool IsDeny(string level) => level.Equals("deny", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>
+    /// Consul 1.10 ignores <c>mesh</c>, so stored policies hold any value. Only "deny" takes effect: any other level would change what
+    /// existing tokens may do.
+    /// </summary>
+    private bool DecodeMesh(IReadOnlyList<RuleItem> items)
+    {
+        bool denies = false;
+        foreach (RuleItem item in FindSingle(items, "mesh", ""))
+        {
+            if (item is { Keys.Count: 1, Value: RuleText level } && IsDeny(level.Text)) denies = true;
+            else review?.Warn(item.Place, "\"mesh\" is ignored unless it is \"deny\"; use \"operator\" to grant access");
+        }
+
+        return denies;
+    }
+
+    private static void CheckSetting(string word, string level)
+    {
+        if (level.Length > 0 && !IsValid(level, hasList: false))
+            throw new RulesException($"Invalid {word} policy: {GoText.Quote(level)}");
+    }
+
+    private static void Check(RuleKind kind, List<WrittenRule> rules)
+    {
+        foreach (WrittenRule rule in rules)
+        {
+            if (!IsValid(rule.Policy, kind.HasList)) throw new RulesException($"Invalid {kind.Word} policy: {kind.Describe(rule)}");
+            if (rule.Intentions.Length > 0 && !IsValid(rule.Intentions, hasList: false))
+                throw new RulesException($"Invalid {kind.Word} intentions policy: {kind.Describe(rule)}");
+        }
+    }
+
+    private static bool IsValid(string level, bool hasList) =>
+        AccessLevels.Parse(level) is var parsed && parsed != AccessLevel.None && (hasList || parsed != AccessLevel.List);
+
+    private static IEnumerable<RuleItem> Find(IReadOnlyList<RuleItem> items, string word) =>
+        items.Where(item => item.Keys[0].Equals(word, StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Finds a key that should occur once, and reports its repetitions.</summary>
+    /// <param name="block">Names the enclosing block in messages; empty at the top level.</param>
+    private IEnumerable<RuleItem> FindSingle(IReadOnlyList<RuleItem> items, string word, string block)
+    {
+        bool isRepeated = false;
+        foreach (RuleItem item in Find(items, word))
+        {
+            if (isRepeated) review?.ReportDuplicate(item.Place, $"duplicate key {Quote(item.Keys[0])}{block}");
+            isRepeated = true;
+            yield return item;
+        }
+    }
+
+    /// <summary>Returns the level of a key. Among duplicates "deny" takes precedence, otherwise the last value.</summary>
+    private string ReadLevel(IReadOnlyList<RuleItem> items, string word, string path, string block)
+    {
+        string level = "";
+        foreach (RuleItem item in FindSingle(items, word, block))
+        {
+            string text = TextOf(item, path);
+            if (!IsDeny(level)) level = text;
+        }
+
+        return level;
+    }
+
+    private string Setting(IReadOnlyList<RuleItem> items, string word)
+    {
+        string level = ReadLevel(items, word, $"root.{word}", "");
+        if (level.Length > 0 && SettingLevel(level) == AccessLevel.None)
+            review?.Warn(Find(items, word).Last().Place, $"{word} = {Quote(level)} is ignored; write the level in lower case");
+        return level;
+    }
+
+    private void WarnAboutUnknownKeys(IReadOnlyList<RuleItem> items, string[] known, string block)
+    {
+        if (review is null) return;
+        foreach (RuleItem item in items)
+        {
+            string key = item.Keys[0];
+            if (known.Contains(key, StringComparer.OrdinalIgnoreCase)) continue;
+            string hint = key.Length <= MaxQuotedLength && Nearest.To(key, known) is { } near ? $"; did you mean \"{near}\"?" : "";
+            review.Warn(item.Place, $"unknown key {Quote(key)}{block} is ignored{hint}");
+        }
+    }
+
+    private static string Quote(string text) => GoText.Quote(text.Length > MaxQuotedLength ? text[..MaxQuotedLength] + "..." : text);
+
+    private List<WrittenRule> RulesOf(IReadOnlyList<RuleItem> items, RuleKind kind)
+    {
+        var rules = new List<WrittenRule>();
+        foreach (RuleItem item in Find(items, kind.Word))
+        {
+            if (item.Keys.Count > 1) AddRules(rules, item.Keys[1], item.Value, kind);
+            else AddNamed(rules, item.Value, kind);
+        }
+
+        return rules;
+    }
+
+    /// <summary>Blocks without a name of their own: JSON has the names inside, in one object or in several.</summary>
+    private void AddNamed(List<WrittenRule> rules, RuleValue value, RuleKind kind)
+    {
+        switch (value)
+        {
+            case RuleBlock block:
+                foreach (RuleItem item in block.Items)
+                {
+                    if (item.Value is not RuleText || !IsField(item.Keys[0])) AddRules(rules, item.Keys[0], item.Value, kind);
+                    else review?.Warn(item.Place, $"{Quote(item.Keys[0])} is ignored, because its {kind.Word} rule has no name");
+                }
+
+                break;
+            case RuleList list:
+                foreach (RuleValue part in list.Values) AddNamed(rules, part, kind);
+                break;
+            default: throw RulesException.At(value.Place, "unknown slice type: *ast.LiteralType");
+        }
+    }
+
+    private static bool IsField(string word) =>
+        word.Equals("policy", StringComparison.OrdinalIgnoreCase) || word.Equals("intentions", StringComparison.OrdinalIgnoreCase);
+
+    private void AddRules(List<WrittenRule> rules, string name, RuleValue value, RuleKind kind)
+    {
+        if (value is RuleList list)
+        {
+            foreach (RuleValue part in list.Values) AddRules(rules, name, part, kind);
+            return;
+        }
+
+        IReadOnlyList<RuleItem> fields = value is RuleBlock block ? block.Items : [];
+        string path = $"root.{kind.Word}[{rules.Count}].";
+        string inBlock = review is null ? "" : $" in {kind.Word} {Quote(name)}";
+        bool isService = kind.Resource == AccessResource.Service;
+        WarnAboutUnknownKeys(fields, isService ? s_serviceFields : s_fields, inBlock);
+        string policy = ReadLevel(fields, "policy", path + "Policy", inBlock);
+        string intentions = isService ? ReadLevel(fields, "intentions", path + "Intentions", inBlock) : "";
+        rules.Add(new WrittenRule(name, policy, intentions));
+    }
+
+    private static string TextOf(RuleItem item, string path)
+    {
+        if (item is { Keys.Count: 1, Value: RuleText text }) return text.Text;
+        (string place, string type) = item.Value switch
+        {
+            RuleBlock block when item.Keys.Count == 1 => (block.Items is [var first, ..] ? first.Place : RuleValue.NoPlace, "ObjectList"),
+            RuleBlock => (item.Place, "ObjectList"),
+            RuleList => (item.Value.Place, "ListType"),
+            _ => (item.Value.Place, "LiteralType"),
+        };
+        throw RulesException.At(place, $"{path}: unknown type for string *ast.{type}");
+    }
+}

@@ -1,0 +1,167 @@
+using System.Globalization;
+using Consul.Fast.Daemon.Config.Hcl;
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Acl.Rules;
+
+/// <summary>
+/// Reads rules in HCL. Unlike the reader of configuration files it keeps repetitions and places, and says what is wrong in the words
+/// that tools know.
+/// </summary>
+internal sealed class RulesHcl(string text)
+{
+    // Stored rules must mean the same after an upgrade, and on the Consul servers of a mixed cluster.
+    private readonly HclLexer _lexer = new(text, crEndsComment: false);
+    private HclToken _token;
+    private int _depth;
+
+    /// <exception cref="RulesException">The text is not HCL.</exception>
+    public IReadOnlyList<RuleItem> Read()
+    {
+        Advance();
+        var items = new List<RuleItem>();
+        while (_token.Kind != HclTokenKind.End) items.Add(ReadItem());
+        return items;
+    }
+
+    /// <summary>One comma may follow every item, on any level.</summary>
+    private RuleItem ReadItem()
+    {
+        string place = Place(_token);
+        var keys = new List<string>();
+        var written = new List<string>();
+        while (_token.Kind is HclTokenKind.Identifier or HclTokenKind.Text)
+        {
+            keys.Add(_token.Text);
+            written.Add(_token.Kind == HclTokenKind.Text ? GoText.Quote(_token.Text) : _token.Text);
+            if (keys.Count > RulesText.MaxDepth) throw TooDeep();
+            Advance();
+        }
+
+        RuleValue value = ReadValueOf(written);
+        if (_token.Kind == HclTokenKind.Comma) Advance();
+        return new RuleItem(keys, value, place);
+    }
+
+    private RuleValue ReadValueOf(List<string> keys)
+    {
+        switch (_token.Kind)
+        {
+            case HclTokenKind.LeftBrace when keys.Count > 0: return ReadBlock();
+            case HclTokenKind.LeftBrace: throw Fault("expected: IDENT | STRING got: LBRACE");
+            case HclTokenKind.Assign when keys.Count == 0: throw Fault("no object keys found!");
+            case HclTokenKind.Assign when keys.Count > 1: throw Fault("nested object expected: LBRACE got: ASSIGN");
+            case HclTokenKind.Assign:
+                Advance();
+                return ReadValue();
+            case HclTokenKind.End or HclTokenKind.RightBrace when keys.Count > 0:
+                throw Fault($"key '{string.Join(' ', keys)}' expected start of object ('{{') or assignment ('=')");
+            default: throw Fault($"expected: IDENT | STRING | ASSIGN | LBRACE got: {NameOf(_token.Kind)}");
+        }
+    }
+
+    private RuleValue ReadValue()
+    {
+        HclToken token = _token;
+        string place = Place(token);
+        switch (token.Kind)
+        {
+            case HclTokenKind.Text:
+                Advance();
+                return new RuleText(place, token.Text);
+            case HclTokenKind.Integer or HclTokenKind.Fraction:
+                Advance();
+                return new RuleText(place, Convert.ToString(token.Value, CultureInfo.InvariantCulture)!);
+            case HclTokenKind.Bool:
+                Advance();
+                return new RuleFlag(place);
+            case HclTokenKind.LeftBrace: return ReadBlock();
+            case HclTokenKind.LeftBracket: return ReadList();
+            default: throw Fault($"Unknown token: {place} {NameOf(token.Kind)} {token.Text}".TrimEnd());
+        }
+    }
+
+    private RuleBlock ReadBlock()
+    {
+        Enter();
+        string place = Place(_token);
+        var items = new List<RuleItem>();
+        Advance();
+        while (_token.Kind != HclTokenKind.RightBrace)
+        {
+            // The reference looks for the end twice, and each look counts as a column.
+            if (_token.Kind == HclTokenKind.End)
+                throw RulesException.At(Place(_token, looks: 2), "object expected closing RBRACE got: EOF");
+            items.Add(ReadItem());
+        }
+
+        Advance();
+        _depth--;
+        return new RuleBlock(place, items);
+    }
+
+    private RuleList ReadList()
+    {
+        Enter();
+        string place = Place(_token);
+        var values = new List<RuleValue>();
+        Advance();
+        while (_token.Kind != HclTokenKind.RightBracket)
+        {
+            values.Add(ReadValue());
+            if (_token.Kind == HclTokenKind.Comma) Advance();
+            else if (_token.Kind != HclTokenKind.RightBracket)
+                throw Fault($"error parsing list, expected comma or list end, got: {NameOf(_token.Kind)}");
+        }
+
+        Advance();
+        _depth--;
+        return new RuleList(place, values);
+    }
+
+    private void Enter()
+    {
+        if (++_depth > RulesText.MaxDepth) throw TooDeep();
+    }
+
+    private RulesException TooDeep() => Fault($"nested more than {RulesText.MaxDepth} levels deep");
+
+    private void Advance()
+    {
+        try
+        {
+            _token = _lexer.Next();
+        }
+        catch (HclException e)
+        {
+            throw RulesException.At(e.Place, e is HclCharacterException ? "illegal char" : e.Reason);
+        }
+    }
+
+    private RulesException Fault(string reason) => RulesException.At(Place(_token), reason);
+
+    /// <summary>The end behind a word counts as one column further, since the word had to look there for its own end.</summary>
+    private string Place(HclToken token, int looks = 1)
+    {
+        int column = token.Column + looks - 1;
+        bool endsInWord = text.Length > 0 && (char.IsLetterOrDigit(text[^1]) || text[^1] is '_' or '-' or '.');
+        if (token.Kind == HclTokenKind.End && endsInWord) column++;
+        return string.Create(CultureInfo.InvariantCulture, $"{token.Line}:{column}");
+    }
+
+    private static string NameOf(HclTokenKind kind) => kind switch
+    {
+        HclTokenKind.End => "EOF",
+        HclTokenKind.Identifier => "IDENT",
+        HclTokenKind.Text => "STRING",
+        HclTokenKind.Integer => "NUMBER",
+        HclTokenKind.Fraction => "FLOAT",
+        HclTokenKind.Bool => "BOOL",
+        HclTokenKind.LeftBrace => "LBRACE",
+        HclTokenKind.RightBrace => "RBRACE",
+        HclTokenKind.LeftBracket => "LBRACK",
+        HclTokenKind.RightBracket => "RBRACK",
+        HclTokenKind.Assign => "ASSIGN",
+        _ => "COMMA",
+    };
+}

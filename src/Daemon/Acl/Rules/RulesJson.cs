@@ -1,0 +1,54 @@
+using System.Text;
+using System.Text.Json;
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Acl.Rules;
+
+/// <summary>
+/// Reads rules in JSON. Of equal keys all count, so that no repetition can hide a denial. What follows the object is ignored.
+/// </summary>
+internal static class RulesJson
+{
+    /// <exception cref="RulesException">The text does not begin with a whole object.</exception>
+    public static IReadOnlyList<RuleItem> Read(string text, out bool hasTrailingText)
+    {
+        byte[] utf8 = Encoding.UTF8.GetBytes(text);
+        var scanner = new JsonScanner(utf8, finalCommas: true, RulesText.MaxDepth);
+        if (scanner.Scan() is { } fault) throw RulesException.Of(JsonFault.Describe(utf8, scanner, fault));
+        if (scanner.NeedsRepair) throw RulesException.Of("a text has half a character: \\ud800 to \\udfff go in pairs");
+        hasTrailingText = utf8.AsSpan(scanner.Position).ContainsAnyExcept(" \t\r\n"u8);
+        var options = new JsonReaderOptions { MaxDepth = RulesText.MaxDepth + 2, AllowTrailingCommas = true };
+        var reader = new Utf8JsonReader(utf8.AsSpan(0, scanner.Position), options);
+        reader.Read();
+        return ReadItems(ref reader);
+    }
+
+    private static List<RuleItem> ReadItems(ref Utf8JsonReader reader)
+    {
+        var items = new List<RuleItem>();
+        while (reader.Read() && reader.TokenType != JsonTokenType.EndObject)
+        {
+            string key = reader.GetString()!;
+            reader.Read();
+            items.Add(new RuleItem([key], ReadValue(ref reader), RuleValue.NoPlace));
+        }
+
+        return items;
+    }
+
+    private static RuleValue ReadValue(ref Utf8JsonReader reader)
+    {
+        switch (reader.TokenType)
+        {
+            case JsonTokenType.StartObject: return new RuleBlock(RuleValue.NoPlace, ReadItems(ref reader));
+            case JsonTokenType.StartArray:
+                var values = new List<RuleValue>();
+                while (reader.Read() && reader.TokenType != JsonTokenType.EndArray) values.Add(ReadValue(ref reader));
+                return new RuleList(RuleValue.NoPlace, values);
+            case JsonTokenType.String: return new RuleText(RuleValue.NoPlace, reader.GetString()!);
+            case JsonTokenType.Number: return new RuleText(RuleValue.NoPlace, Encoding.UTF8.GetString(reader.ValueSpan));
+            case JsonTokenType.Null: return new RuleText(RuleValue.NoPlace, "");
+            default: return new RuleFlag(RuleValue.NoPlace);
+        }
+    }
+}

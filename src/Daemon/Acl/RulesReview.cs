@@ -1,0 +1,68 @@
+using System.Buffers;
+using Consul.Fast.Daemon.Acl.Rules;
+
+namespace Consul.Fast.Daemon.Acl;
+
+/// <summary>The mistakes in a rules text that a write rejects or warns about. Stored rules are used in spite of them.</summary>
+internal sealed class RulesReview
+{
+    /// <summary>The HTTP response header that carries the warnings of a write, one value each.</summary>
+    public const string Header = "X-Consul-ACL-Rules-Warning";
+
+    private const int MaxWarnings = 10;
+
+    private static readonly SearchValues<string> s_commentMarkers = SearchValues.Create(["#", "//"], StringComparison.Ordinal);
+
+    private readonly List<string> _warnings = [];
+    private int _omitted;
+
+    /// <summary>The error to reject the write with, or null.</summary>
+    public string? Error { get; private set; }
+
+    /// <summary>The parts of the text that have no effect. The number and length of the warnings are bounded.</summary>
+    public IReadOnlyList<string> Warnings => _omitted == 0 ? _warnings : [.. _warnings, $"{_omitted} more warnings are not shown"];
+
+    private bool AllowsDuplicates { get; init; }
+
+    /// <param name="syntax"><see cref="AccessRules.CurrentSyntax"/> or <see cref="AccessRules.OldSyntax"/>.</param>
+    /// <param name="isStored">The text is stored already, so a duplicate key is only a warning.</param>
+    public static RulesReview Of(string text, int syntax, bool isStored)
+    {
+        var review = new RulesReview { AllowsDuplicates = isStored };
+        try
+        {
+            new RulesDecoder(syntax == AccessRules.OldSyntax, review).Decode(RulesText.Read(text, out bool hasTrailingText));
+            if (hasTrailingText) review.Warn(RuleValue.NoPlace, "the text after the JSON object is ignored");
+            if (text.Contains('\r') && text.Split('\n').Any(HasTextAfterCrInComment))
+                review.Warn(RuleValue.NoPlace, "a CR does not end a comment, so the rules after it are ignored; use LF line endings");
+        }
+        catch (RulesException ex)
+        {
+            review.Error = ex.Message;
+        }
+
+        return review;
+    }
+
+    /// <param name="place">Line and column, or <see cref="RuleValue.NoPlace"/>.</param>
+    public void Warn(string place, string message)
+    {
+        if (_warnings.Count < MaxWarnings) _warnings.Add(Locate(place, message));
+        else _omitted++;
+    }
+
+    /// <inheritdoc cref="Warn"/>
+    public void ReportDuplicate(string place, string message)
+    {
+        if (AllowsDuplicates) Warn(place, message + "; \"deny\" takes precedence, otherwise the last value");
+        else Error ??= RulesException.Of(Locate(place, message + "; remove all but one")).Message;
+    }
+
+    private static bool HasTextAfterCrInComment(string line)
+    {
+        int comment = line.AsSpan().IndexOfAny(s_commentMarkers);
+        return comment >= 0 && line.AsSpan(comment).TrimEnd().Contains('\r');
+    }
+
+    private static string Locate(string place, string message) => place == RuleValue.NoPlace ? message : $"At {place}: {message}";
+}

@@ -1,0 +1,50 @@
+using Consul.Fast.Daemon.Config.Sources;
+using Consul.Fast.Daemon.Rpc.Messages;
+
+namespace Consul.Fast.Daemon.Agent.Certificates;
+
+/// <summary>Puts the settings from the servers into the words of configuration files. Empty texts count as not set.</summary>
+internal static class AutoConfigSource
+{
+    public static ConfigObject Of(AutoConfigValues? given)
+    {
+        var source = new ConfigObject();
+        if (given is null) return source;
+        source["datacenter"] = given.Datacenter;
+        source["primary_datacenter"] = given.PrimaryDatacenter;
+        source["node_name"] = given.NodeName;
+        source["retry_join"] = new List<object?>(given.Gossip?.RetryJoinLan ?? []);
+        if (given.Acl is { } acl)
+        {
+            source["acl"] = new ConfigObject
+            {
+                ["enabled"] = acl.Enabled,
+                ["policy_ttl"] = acl.PolicyTtl,
+                ["role_ttl"] = acl.RoleTtl,
+                ["token_ttl"] = acl.TokenTtl,
+                ["down_policy"] = acl.DownPolicy,
+                ["default_policy"] = acl.DefaultPolicy,
+                ["enable_key_list_policy"] = acl.EnableKeyListPolicy,
+                ["tokens"] = new ConfigObject { ["agent"] = acl.Tokens?.Agent ?? "" },
+            };
+        }
+
+        if (given.Gossip?.Encryption is { } encryption)
+        {
+            source["encrypt"] = encryption.Key;
+            source["encrypt_verify_incoming"] = encryption.VerifyIncoming;
+            source["encrypt_verify_outgoing"] = encryption.VerifyOutgoing;
+        }
+
+        if (given.Tls is { } tls)
+        {
+            source["verify_outgoing"] = tls.VerifyOutgoing;
+            source["verify_server_hostname"] = tls.VerifyServerHostname;
+            source["tls_min_version"] = tls.MinVersion;
+            source["tls_cipher_suites"] = tls.CipherSuites;
+            source["tls_prefer_server_cipher_suites"] = tls.PreferServerCipherSuites;
+        }
+
+        return source;
+    }
+}

@@ -1,0 +1,48 @@
+using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.Tls;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Agent.Certificates;
+
+/// <summary>
+/// Keeps a server that hands out certificates trusting them: it follows the roots of the mesh and adds them to its own authorities.
+/// </summary>
+internal sealed class CaRootsWatcher(AgentCache cache, AgentTls tls, TimeProvider time, ILogger logger) : IAsyncDisposable
+{
+    private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _stop = new();
+    private Task _work = Task.CompletedTask;
+
+    public void Start() => _work = FollowAsync(_stop.Token);
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stop.CancelAsync();
+        await _work;
+        _stop.Dispose();
+    }
+
+    private async Task FollowAsync(CancellationToken stopping)
+    {
+        ulong index = 0;
+        while (!stopping.IsCancellationRequested)
+        {
+            var asked = new DcSpecificRequest { MinQueryIndex = index, Cancellation = stopping };
+            RpcResult<IndexedCARoots> roots = await cache.RootsAsync(asked);
+            bool isNews = roots.Error is null && roots.Meta.Index != index && roots.Value.Roots.Count > 0;
+            if (!isNews)
+            {
+                await Task.Delay(s_pause, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                continue;
+            }
+
+            string[] trusted = [.. roots.Value.Roots.Select(static root => root.RootCert)];
+            var given = new AutoConfigCertificates("", "", [], trusted);
+            if (await tls.TakeAsync(given, verifiesNames: false) is { } unusable)
+                CertificateLog.NotUsable(logger, unusable);
+            index = roots.Meta.Index;
+        }
+    }
+}

@@ -1,0 +1,53 @@
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Server.Enrollment;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Agent;
+
+/// <summary>What the agent, the catalog or the CA would reject later in a configuration that loads.</summary>
+/// <param name="Errors">Problems that keep the agent from starting, or that Consul's validation rejects too.</param>
+/// <param name="Warnings">Problems that the agent starts with, as Consul does.</param>
+internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings)
+{
+    /// <exception cref="ConfigException">The CA's cluster ID is invalid.</exception>
+    public static ConfigPreflight Of(AgentConfig config)
+    {
+        List<string> errors = [], warnings = [];
+        List<ServiceDefinition> services = WithSidecars(config, errors, warnings);
+        errors.AddRange(ServiceRegistration.FindErrors(services, config.CheckDefinitions));
+        warnings.AddRange(ServiceRegistration.FindWarnings(services, config.CheckDefinitions));
+        if (config.Server.Enabled && InitialAuthority.Fault(config.Connect) is { } ca)
+        {
+            // Consul validates ca_config only when ca_provider is set.
+            (config.Connect.CaProvider.Length > 0 ? errors : warnings).Add($"connect.ca_config: {ca}");
+        }
+
+        if (IntroTokens.Check(config.AutoConfig) is { } intro) errors.Add(intro);
+        return new ConfigPreflight(errors, warnings);
+    }
+
+    /// <summary>The services, each followed by the sidecar that the agent would make for it.</summary>
+    private static List<ServiceDefinition> WithSidecars(AgentConfig config, List<string> errors, List<string> warnings)
+    {
+        var ports = new AgentSettings { SidecarPortMin = config.Ports.SidecarMin, SidecarPortMax = config.Ports.SidecarMax };
+        List<ServiceDefinition> services = [];
+        List<NodeService> registered = [];
+        foreach (ServiceDefinition service in config.ServiceDefinitions)
+        {
+            string name = $"sidecar of service {GoText.Quote(service.Name)}";
+            var sidecar = SidecarRegistration.Of(service, "", ports, registered, out string? unmade);
+            if (unmade is not null) errors.Add($"{name}: {unmade}");
+            services.Add(service);
+            registered.Add(ServiceConversion.ToService(service));
+            if (sidecar is null) continue;
+            warnings.AddRange(ServiceKindRules.Faults(sidecar.Service).Select(fault => $"{name}: {fault}"));
+            services.Add(sidecar.Definition);
+            registered.Add(sidecar.Service);
+        }
+
+        return services;
+    }
+}

@@ -1,0 +1,163 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Rpc;
+
+namespace Consul.Fast.Daemon.Cache;
+
+/// <summary>An entry of the cache with the loop that fetches for it. Whoever waits shares the fetch that goes on.</summary>
+internal sealed class CachedReply<TRequest, TReply> : CacheEntry
+    where TRequest : QueryRequest
+{
+    /// <summary>How long a server may wait for a change before it answers all the same.</summary>
+    private static readonly TimeSpan BlockingTime = TimeSpan.FromMinutes(10);
+
+    private readonly AgentCache _cache;
+    private readonly CacheType<TRequest, TReply> _type;
+    private readonly TRequest _request;
+    private readonly CancellationTokenSource _stop;
+    private readonly CancellationToken _stopping;
+    private TaskCompletionSource<FetchEnd> _ended = NewEnd();
+    private TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <param name="request">The first request; those that share the entry ask for the same.</param>
+    public CachedReply(AgentCache cache, in CacheKey key, CacheType<TRequest, TReply> type, TRequest request)
+        : base(key, type.Rules)
+    {
+        _cache = cache;
+        _type = type;
+        _request = (TRequest)request.Copy();
+        _request.Cancellation = default;
+        _stop = CancellationTokenSource.CreateLinkedTokenSource(cache.Stopping);
+        _stopping = _stop.Token;
+        Metrics = cache.Metrics.Of(type.Rules.Name);
+    }
+
+    public CacheMetrics.TypeMetrics Metrics { get; }
+
+    /// <summary>The last good answer. Only when there is one, and under the cache's lock.</summary>
+    public RpcResult<TReply> Reply => ((Answer)Value!).Reply;
+
+    /// <summary>Makes the next fetch come soon, and tells how it ended. Under the cache's lock.</summary>
+    public Task<FetchEnd> FetchAsync(TimeSpan now)
+    {
+        if (CacheCore.Want(this, now)) _ = Task.Run(RunAsync);
+        else _wanted.TrySetResult();
+        return _ended.Task;
+    }
+
+    internal override void OnDropped() => _ = StopAsync();
+
+    private async Task StopAsync()
+    {
+        await _stop.CancelAsync();
+        _stop.Dispose();
+    }
+
+    private static TaskCompletionSource<FetchEnd> NewEnd() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private async Task RunAsync()
+    {
+        do
+        {
+            await PauseAsync();
+        }
+        while (End(await FetchAsync()));
+    }
+
+    /// <summary>Waits for the time of the next fetch, which comes at once when a request needs it.</summary>
+    private async Task PauseAsync()
+    {
+        while (!_stopping.IsCancellationRequested)
+        {
+            TimeSpan left;
+            Task wanted;
+            lock (_cache.Gate)
+            {
+                left = CacheCore.TimeToFetch(this, _cache.Now);
+                if (_wanted.Task.IsCompleted) _wanted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+                wanted = _wanted.Task;
+            }
+
+            if (left <= TimeSpan.Zero) return;
+            await wanted.WaitAsync(left, _cache.Time, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task<RpcResult<TReply>> FetchAsync()
+    {
+        TimeSpan held;
+        ulong index;
+        lock (_cache.Gate)
+        {
+            held = _cache.Core.Begin(this, _cache.Now);
+            index = Index;
+        }
+
+        if (held > TimeSpan.Zero)
+            await Task.Delay(held, _cache.Time, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (_stopping.IsCancellationRequested) return RpcResult<TReply>.Fail(RpcErrors.Canceled);
+        try
+        {
+            return await _cache.Services.CallAsync(_type.Method, RequestFor(index));
+        }
+        catch (Exception exception)
+        {
+            // Whoever waits must learn that there is no answer.
+            CacheLog.FetchBroke(_cache.Logger, exception, _type.Rules.Name);
+            return RpcResult<TReply>.Fail($"internal error: {exception.Message}");
+        }
+    }
+
+    private TRequest RequestFor(ulong index)
+    {
+        var next = (TRequest)_request.Copy();
+        next.AllowStale = true;
+        next.RequireConsistent = false;
+        next.MaxStale = default;
+        next.UseCache = false;
+        next.MinQueryIndex = _type.Rules.Blocks ? index : 0;
+        next.MaxQueryTime = _type.Rules.Blocks ? BlockingTime : default;
+        next.AllowNotModified = index > 0;
+        next.Cancellation = _stopping;
+        return next;
+    }
+
+    /// <summary>Notes how a fetch ended and tells all who wait for it.</summary>
+    /// <returns>Whether there is a next one.</returns>
+    private bool End(RpcResult<TReply> reply)
+    {
+        bool isRefused = reply.Error is { } error && AccessErrors.IsRefusal(error);
+        bool notModified = reply.Error is null && reply.Meta.NotModified;
+        long bytes = reply.Error is null && !notModified ? EncodedSize.Of(_type.Method, reply) : 0;
+        double chance = Random.Shared.NextDouble();
+        TaskCompletionSource<FetchEnd> ended;
+        FetchEnd end;
+        bool goesOn;
+        lock (_cache.Gate)
+        {
+            bool wasDropped = IsDropped;
+            goesOn = reply.Error is null
+                ? _cache.Core.Succeeded(this, notModified ? null : new Answer(reply), reply.Meta.Index, bytes, _cache.Now, chance)
+                : _cache.Core.Failed(this, isRefused, _cache.Now, chance);
+            end = reply.Error is null ? new FetchEnd(Reply, IsLost: false) : new FetchEnd(reply, wasDropped);
+            ended = _ended;
+            _ended = NewEnd();
+            _cache.NoteEntries();
+        }
+
+        if (reply.Error is null) Metrics.NoteFetched(notModified);
+        else if (!_stopping.IsCancellationRequested) Metrics.NoteFailed(isRefused);
+        ended.SetResult(end);
+        return goesOn && !_stopping.IsCancellationRequested;
+    }
+
+    /// <summary>How a fetch ended.</summary>
+    /// <param name="Reply">The answer that holds now, or the failure.</param>
+    /// <param name="IsLost">The entry had left the cache: who waits has to ask anew.</param>
+    internal readonly record struct FetchEnd(RpcResult<TReply> Reply, bool IsLost);
+
+    private sealed class Answer(RpcResult<TReply> reply)
+    {
+        public RpcResult<TReply> Reply => reply;
+    }
+}

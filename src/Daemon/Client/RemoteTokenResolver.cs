@@ -1,0 +1,246 @@
+using System.Collections.Concurrent;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Client;
+
+/// <summary>
+/// Finds out from the servers what tokens may do, and keeps what they said for a while. When they do not answer, the down policy
+/// decides: about each request anew, since a failure says nothing about a token. Thread safe.
+/// </summary>
+/// <param name="master">The agent master token, empty for none.</param>
+internal sealed class RemoteTokenResolver(
+    AgentConfig config, ITokenSource source, Func<string> master, TimeProvider time, IMetrics metrics, ILogger logger) : ITokenResolver
+{
+    private const string Anonymous = "anonymous";
+    private const int TokensMax = 1024;
+    private const int LinkedMax = 128;
+
+    /// <summary>A token that changes while its policies are asked for is read again, but not for ever.</summary>
+    private const int RoundsMax = 5;
+
+    private static readonly TimeSpan RoleTtlUsual = TimeSpan.FromSeconds(30);
+
+    /// <summary>How long servers are taken to have no access control after one said so.</summary>
+    private static readonly TimeSpan OffTime = TimeSpan.FromSeconds(120);
+
+    private readonly AclConfig _config = config.Acl;
+    private readonly PolicyCompiler _rights = new(
+        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy));
+
+    private readonly AgedCache<AclToken> _tokens = new(TokensMax, config.Acl.TokenTtl, time);
+    private readonly AgedCache<AclPolicy> _policies = new(LinkedMax, config.Acl.PolicyTtl, time);
+    private readonly AgedCache<AclRole> _roles = new(
+        LinkedMax, config.Acl.RoleTtl > TimeSpan.Zero ? config.Acl.RoleTtl : RoleTtlUsual, time);
+
+    private readonly ConcurrentDictionary<string, Ready> _ready = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, TaskCompletionSource<ResolvedToken>> _running = new(StringComparer.Ordinal);
+    private readonly ResolvedToken _down = new()
+    {
+        Authorizer = config.Acl.DownPolicy switch
+        {
+            "deny" => Authorizer.DenyAll,
+            "allow" => Authorizer.AllowAll,
+            _ => Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy),
+        },
+        PermissionsVersion = "down",
+        IsFromDownPolicy = true,
+    };
+
+    private long _offUntil = long.MinValue;
+
+    /// <summary>How asking for a token, or for what it links, ended.</summary>
+    private enum Outcome
+    {
+        Found,
+        Unknown,
+
+        /// <summary>The token has changed.</summary>
+        Again,
+
+        /// <summary>No server answers, and what is known will not do.</summary>
+        Down,
+
+        /// <summary>The servers have no access control.</summary>
+        Off,
+    }
+
+    public bool IsEnabled => true;
+
+    private bool ExtendsCache => _config.DownPolicy is "extend-cache" or "async-cache";
+
+    public ValueTask<ResolvedToken> ResolveAsync(string secret)
+    {
+        if (secret.Length == 0) secret = Anonymous;
+        long now = time.GetTimestamp();
+        if (now < Volatile.Read(ref _offUntil)) return new(ResolvedToken.Unchecked);
+        if (PolicyCompiler.IsMaster(secret, master())) return new(_rights.Master);
+        if (AccessErrors.IsReserved(secret)) return new(ResolvedToken.Reserved);
+        if (_ready.TryGetValue(secret, out Ready? ready))
+        {
+            bool isFresh = now < ready.FreshUntil;
+            bool renews = !isFresh && _config.DownPolicy == "async-cache" && ready.Token.Error is null;
+            if (renews && !_running.ContainsKey(secret)) _ = JoinAsync(secret);
+            if (isFresh || renews)
+            {
+                metrics.IncrCounter("acl.token.cache_hit");
+                return new(ready.Token.IsExpired(time) ? ResolvedToken.NotFound : ready.Token);
+            }
+        }
+
+        metrics.IncrCounter("acl.token.cache_miss");
+        return new(JoinAsync(secret));
+    }
+
+    /// <summary>Asks, or waits while another request asks for the same.</summary>
+    private async Task<ResolvedToken> JoinAsync(string secret)
+    {
+        var own = new TaskCompletionSource<ResolvedToken>(TaskCreationOptions.RunContinuationsAsynchronously);
+        TaskCompletionSource<ResolvedToken> running = _running.GetOrAdd(secret, own);
+        if (running != own) return await running.Task;
+        ResolvedToken found = _down;
+        try
+        {
+            found = await AskAsync(secret);
+            return found;
+        }
+        finally
+        {
+            _running.TryRemove(secret, out _);
+            own.SetResult(found);
+        }
+    }
+
+    private async Task<ResolvedToken> AskAsync(string secret)
+    {
+        for (int round = 0; round < RoundsMax; round++)
+        {
+            var links = new Links();
+            Outcome outcome = await FindTokenAsync(secret, links);
+            if (outcome == Outcome.Found) outcome = await FindRolesAsync(secret, links);
+            if (outcome == Outcome.Found) outcome = await FindPoliciesAsync(secret, links);
+            switch (outcome)
+            {
+                case Outcome.Found:
+                    ResolvedToken found = _rights.Resolve(links.Token!, links.Roles, links.Policies);
+                    return Keep(secret, found.IsExpired(time) ? ResolvedToken.NotFound : found, links.FreshUntil);
+                case Outcome.Unknown: return Keep(secret, ResolvedToken.NotFound, links.FreshUntil);
+                case Outcome.Down: return _down;
+                case Outcome.Off:
+                    Volatile.Write(ref _offUntil, time.GetTimestamp() + (long)(OffTime.TotalSeconds * time.TimestampFrequency));
+                    ClientAccessLog.Off(logger);
+                    return ResolvedToken.Unchecked;
+            }
+        }
+
+        return ResolvedToken.NotFound;
+    }
+
+    private ResolvedToken Keep(string secret, ResolvedToken found, long freshUntil)
+    {
+        if (_ready.Count >= TokensMax) _ready.Clear();
+        _ready[secret] = new Ready(found, freshUntil);
+        return found;
+    }
+
+    private async ValueTask<Outcome> FindTokenAsync(string secret, Links links)
+    {
+        bool isKnown = _tokens.TryGet(secret, out AclToken? token, out long freshUntil);
+        if (!isKnown || time.GetTimestamp() >= freshUntil)
+        {
+            RpcResult<AclToken?> asked = await source.TokenAsync(secret);
+            if (asked.Error is null) token = asked.Value;
+            else if (asked.Error.Contains(AccessErrors.NotFound, StringComparison.Ordinal)) token = null;
+            else if (asked.Error.Contains(AccessErrors.Disabled, StringComparison.Ordinal)) return Outcome.Off;
+            else
+            {
+                ClientAccessLog.Unanswered(logger, asked.Error);
+                if (!isKnown || !ExtendsCache) return Outcome.Down;
+            }
+
+            freshUntil = _tokens.Set(secret, token);
+        }
+
+        links.Token = token;
+        links.Limit(freshUntil);
+        return token is null ? Outcome.Unknown : Outcome.Found;
+    }
+
+    private ValueTask<Outcome> FindRolesAsync(string secret, Links links) => FindLinkedAsync(
+        secret, links, _roles, IdsOf(links.Token!.Roles), source.RolesAsync, static role => role.Id, links.Roles);
+
+    private ValueTask<Outcome> FindPoliciesAsync(string secret, Links links) => FindLinkedAsync(
+        secret, links, _policies, IdsOf([.. links.Token!.Policies ?? [], .. links.Roles.SelectMany(static role => role.Policies ?? [])]),
+        source.PoliciesAsync, static policy => policy.Id, links.Policies);
+
+    private static string[] IdsOf(IReadOnlyList<AclLink>? all) =>
+        [.. (all ?? []).Select(static link => link.Id).Distinct(StringComparer.Ordinal)];
+
+    /// <summary>Asks only for what is missing or too old.</summary>
+    private async ValueTask<Outcome> FindLinkedAsync<T>(
+        string secret, Links links, AgedCache<T> cache, string[] ids,
+        Func<string, IReadOnlyList<string>, ValueTask<RpcResult<IReadOnlyList<T>>>> ask, Func<T, string> idOf, List<T> found)
+        where T : class
+    {
+        long now = time.GetTimestamp();
+        var known = new Dictionary<string, (T? Value, long FreshUntil)>(StringComparer.Ordinal);
+        var wanted = new List<string>();
+        foreach (string id in ids)
+        {
+            bool isKnown = cache.TryGet(id, out T? value, out long freshUntil);
+            if (isKnown) known.Add(id, (value, freshUntil));
+            if (!isKnown || now >= freshUntil) wanted.Add(id);
+        }
+
+        if (wanted.Count > 0)
+        {
+            RpcResult<IReadOnlyList<T>> asked = await ask(secret, wanted);
+            if (asked.Error is { } error)
+            {
+                if (AccessErrors.IsRefusal(error))
+                {
+                    _tokens.Drop(secret);
+                    return Outcome.Again;
+                }
+
+                ClientAccessLog.Unanswered(logger, error);
+                if (!ExtendsCache || !wanted.TrueForAll(known.ContainsKey)) return Outcome.Down;
+            }
+
+            // Without an answer what was known counts as new.
+            foreach (string id in wanted)
+            {
+                T? value = asked.Error is null ? asked.Value.FirstOrDefault(each => idOf(each) == id) : known[id].Value;
+                known[id] = (value, cache.Set(id, value));
+            }
+        }
+
+        foreach ((T? value, long freshUntil) in known.Values)
+        {
+            links.Limit(freshUntil);
+            if (value is not null) found.Add(value);
+        }
+
+        return Outcome.Found;
+    }
+
+    /// <param name="FreshUntil">When the first of all that it was worked out from is too old.</param>
+    private sealed record Ready(ResolvedToken Token, long FreshUntil);
+
+    private sealed class Links
+    {
+        public AclToken? Token { get; set; }
+
+        public List<AclRole> Roles { get; } = [];
+
+        public List<AclPolicy> Policies { get; } = [];
+
+        public long FreshUntil { get; private set; } = long.MaxValue;
+
+        public void Limit(long freshUntil) => FreshUntil = Math.Min(FreshUntil, freshUntil);
+    }
+}

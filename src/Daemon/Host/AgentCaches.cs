@@ -1,0 +1,62 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Agent.Certificates;
+using Consul.Fast.Daemon.Cache;
+using Consul.Fast.Daemon.Cache.Core;
+using Consul.Fast.Daemon.Cache.Views;
+using Consul.Fast.Daemon.Cache.Views.Subscriptions;
+using Consul.Fast.Daemon.Client;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tls;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Host;
+
+/// <summary>What the agent keeps of the servers' answers: its cache, and the views of services that it is asked for.</summary>
+internal sealed class AgentCaches : IDisposable
+{
+    private readonly ServerStreams? _streams;
+
+    /// <param name="client">Null on a server, which follows its own state.</param>
+    public AgentCaches(
+        AgentConfig config, RpcServices services, ITokenResolver callers, ClientNode? client, TlsContext tls, AgentProcessContext context)
+    {
+        string datacenter = config.Node.Datacenter;
+        var authorizer = new DeliveryAuthorizer(callers, datacenter, deniesWhenDown: config.Acl.DownPolicy == "deny", context.Time);
+        ILogger cacheLogger = context.Logging.CreateLogger("agent.cache");
+        Cache = new AgentCache(services, authorizer, datacenter, LimitsOf(config), context.Time, context.Metrics, cacheLogger);
+        Leaves = new LeafCertificates(Cache, datacenter, context.Time);
+        if (!config.Server.UseStreamingBackend) return;
+        ILogger logger = context.Logging.CreateLogger("agent.rpcclient.health");
+        IViewFeed feed = new QueryFeed(services);
+        if (client is not null)
+        {
+            var streams = new ServerStreams(client.Servers, OwnDialer.CreateTcp(config, tls), context.Time, context.Metrics, logger);
+            feed = new SubscriptionFeed(streams, new QueryFeed(services) { IsOver = () => !streams.AreWithoutStreams });
+            _streams = streams;
+        }
+
+        Views = new ServiceViews(feed, authorizer, datacenter, context.Time, logger);
+    }
+
+    public AgentCache Cache { get; }
+
+    /// <summary>Certificates of the services here.</summary>
+    public LeafCertificates Leaves { get; }
+
+    /// <summary>Null when the agent is to ask the servers each time.</summary>
+    public ServiceViews? Views { get; }
+
+    /// <summary>Applies what may change while running.</summary>
+    public void Reload(AgentConfig config) => Cache.Reload(LimitsOf(config));
+
+    public void Dispose()
+    {
+        Views?.Dispose();
+        _streams?.Dispose();
+        Cache.Dispose();
+    }
+
+    private static CacheLimits LimitsOf(AgentConfig config) =>
+        new(config.Limits.CacheEntryFetchRate, config.Limits.CacheEntryFetchMaxBurst);
+}

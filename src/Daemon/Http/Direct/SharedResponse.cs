@@ -1,0 +1,41 @@
+using System.Buffers;
+using Consul.Fast.Daemon.Http.Routing;
+
+namespace Consul.Fast.Daemon.Http.Direct;
+
+/// <summary>The last answer to a woken watch: also that of one with the same request, byte for byte, and the same result.</summary>
+internal sealed class SharedResponse
+{
+    /// <summary>Beside a longer one the handler costs little.</summary>
+    private const int AnswerMax = 16 * 1024;
+
+    private readonly PooledBuffer _request = new();
+    private readonly PooledBuffer _answer = new();
+    private ParkedQuery? _call;
+
+    public Route Route { get; private set; } = null!;
+
+    public int RequestLength => _request.WrittenCount;
+
+    public ReadOnlySpan<byte> Bytes => _answer.WrittenSpan;
+
+    /// <param name="unread">Begins with the request.</param>
+    public bool IsFor(ParkedQuery woken, ReadOnlySpan<byte> unread) =>
+        _call is not null && woken.HasResultOf(_call) && unread.StartsWith(_request.WrittenSpan);
+
+    public void Keep(ParkedQuery woken, Route route, ReadOnlySpan<byte> request, ReadOnlySpan<byte> answer)
+    {
+        if (answer.Length is 0 or > AnswerMax) return;
+        Forget();
+        (_call, Route) = (woken, route);
+        _request.Write(request);
+        _answer.Write(answer);
+    }
+
+    public void Forget()
+    {
+        _call = null;
+        _request.Clear();
+        _answer.Clear();
+    }
+}

@@ -1,0 +1,57 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Agent.Local;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Http.Endpoints;
+
+/// <summary>
+/// What a caller may change of this agent's services and checks; null is yes. That something is unknown is told to everybody.
+/// </summary>
+internal static class LocalEntryAuthorization
+{
+    /// <summary>Whether a service may be registered, be it in the place of another. A proxy speaks for its destination too.</summary>
+    public static string? RefuseService(Authorizer rights, NodeService service, LocalState state)
+    {
+        if (!rights.MayWrite(AccessResource.Service, service.Service)) return MissingService(service.Service);
+        if (state.Service(service.Id) is { } replaced && !rights.MayWrite(AccessResource.Service, replaced.Service))
+            return MissingService(service.Service);
+        string destination = service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : "";
+        return destination.Length == 0 || rights.MayWrite(AccessResource.Service, destination) ? null : MissingService(destination);
+    }
+
+    /// <summary>Whether a registered service may be changed or removed.</summary>
+    public static string? RefuseServiceChange(Authorizer rights, string id, LocalState state)
+    {
+        if (rights == Authorizer.ManageAll) return null;
+        if (state.Service(id) is not { } service) return $"Unknown service {GoText.Quote(id)}";
+        return rights.MayWrite(AccessResource.Service, service.Service) ? null : MissingService(service.Service);
+    }
+
+    /// <summary>Whether a check may be registered, be it in the place of another. Without its service it is refused elsewhere.</summary>
+    public static string? RefuseCheck(Authorizer rights, string checkId, string serviceId, LocalState state)
+    {
+        if (rights == Authorizer.ManageAll) return null;
+        string? refused = serviceId.Length == 0 ? RefuseCheckOf("", rights, state)
+            : state.Service(serviceId) is { } service ? RefuseCheckOf(service.Service, rights, state) : null;
+        return refused ?? (state.Check(checkId) is { } replaced ? RefuseCheckOf(replaced.ServiceName, rights, state) : null);
+    }
+
+    /// <summary>Whether a registered check may be changed or removed.</summary>
+    public static string? RefuseCheckChange(Authorizer rights, string id, LocalState state)
+    {
+        if (rights == Authorizer.ManageAll) return null;
+        return state.Check(id) is { } check ? RefuseCheckOf(check.ServiceName, rights, state) : $"Unknown check {GoText.Quote(id)}";
+    }
+
+    public static bool MayRead(Authorizer rights, HealthCheck check, LocalState state) => check.ServiceName.Length > 0
+        ? rights.MayRead(AccessResource.Service, check.ServiceName) : rights.MayRead(AccessResource.Node, state.NodeName);
+
+    private static string? RefuseCheckOf(string service, Authorizer rights, LocalState state)
+    {
+        if (service.Length > 0) return rights.MayWrite(AccessResource.Service, service) ? null : MissingService(service);
+        return rights.MayWrite(AccessResource.Node, state.NodeName) ? null : AccessErrors.Missing("node:write", state.NodeName);
+    }
+
+    private static string MissingService(string name) => AccessErrors.Missing("service:write", name);
+}

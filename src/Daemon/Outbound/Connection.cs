@@ -1,0 +1,121 @@
+using System.Net.Sockets;
+
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>Where a check connects to, and how.</summary>
+/// <param name="Proxy">Null for a straight connection.</param>
+/// <param name="IsTunnel">Whether the proxy opens a tunnel; otherwise it gets the request for the whole URL.</param>
+/// <param name="Tls">Null for no TLS.</param>
+internal readonly record struct Route(string Host, int Port, ProbeUrl? Proxy = null, bool IsTunnel = false, ProbeTls? Tls = null);
+
+/// <summary>An open way to what is checked, straight or through a proxy, perhaps inside TLS.</summary>
+internal sealed class Connection : IDisposable
+{
+    private static readonly TimeSpan DialMax = TimeSpan.FromSeconds(30);
+
+    private readonly string _name;
+
+    private Connection(Socket socket, string name)
+    {
+        Stream = new NetworkStream(socket, ownsSocket: true);
+        _name = name;
+    }
+
+    public Stream Stream { get; private set; }
+
+    /// <summary>Opens a connection. Throws <see cref="DialException"/>.</summary>
+    public static async Task<Connection> OpenAsync(Route route, Deadline deadline)
+    {
+        Connection connection = await DialAsync(route, deadline).ConfigureAwait(false);
+        try
+        {
+            await connection.PrepareAsync(route, deadline).ConfigureAwait(false);
+            return connection;
+        }
+        catch (Exception fault)
+        {
+            connection.Dispose();
+            if (fault is DialException or OperationCanceledException) throw;
+            throw new DialException(connection.Describe(fault), fault);
+        }
+    }
+
+    /// <summary>Connects to a socket in the file system. Throws <see cref="DialException"/>.</summary>
+    public static async Task<Connection> OpenAsync(string path, CancellationToken deadline)
+    {
+        string name = $"unix {path}";
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), deadline).ConfigureAwait(false);
+            return new Connection(socket, name);
+        }
+        catch (Exception fault) when (fault is SocketException or ArgumentException or OperationCanceledException)
+        {
+            socket.Dispose();
+            string reason = fault switch
+            {
+                // The framework's word for a missing file.
+                SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => "connect: no such file or directory",
+                SocketException error => $"connect: {Dialer.Describe(error.SocketErrorCode)}",
+                ArgumentException => "connect: invalid argument",
+                _ => "i/o timeout",
+            };
+            throw new DialException($"dial {name}: {reason}", fault);
+        }
+    }
+
+    /// <summary>What went wrong on this connection, in the words that operators know.</summary>
+    public string Describe(Exception fault)
+    {
+        string reason = fault.Message;
+        for (Exception? inner = fault; inner is not null; inner = inner.InnerException)
+        {
+            if (inner is DialException) return inner.Message;
+            if (inner is EndOfStreamException) return "unexpected EOF";
+            if (inner is SocketException socket)
+            {
+                string action = socket.SocketErrorCode == SocketError.Shutdown ? "write" : "read";
+                return $"{action} {_name}: {action}: {Dialer.Describe(socket.SocketErrorCode)}";
+            }
+
+            reason = inner.Message;
+        }
+
+        return ProbeTls.Plain(reason);
+    }
+
+    public void Dispose() => Stream.Dispose();
+
+    private static async Task<Connection> DialAsync(Route route, Deadline deadline)
+    {
+        using Deadline dialling = deadline.Within(DialMax);
+        (string host, int port) = route.Proxy is null ? (route.Host, route.Port) : (route.Proxy.HostName, route.Proxy.Port);
+        try
+        {
+            Socket socket = await Dialer.ConnectAsync(host, port, dialling).ConfigureAwait(false);
+            return new Connection(socket, $"tcp {socket.LocalEndPoint}->{socket.RemoteEndPoint}");
+        }
+        catch (DialException fault) when (route.Proxy is not null)
+        {
+            throw new DialException($"proxyconnect tcp: {fault.Message}", fault);
+        }
+    }
+
+    private async Task PrepareAsync(Route route, Deadline deadline)
+    {
+        if (route.Proxy is { } proxy)
+        {
+            if (proxy.Scheme == "https")
+            {
+                ProbeTls tls = route.Tls ?? new ProbeTls("", SkipVerify: false);
+                Stream = await (tls with { Protocol = null }).HandshakeAsync(Stream, proxy.HostName, deadline).ConfigureAwait(false);
+            }
+
+            if (proxy.Scheme == "socks5") await Tunnel.OpenSocksAsync(Stream, route, deadline.Token).ConfigureAwait(false);
+            else if (route.IsTunnel) await Tunnel.OpenAsync(Stream, route, deadline.Token).ConfigureAwait(false);
+        }
+
+        if (route.Tls is not null) Stream = await route.Tls.HandshakeAsync(Stream, route.Host, deadline).ConfigureAwait(false);
+    }
+}

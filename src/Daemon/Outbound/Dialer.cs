@@ -1,0 +1,183 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using Consul.Fast.Daemon.Checks;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Names;
+using Consul.Fast.Net.Transport;
+
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>A connection that could not be made, in the words that operators know.</summary>
+internal class DialException(string message, Exception? inner = null) : IOException(message, inner);
+
+/// <summary>
+/// Makes TCP connections for checks. Each address of a name gets its share of the time that is left, and when a name has
+/// addresses of both families, the second family joins in after a moment: one dead address does not use up the whole run.
+/// </summary>
+internal static class Dialer
+{
+    /// <summary>For callers without a time-out of their own.</summary>
+    private static readonly TimeSpan DefaultTime = TimeSpan.FromSeconds(30);
+
+    /// <summary>No address gets less, as long as there is as much.</summary>
+    private static readonly TimeSpan ShareMin = TimeSpan.FromSeconds(2);
+
+    private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan SecondFamilyDelay = TimeSpan.FromMilliseconds(300);
+
+    /// <summary>Connects to a host. Throws <see cref="DialException"/>, unless it is the caller who gives up.</summary>
+    public static async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
+    {
+        using Deadline deadline = new Deadline(TimeSpan.MaxValue, cancellation).Within(DefaultTime);
+        try
+        {
+            return await ConnectAsync(host, port, deadline).ConfigureAwait(false);
+        }
+        catch (DialException) when (cancellation.IsCancellationRequested)
+        {
+            throw new OperationCanceledException(cancellation);
+        }
+    }
+
+    /// <summary>Connects to a host before the deadline. Throws <see cref="DialException"/>.</summary>
+    public static async Task<Socket> ConnectAsync(string host, int port, Deadline deadline)
+    {
+        if (port > ushort.MaxValue) throw new DialException($"dial tcp: address {port}: invalid port");
+        // An empty host means this one.
+        if (host.Length == 0) return await ConnectAsync([new(IPAddress.Loopback, port)], deadline, $":{port}").ConfigureAwait(false);
+        IReadOnlyList<IPAddress> addresses = await ResolveAsync(host, deadline.Token).ConfigureAwait(false);
+        return await ConnectAsync([.. addresses.Select(address => new IPEndPoint(address, port))], deadline).ConfigureAwait(false);
+    }
+
+    /// <summary>Connects to the first of several addresses that answers. Throws the fault of the first one.</summary>
+    /// <param name="name">Stands for the addresses in faults; null for each address itself.</param>
+    internal static async Task<Socket> ConnectAsync(IReadOnlyList<IPEndPoint> targets, Deadline deadline, string? name = null)
+    {
+        AddressFamily family = targets[0].AddressFamily;
+        IPEndPoint[] first = [.. targets.Where(target => target.AddressFamily == family)];
+        IPEndPoint[] second = [.. targets.Where(target => target.AddressFamily != family)];
+        if (second.Length == 0) return await ConnectInTurnAsync(first, deadline, name).ConfigureAwait(false);
+
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(deadline.Token);
+        deadline = new Deadline(deadline.Left, end.Token);
+        Task<Socket> primary = ConnectInTurnAsync(first, deadline, name);
+        await Task.WhenAny(primary, Task.Delay(SecondFamilyDelay, end.Token)).ConfigureAwait(false);
+        if (primary.IsCompletedSuccessfully) return await primary.ConfigureAwait(false);
+        Task<Socket> fallback = ConnectInTurnAsync(second, deadline, name);
+        Task<Socket> winner = await Task.WhenAny(primary, fallback).ConfigureAwait(false);
+        Task<Socket> other = winner == primary ? fallback : primary;
+        if (!winner.IsCompletedSuccessfully)
+        {
+            await Task.WhenAny(other).ConfigureAwait(false);
+            _ = fallback.Exception;
+            // The fault of the first family is the more useful one.
+            return await (other.IsCompletedSuccessfully ? other : primary).ConfigureAwait(false);
+        }
+
+        await end.CancelAsync().ConfigureAwait(false);
+        _ = CloseAsync(other);
+        return await winner.ConfigureAwait(false);
+    }
+
+    /// <summary>Takes <c>host:port</c> or <c>[v6]:port</c> apart; the port may have a name. False with the text of the fault.</summary>
+    public static bool TrySplit(string target, out string host, out int port, out string error)
+    {
+        port = 0;
+        error = "";
+        if (HostPort.Divide(target, out host, out string text) is { } fault) error = $"dial tcp: address {target}: {fault}";
+        else if (text.Length > 0 && !int.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out port))
+        {
+            if (!ServicePorts.TryFind(text, out port)) error = $"dial tcp: address tcp/{text}: unknown port";
+        }
+        else if (port is < 0 or > ushort.MaxValue) error = $"dial tcp: address {text}: invalid port";
+
+        return error.Length == 0;
+    }
+
+    public static string Describe(SocketError error) => error switch
+    {
+        SocketError.ConnectionRefused => "connection refused",
+        SocketError.ConnectionReset => "connection reset by peer",
+        SocketError.HostUnreachable => "no route to host",
+        SocketError.NetworkUnreachable => "network is unreachable",
+        SocketError.TimedOut => "connection timed out",
+        SocketError.AccessDenied => "permission denied",
+        SocketError.AddressNotAvailable => "cannot assign requested address",
+        SocketError.TooManyOpenSockets => "too many open files",
+        SocketError.Shutdown => "broken pipe",
+        _ => new SocketException((int)error).Message.ToLowerInvariant(),
+    };
+
+    internal static async Task<IReadOnlyList<IPAddress>> ResolveAsync(string host, CancellationToken deadline)
+    {
+        try
+        {
+            // The system's resolver takes short and octal forms for addresses, Consul takes them for names.
+            if (HostPort.IsLooseIp(host)) throw new DialException($"dial tcp: lookup {host}: no such host");
+            NameAnswer answer = await NameResolver.Checks.ResolveAsync(host, deadline).ConfigureAwait(false);
+            return answer.Fault is null ? answer.Addresses : throw new DialException($"dial tcp: {answer.Fault}");
+        }
+        catch (OperationCanceledException error)
+        {
+            throw new DialException($"dial tcp: lookup {host}: i/o timeout", error);
+        }
+    }
+
+    private static async Task<Socket> ConnectInTurnAsync(IPEndPoint[] targets, Deadline deadline, string? name)
+    {
+        DialException? fault = null;
+        for (int i = 0; i < targets.Length && !deadline.Token.IsCancellationRequested; i++)
+        {
+            TimeSpan share = deadline.Left / (targets.Length - i);
+            if (share < ShareMin) share = ShareMin;
+            try
+            {
+                using Deadline turn = deadline.Within(share);
+                return await ConnectAsync(targets[i], name, turn.Token).ConfigureAwait(false);
+            }
+            catch (DialException error)
+            {
+                fault ??= error;
+            }
+        }
+
+        throw fault ?? new DialException($"dial tcp {name ?? targets[0].ToString()}: i/o timeout");
+    }
+
+    private static async Task<Socket> ConnectAsync(IPEndPoint target, string? name, CancellationToken deadline)
+    {
+        Socket? socket = null;
+        try
+        {
+            // Many runs may have begun together while there was room.
+            while (!OpenFiles.OfProcess.HasRoom(ConnectionUse.Client)) await Task.Delay(RoomPause, deadline).ConfigureAwait(false);
+            socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            await socket.ConnectAsync(target, deadline).ConfigureAwait(false);
+            return socket;
+        }
+        catch (SocketException error)
+        {
+            socket?.Dispose();
+            throw new DialException($"dial tcp {name ?? target.ToString()}: connect: {Describe(error.SocketErrorCode)}", error);
+        }
+        catch (OperationCanceledException error)
+        {
+            socket?.Dispose();
+            throw new DialException($"dial tcp {name ?? target.ToString()}: i/o timeout", error);
+        }
+    }
+
+    /// <summary>The slower one may connect all the same.</summary>
+    private static async Task CloseAsync(Task<Socket> connecting)
+    {
+        try
+        {
+            (await connecting.ConfigureAwait(false)).Dispose();
+        }
+        catch (DialException)
+        {
+            // It lost anyway.
+        }
+    }
+}

@@ -1,0 +1,57 @@
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>A request that got no answer; the message names the URL and the reason.</summary>
+internal sealed class ProbeException(string message, Exception? inner = null) : IOException(message, inner);
+
+/// <summary>Sends the HTTP requests of checks. Each has a connection of its own, as each run must prove that one can be made.</summary>
+internal sealed class ProbeClient(ProxySettings proxies)
+{
+    /// <summary>Sends a request and follows redirects. Throws <see cref="ProbeException"/>.</summary>
+    /// <returns>The answer with its connection; to be disposed.</returns>
+    public async Task<ProbeExchange> SendAsync(ProbeRequest first, ProbeTls tls, bool followsRedirects, Deadline deadline)
+    {
+        ProbeRequest request = first;
+        for (int sent = 1; ; sent++)
+        {
+            ProbeExchange exchange = await SendOnceAsync(first, request, tls, deadline).ConfigureAwait(false);
+            (int code, string location) = (exchange.Response.Code, exchange.Response.Location);
+            if (!followsRedirects || !Redirect.IsRedirect(code) || location.Length == 0) return exchange;
+            exchange.Dispose();
+            if (Redirect.Next(first, request, code, location, out string error) is not { } next)
+            {
+                throw Failed(first, request.Url.ToString(), error);
+            }
+
+            if (sent == Redirect.Max) throw Failed(first, location, $"stopped after {Redirect.Max} redirects");
+            request = next;
+        }
+    }
+
+    /// <summary>The method as faults show it: <c>Get</c>, <c>Post</c>.</summary>
+    public static string Verb(string method) => method[..1] + method[1..].ToLowerInvariant();
+
+    private async Task<ProbeExchange> SendOnceAsync(ProbeRequest first, ProbeRequest request, ProbeTls tls, Deadline deadline)
+    {
+        ProbeUrl url = request.Url;
+        if (request.Fault() is { } invalid) throw Failed(first, url.ToString(), invalid);
+        try
+        {
+            bool isSecure = url.Scheme == "https";
+            ProbeUrl? proxy = proxies.For(url.Scheme, url.HostName, url.Port);
+            var route = new Route(url.HostName, url.Port, proxy, IsTunnel: isSecure, isSecure ? tls : null);
+            // Only a proxy that fetches the page itself sees the request.
+            string? credentials = proxy is null || isSecure || proxy.Scheme == "socks5" ? null : proxy.Credentials ?? "";
+            Connection connection = await Connection.OpenAsync(route, deadline).ConfigureAwait(false);
+            return await ProbeExchange.StartAsync(connection, request, credentials, deadline.Token).ConfigureAwait(false);
+        }
+        catch (Exception fault) when (fault is IOException or OperationCanceledException)
+        {
+            string reason = deadline.IsOver
+                ? "context deadline exceeded (Client.Timeout exceeded while awaiting headers)" : fault.Message;
+            throw Failed(first, url.ToString(), reason, fault);
+        }
+    }
+
+    private static ProbeException Failed(ProbeRequest first, string url, string reason, Exception? fault = null) =>
+        new($"{Verb(first.Method)} \"{url}\": {reason}", fault);
+}

@@ -1,0 +1,41 @@
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>An answer and the connection that its body comes from.</summary>
+internal sealed class ProbeExchange : IDisposable
+{
+    private readonly Connection _connection;
+
+    private ProbeExchange(Connection connection, ProbeResponse response)
+    {
+        _connection = connection;
+        Response = response;
+    }
+
+    public ProbeResponse Response { get; }
+
+    /// <summary>Sends a request and reads the head of the answer. Throws <see cref="IOException"/> with a text for the operator.</summary>
+    /// <param name="connection">Belongs to the exchange from now on.</param>
+    /// <param name="proxyCredentials">As for <see cref="ProbeRequest.Encode"/>.</param>
+    public static async Task<ProbeExchange> StartAsync(
+        Connection connection, ProbeRequest request, string? proxyCredentials, CancellationToken deadline)
+    {
+        try
+        {
+            await connection.Stream.WriteAsync(request.Encode(proxyCredentials), deadline).ConfigureAwait(false);
+            ProbeResponse response = await ProbeResponse.ReadAsync(request, connection.Stream, deadline).ConfigureAwait(false);
+            return new ProbeExchange(connection, response);
+        }
+        catch (Exception fault)
+        {
+            connection.Dispose();
+            if (fault is not IOException) throw;
+            throw new IOException(connection.Describe(fault), fault);
+        }
+    }
+
+    public void Dispose()
+    {
+        Response.Dispose();
+        _connection.Dispose();
+    }
+}

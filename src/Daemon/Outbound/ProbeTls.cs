@@ -1,0 +1,169 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Security;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Consul.Fast.Net.Tls;
+
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>The connection works, but the server is not trusted or does not support TLS.</summary>
+internal sealed class HandshakeException(string message, Exception? inner = null) : DialException(message, inner);
+
+/// <summary>
+/// The TLS settings of a check: the system's authorities are trusted, and nothing is fetched from addresses in certificates.
+/// </summary>
+/// <param name="ServerName">The name for SNI and verification; empty for the target's host.</param>
+/// <param name="SkipVerify">Any certificate is accepted.</param>
+/// <param name="Protocol">The protocol for ALPN; null for no ALPN.</param>
+internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicationProtocol? Protocol = null)
+{
+    /// <summary>The agent's certificate is shown, and its authorities count instead of the system's; null for neither.</summary>
+    public TlsContext? Agent { get; init; }
+
+    /// <summary>These count instead of the system's; null for the system's.</summary>
+    public X509Certificate2Collection? Authorities { get; init; }
+
+    private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
+    private const string SubjectAlternativeName = "2.5.29.17";
+
+    private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
+
+    /// <summary>Begins TLS on a stream. Throws <see cref="HandshakeException"/> when the server cannot be trusted.</summary>
+    public async Task<SslStream> HandshakeAsync(Stream inner, string host, Deadline deadline)
+    {
+        string name = (ServerName.Length > 0 ? ServerName : host).TrimEnd('.');
+        string? fault = null;
+        SslClientAuthenticationOptions options =
+            Agent?.ForStrangers() ?? new SslClientAuthenticationOptions
+            {
+                CertificateChainPolicy = Authorities is null ? ChainPolicies.OfSystem() : ChainPolicies.Of(Authorities),
+            };
+        options.TargetHost = name;
+        options.ApplicationProtocols = Protocol is { } protocol ? [protocol] : null;
+        Restrict(options.CertificateChainPolicy!);
+        options.RemoteCertificateValidationCallback = (_, certificate, chain, _) =>
+        {
+            if (!SkipVerify) fault = Judge(certificate as X509Certificate2, chain, name);
+            return fault is null;
+        };
+        using Deadline handshake = deadline.Within(HandshakeMax);
+        var stream = new SslStream(inner);
+        try
+        {
+            await stream.AuthenticateAsClientAsync(options, handshake.Token).ConfigureAwait(false);
+            return stream;
+        }
+        catch (Exception error) when (error is AuthenticationException or IOException or OperationCanceledException)
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            if (fault is not null) throw new HandshakeException(fault, error);
+            if (error is AuthenticationException)
+            {
+                // Without a cause below, what came was no TLS.
+                string reason = error.InnerException is null
+                    ? "tls: first record does not look like a TLS handshake" : Plain(error.GetBaseException().Message);
+                throw new HandshakeException(reason, error);
+            }
+
+            // Without a cause below, the server has just closed the connection.
+            if (error is IOException { InnerException: null } && !deadline.IsOver) throw new IOException("EOF", error);
+            if (error is IOException || deadline.IsOver) throw;
+            throw new HandshakeException("net/http: TLS handshake timeout", error);
+        }
+    }
+
+    /// <summary>A fault of the TLS library as operators know it: what the server objects to stands behind codes there.</summary>
+    public static string Plain(string reason)
+    {
+        const string Alert = " alert ";
+        int alert = reason.StartsWith("error:", StringComparison.Ordinal) ? reason.IndexOf(Alert, StringComparison.Ordinal) : -1;
+        return alert < 0 ? reason : $"remote error: tls: {reason[(alert + Alert.Length)..]}";
+    }
+
+    private void Restrict(X509ChainPolicy policy)
+    {
+        policy.ApplicationPolicy.Add(new Oid(ServerAuthentication));
+        // A chain is built even when it is not needed; without authorities that is little work.
+        if (SkipVerify) policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+    }
+
+    /// <summary>Why the server is not trusted, in the words of Consul's TLS library; null when it is.</summary>
+    private string? Judge(X509Certificate2? certificate, X509Chain? chain, string name)
+    {
+        if (certificate is null || chain is null) return "tls: received empty certificates message";
+        foreach (X509ChainStatus status in chain.ChainStatus)
+        {
+            if (status.Status != X509ChainStatusFlags.NoError && !IsRootMissedOnly(status, chain)) return Text(status, chain);
+        }
+
+        return IPAddress.TryParse(name, out IPAddress? address) ? AddressFault(certificate, address) : NameFault(certificate, name);
+    }
+
+    /// <summary>The agent's authorities need not be roots, of which the system's check knows nothing.</summary>
+    private bool IsRootMissedOnly(X509ChainStatus status, X509Chain chain) =>
+        status.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot
+        && chain.ChainElements.Any(element => Agent?.IsAuthority(element.Certificate) ?? IsAuthority(element.Certificate));
+
+    /// <summary>By its bytes: issuer and number alone could be anybody's.</summary>
+    private bool IsAuthority(X509Certificate2 certificate) =>
+        Authorities?.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
+
+    private static string Text(X509ChainStatus status, X509Chain chain) => status.Status switch
+    {
+        X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.NotSignatureValid =>
+            "x509: certificate signed by unknown authority",
+        X509ChainStatusFlags.NotTimeValid => $"x509: certificate has expired or is not yet valid: {TimeFault(chain)}",
+        X509ChainStatusFlags.NotValidForUsage => "x509: certificate specifies an incompatible key usage",
+        X509ChainStatusFlags.InvalidBasicConstraints => "x509: certificate is not authorized to sign other certificates",
+        _ => $"x509: {status.StatusInformation.TrimEnd()}",
+    };
+
+    private static string TimeFault(X509Chain chain)
+    {
+        const string Form = "yyyy-MM-ddTHH:mm:ssZ";
+        DateTime now = DateTime.UtcNow;
+        foreach (X509ChainElement element in chain.ChainElements)
+        {
+            DateTime from = element.Certificate.NotBefore.ToUniversalTime(), until = element.Certificate.NotAfter.ToUniversalTime();
+            if (now >= from && now <= until) continue;
+            (string relation, DateTime limit) = now < from ? ("before", from) : ("after", until);
+            return string.Create(CultureInfo.InvariantCulture, $"current time {now.ToString(Form)} is {relation} {limit.ToString(Form)}");
+        }
+
+        return "the clock of this host may be wrong";
+    }
+
+    private static string? NameFault(X509Certificate2 certificate, string name)
+    {
+        List<string> names = CertificateNames.Of(certificate);
+        if (CertificateNames.Matches(names, name)) return null;
+        if (names.Count > 0) return $"x509: certificate is valid for {string.Join(", ", names)}, not {name}";
+        return certificate.Extensions.Any(static extension => extension.Oid?.Value == SubjectAlternativeName)
+            ? $"x509: certificate is not valid for any names, but wanted to match {name}"
+            : "x509: certificate relies on legacy Common Name field, use SANs instead";
+    }
+
+    private static string? AddressFault(X509Certificate2 certificate, IPAddress address)
+    {
+        List<IPAddress> addresses = [];
+        foreach (X509Extension extension in certificate.Extensions)
+        {
+            if (extension.Oid?.Value != SubjectAlternativeName) continue;
+            try
+            {
+                addresses.AddRange(new X509SubjectAlternativeNameExtension(extension.RawData, extension.Critical).EnumerateIPAddresses());
+            }
+            catch (CryptographicException)
+            {
+                // Malformed: the certificate is good for no address.
+            }
+        }
+
+        if (addresses.Contains(address)) return null;
+        return addresses.Count == 0
+            ? $"x509: cannot validate certificate for {address} because it doesn't contain any IP SANs"
+            : $"x509: certificate is valid for {string.Join(", ", addresses)}, not {address}";
+    }
+}

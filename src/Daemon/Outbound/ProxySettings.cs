@@ -1,0 +1,57 @@
+using System.Net;
+
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>
+/// Which requests go through a proxy, by the variables and rules that Consul's HTTP library knows: <c>HTTP_PROXY</c>,
+/// <c>HTTPS_PROXY</c> and <c>NO_PROXY</c>, each also in lower case. This host itself is never asked for through a proxy.
+/// </summary>
+internal sealed class ProxySettings
+{
+    private readonly ProbeUrl? _http;
+    private readonly ProbeUrl? _https;
+    private readonly string? _httpFault;
+    private readonly List<NoProxyRule> _exceptions = [];
+
+    /// <param name="variable">The value of an environment variable, or null.</param>
+    public ProxySettings(Func<string, string?> variable)
+    {
+        _http = Parse(Either("HTTP_PROXY"));
+        _https = Parse(Either("HTTPS_PROXY"));
+        // Below a web server a client's header "Proxy" arrives as this variable.
+        if (_http is not null && !string.IsNullOrEmpty(variable("REQUEST_METHOD")))
+        {
+            _httpFault = "refusing to use HTTP_PROXY value in CGI environment; see golang.org/s/cgihttpproxy";
+        }
+
+        foreach (string entry in Either("NO_PROXY").Split(','))
+        {
+            if (NoProxyRule.Parse(entry.Trim().ToLowerInvariant()) is { } rule) _exceptions.Add(rule);
+        }
+
+        string Either(string name) => variable(name) is { Length: > 0 } value ? value : variable(name.ToLowerInvariant()) ?? "";
+    }
+
+    public static ProxySettings None { get; } = new(static _ => null);
+
+    /// <summary>The proxy for a scheme and an address; null for none. Throws <see cref="DialException"/> when none must be used.</summary>
+    public ProbeUrl? For(string scheme, string host, int port)
+    {
+        ProbeUrl? proxy = scheme == "https" ? _https : scheme == "http" ? _http : null;
+        if (proxy is null) return null;
+        if (proxy == _http && scheme == "http" && _httpFault is not null) throw new DialException(_httpFault);
+        if (host == "localhost") return null;
+        IPAddress? address = IPAddress.TryParse(host, out IPAddress? parsed) ? parsed : null;
+        if (address is not null && IPAddress.IsLoopback(address)) return null;
+        host = host.ToLowerInvariant();
+        return _exceptions.Exists(rule => rule.Matches(host, address, port)) ? null : proxy;
+    }
+
+    /// <summary>A URL, or a host for which HTTP is meant.</summary>
+    private static ProbeUrl? Parse(string value)
+    {
+        if (value.Length == 0) return null;
+        if (ProbeUrl.TryParse(value, out ProbeUrl url, out _) && url.Scheme is "http" or "https" or "socks5") return url;
+        return ProbeUrl.TryParse("http://" + value, out url, out _) ? url : null;
+    }
+}

@@ -1,0 +1,48 @@
+using Consul.Fast.Net.GoCompat;
+
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>The next request after a redirect, by the rules of Consul's HTTP library.</summary>
+internal static class Redirect
+{
+    /// <summary>So many are followed.</summary>
+    public const int Max = 10;
+
+    /// <summary>Secrets: only for the host they were written for and those below it.</summary>
+    private static readonly string[] Secrets = ["Authorization", "Www-Authenticate", "Cookie", "Cookie2"];
+
+    public static bool IsRedirect(int code) => code is 301 or 302 or 303 or 307 or 308;
+
+    /// <param name="first">The request that it all began with.</param>
+    /// <param name="last">The one that was answered.</param>
+    /// <returns>The next request; null with the text of the fault.</returns>
+    public static ProbeRequest? Next(ProbeRequest first, ProbeRequest last, int code, string location, out string error)
+    {
+        if (last.Url.Resolve(location, out error) is not { } url)
+        {
+            error = $"failed to parse Location header {GoText.Quote(location)}: {error}";
+            return null;
+        }
+
+        bool keepsMethod = code is 307 or 308 || last.Method is "GET" or "HEAD";
+        bool keepsSecrets = IsSameOrBelow(Address(url), Address(last.Url));
+        // From the last request: what was left out once does not come back on the way.
+        var headers = last.Headers
+            .Where(header => !header.Key.Equals("Referer", StringComparison.OrdinalIgnoreCase)
+                && (keepsSecrets || !Secrets.Contains(header.Key, StringComparer.OrdinalIgnoreCase)))
+            .ToList();
+        if (last.Url.Scheme != "https" || url.Scheme != "http") headers.Add(new("Referer", last.Url.ToString(withUser: false)));
+        bool isRelative = !ProbeUrl.TryParse(location, out ProbeUrl reference, out _) || reference.Scheme.Length == 0;
+        return new ProbeRequest(keepsMethod ? last.Method : "GET", url)
+        {
+            Headers = headers,
+            Body = code is 307 or 308 ? first.Body : default,
+            HostHeader = isRelative ? last.HostHeader : "",
+        };
+    }
+
+    private static string Address(ProbeUrl url) => $"{url.HostName.ToLowerInvariant()}:{url.Port}";
+
+    private static bool IsSameOrBelow(string address, string parent) =>
+        address == parent || address.EndsWith("." + parent, StringComparison.Ordinal);
+}

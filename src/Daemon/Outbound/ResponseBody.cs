@@ -1,0 +1,78 @@
+using System.Globalization;
+
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>The body of an answer, which ends after its length, after its last chunk, or with the connection.</summary>
+/// <param name="length">Null for a body in chunks or up to the end of the connection.</param>
+internal sealed class ResponseBody(ResponseInput input, long? length, bool isChunked) : Stream
+{
+    /// <summary>Of the whole body, or of the chunk that is being read.</summary>
+    private long _left = length ?? (isChunked ? 0 : long.MaxValue);
+    private bool _inChunks;
+    private bool _ended;
+
+    public override bool CanRead => true;
+
+    public override bool CanSeek => false;
+
+    public override bool CanWrite => false;
+
+    public override long Length => throw new NotSupportedException();
+
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
+
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (buffer.Length == 0 || _ended) return 0;
+        if (isChunked && _left == 0) await NextChunkAsync(cancellationToken).ConfigureAwait(false);
+        if (_left == 0) return End();
+        int read = await input.ReadAsync(buffer[..(int)Math.Min(buffer.Length, _left)], cancellationToken).ConfigureAwait(false);
+        if (read == 0 && (isChunked || length is not null)) throw new EndOfStreamException();
+        _left -= read;
+        return read == 0 ? End() : read;
+    }
+
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
+        ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
+
+    public override void SetLength(long value) => throw new NotSupportedException();
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();
+
+    public override void Flush()
+    {
+    }
+
+    private int End()
+    {
+        _ended = true;
+        return 0;
+    }
+
+    private async ValueTask NextChunkAsync(CancellationToken cancellation)
+    {
+        // Each chunk ends with a line end of its own. What follows the last one is of no interest: the connection ends here.
+        if (_inChunks && await input.ReadLineAsync(cancellation).ConfigureAwait(false) is not "")
+        {
+            throw new IOException("malformed chunked encoding");
+        }
+
+        _inChunks = true;
+        string line = await input.ReadLineAsync(cancellation).ConfigureAwait(false) ?? throw new EndOfStreamException();
+        int extension = line.IndexOf(';', StringComparison.Ordinal);
+        ReadOnlySpan<char> size = (extension < 0 ? line : line[..extension]).AsSpan().Trim();
+        if (!long.TryParse(size, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out _left) || _left < 0)
+        {
+            _left = 0;
+            throw new IOException("invalid byte in chunk length");
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using System.Buffers.Binary;
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
+
+namespace Consul.Fast.Daemon.Outbound;
+
+/// <summary>Asks a proxy to hand bytes on to a target. Throws <see cref="DialException"/> when it refuses.</summary>
+internal static class Tunnel
+{
+    private const int AnswerBytesMax = 64 * 1024;
+    private const byte SocksVersion = 5;
+    private const byte NoCredentials = 0;
+    private const byte WithCredentials = 2;
+    private const byte ConnectCommand = 1;
+    private const byte ShortAddress = 1;
+    private const byte DomainName = 3;
+    private const byte LongAddress = 4;
+
+    private static readonly string[] SocksFaults =
+    [
+        "general SOCKS server failure", "connection not allowed by ruleset", "network unreachable", "host unreachable",
+        "connection refused", "TTL expired", "command not supported", "address type not supported",
+    ];
+
+    public static async Task OpenAsync(Stream stream, Route route, CancellationToken deadline)
+    {
+        string target = route.Host.Contains(':', StringComparison.Ordinal) ? $"[{route.Host}]:{route.Port}" : $"{route.Host}:{route.Port}";
+        string credentials = route.Proxy?.Credentials is { } own ? $"Proxy-Authorization: {own}\r\n" : "";
+        string request = $"CONNECT {target} HTTP/1.1\r\nHost: {target}\r\nUser-Agent: Consul Health Check\r\n{credentials}\r\n";
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(request), deadline).ConfigureAwait(false);
+
+        string answer = await ReadAnswerAsync(stream, deadline).ConfigureAwait(false);
+        string[] words = answer.Split("\r\n", 2)[0].Split(' ', 3);
+        if (words.Length < 2 || !words[0].StartsWith("HTTP/", StringComparison.Ordinal)) throw new DialException("malformed HTTP response");
+        if (words[1] != "200") throw new DialException(words.Length > 2 ? words[2] : "unknown status code");
+    }
+
+    public static async Task OpenSocksAsync(Stream stream, Route route, CancellationToken deadline)
+    {
+        string[]? credentials = route.Proxy?.UserInfo?.Split(':', 2);
+        byte[] greeting = credentials is null ? [SocksVersion, 1, NoCredentials] : [SocksVersion, 2, NoCredentials, WithCredentials];
+        await stream.WriteAsync(greeting, deadline).ConfigureAwait(false);
+        var answer = new byte[4];
+        await stream.ReadExactlyAsync(answer.AsMemory(0, 2), deadline).ConfigureAwait(false);
+        if (answer[0] != SocksVersion || !greeting.AsSpan(2).Contains(answer[1])) throw Refused("no acceptable authentication methods");
+        if (credentials is not null && answer[1] == WithCredentials)
+        {
+            byte[] login = [1, .. Text(credentials[0]), .. Text(credentials.Length > 1 ? credentials[1] : "")];
+            await stream.WriteAsync(login, deadline).ConfigureAwait(false);
+            await stream.ReadExactlyAsync(answer.AsMemory(0, 2), deadline).ConfigureAwait(false);
+            if (answer[1] != 0) throw Refused("username/password authentication failed");
+        }
+
+        var port = new byte[2];
+        BinaryPrimitives.WriteUInt16BigEndian(port, (ushort)route.Port);
+        byte[] host = !IPAddress.TryParse(route.Host, out IPAddress? address) ? [DomainName, .. Text(route.Host)]
+            : [address.AddressFamily == AddressFamily.InterNetwork ? ShortAddress : LongAddress, .. address.GetAddressBytes()];
+        byte[] request = [SocksVersion, ConnectCommand, 0, .. host, .. port];
+        await stream.WriteAsync(request, deadline).ConfigureAwait(false);
+        await stream.ReadExactlyAsync(answer, deadline).ConfigureAwait(false);
+        if (answer[1] != 0) throw Refused(answer[1] <= SocksFaults.Length ? SocksFaults[answer[1] - 1] : $"unknown code: {answer[1]}");
+        // The address that the proxy uses follows, in the form that the fourth byte tells, and its port.
+        int length = answer[3] switch { ShortAddress => 4, LongAddress => 16, _ => -1 };
+        if (length < 0)
+        {
+            await stream.ReadExactlyAsync(answer.AsMemory(0, 1), deadline).ConfigureAwait(false);
+            length = answer[0];
+        }
+
+        await stream.ReadExactlyAsync(new byte[length + port.Length], deadline).ConfigureAwait(false);
+
+        DialException Refused(string reason) => new($"socks connect tcp {route.Proxy?.Host}->{route.Host}:{route.Port}: {reason}");
+    }
+
+    /// <summary>Reads up to the empty line and not a byte more: what follows belongs to the target.</summary>
+    private static async Task<string> ReadAnswerAsync(Stream stream, CancellationToken deadline)
+    {
+        var answer = new StringBuilder();
+        var one = new byte[1];
+        while (answer.Length < AnswerBytesMax)
+        {
+            await stream.ReadExactlyAsync(one, deadline).ConfigureAwait(false);
+            answer.Append((char)one[0]);
+            if (one[0] == '\n' && answer.Length >= 4 && answer[^2] == '\r' && answer[^3] == '\n') return answer.ToString();
+        }
+
+        throw new DialException("the proxy's answer has no end");
+    }
+
+    /// <summary>At most 255 bytes with their number before them.</summary>
+    private static byte[] Text(string text)
+    {
+        byte[] bytes = Encoding.UTF8.GetBytes(Uri.UnescapeDataString(text));
+        return bytes.Length <= byte.MaxValue ? [(byte)bytes.Length, .. bytes] : throw new DialException("FQDN too long");
+    }
+}

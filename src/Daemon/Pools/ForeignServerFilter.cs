@@ -1,0 +1,129 @@
+using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Gossip.Node;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Pools;
+
+/// <summary>
+/// Hides foreign servers of a gossip pool from the rest of the agent, by the cluster ID in their tags. Servers that
+/// <c>operator raft recover</c> abandoned are foreign in both pools. In the LAN pool, so are the servers of any other cluster; an
+/// agent without a log belongs to the cluster of the live servers it knows. Servers without the tag, such as Consul's, are not
+/// hidden, and the leader inspects them before it adds them to Raft. Thread safe, except for <see cref="Pass"/>.
+/// </summary>
+/// <param name="own">The cluster of this agent's log.</param>
+/// <param name="everybody">All members of the pool.</param>
+/// <param name="isWan">The pool holds the clusters of all datacenters.</param>
+internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyList<Member>> everybody, ILogger logger, bool isWan = false)
+{
+    /// <summary>The servers seen in events, and whether each was foreign then.</summary>
+    private readonly Dictionary<string, bool> _judged = new(StringComparer.Ordinal);
+    private Rule _judgedBy = Rule.None;
+    private volatile View _view = new([], Rule.None, []);
+
+    /// <summary>The members without the foreign servers; the same list until something changes.</summary>
+    public IReadOnlyList<Member> Members => GetView().Ours;
+
+    /// <summary>Why the pool of these members must not be merged with this one; null if it may.</summary>
+    /// <remarks>
+    /// A recovered cluster does merge with its abandoned servers. That is how those servers and their clients learn of the recovery.
+    /// </remarks>
+    public string? MergeRefusal(IReadOnlyList<Member> members)
+    {
+        string cluster = GetView().Rule.Cluster;
+        if (cluster.Length == 0) return null;
+        foreach (Member member in members)
+        {
+            // A dead server may belong to an earlier cluster that was bootstrapped again.
+            if (member.Status != MemberStatus.Alive || ClusterOf(member) is not { Length: > 0 } other) continue;
+            if (other == cluster || ClusterId.Supersedes(other, cluster) || ClusterId.Supersedes(cluster, other)) continue;
+            return $"Member '{member.Name}' part of wrong cluster '{other}' (expected '{cluster}')";
+        }
+
+        return null;
+    }
+
+    /// <summary>
+    /// Translates an event for the rest of the agent: a server that turns foreign is reaped, and one that stops being foreign joins.
+    /// Called by the single reader of the pool's events.
+    /// </summary>
+    public IReadOnlyList<MemberEvent> Pass(MemberEvent happened)
+    {
+        View view = GetView();
+        if (happened.Member.Tag("role") != "consul" && view.Rule == _judgedBy) return [happened];
+        List<MemberEvent> passed = [];
+        if (view.Rule != _judgedBy)
+        {
+            _judgedBy = view.Rule;
+            foreach (Member member in view.Everybody)
+            {
+                if (member.Name == happened.Member.Name || !_judged.TryGetValue(member.Name, out bool wasForeign)) continue;
+                if (view.Rule.IsForeign(member) != wasForeign) Judge(new MemberEvent(MemberEventKind.Update, member), view.Rule, passed);
+            }
+        }
+
+        Judge(happened, view.Rule, passed);
+        return passed;
+    }
+
+    private static string ClusterOf(Member member) => member.Tag(ServerTags.ClusterTag);
+
+    private void Judge(MemberEvent happened, Rule rule, List<MemberEvent> passed)
+    {
+        Member member = happened.Member;
+        bool isForeign = rule.IsForeign(member);
+        bool isKnown = _judged.TryGetValue(member.Name, out bool wasForeign);
+        if (happened.Kind == MemberEventKind.Reap) _judged.Remove(member.Name);
+        else if (member.Tag("role") == "consul") _judged[member.Name] = isForeign;
+        if (!isForeign)
+        {
+            passed.Add(wasForeign && happened.Kind == MemberEventKind.Update ? happened with { Kind = MemberEventKind.Join } : happened);
+            return;
+        }
+
+        if (wasForeign) return;
+        if (rule.IsSuperseded(ClusterOf(member))) PoolLog.AbandonedServer(logger, member.Name, ClusterOf(member));
+        else PoolLog.ForeignServer(logger, member.Name, ClusterOf(member), rule.Cluster);
+        if (isKnown) passed.Add(happened with { Kind = MemberEventKind.Reap });
+    }
+
+    private View GetView()
+    {
+        IReadOnlyList<Member> all = everybody();
+        string id = own.Id;
+        View view = _view;
+        if (ReferenceEquals(view.Everybody, all) && view.Rule.Own == id && ReferenceEquals(view.Rule.Known, own.Known.Ids)) return view;
+        Member[] tagged = [.. all.Where(static member => ClusterOf(member).Length > 0)];
+        foreach (Member server in tagged) own.Known.Observe(ClusterOf(server));
+        var rule = new Rule(id, isWan ? "" : id, own.Known.Ids);
+        if (!isWan && id.Length == 0) rule = rule with { Cluster = ChooseCluster(tagged, rule, view.Rule.Cluster) };
+        return _view = new View(all, rule, tagged.Any(rule.IsForeign) ? [.. all.Where(member => !rule.IsForeign(member))] : all);
+    }
+
+    /// <summary>Keeps the current cluster while one of its servers is alive, or no other's is; never chooses an abandoned one.</summary>
+    private static string ChooseCluster(Member[] tagged, Rule rule, string current)
+    {
+        string[] alive =
+        [
+            .. tagged.Where(static server => server.Status == MemberStatus.Alive).Select(ClusterOf)
+                .Where(cluster => !rule.IsSuperseded(cluster)),
+        ];
+        if (alive.Length > 0) return alive.Contains(current) ? current : alive[0];
+        return rule.IsSuperseded(current) ? "" : current;
+    }
+
+    /// <summary>Decides which servers are foreign.</summary>
+    /// <param name="Own">The ID of this agent's log, empty for none.</param>
+    /// <param name="Cluster">The only cluster that is accepted, empty to accept any.</param>
+    /// <param name="Known">See <see cref="KnownClusters.Ids"/>.</param>
+    private sealed record Rule(string Own, string Cluster, IReadOnlyList<string> Known)
+    {
+        public static readonly Rule None = new("", "", []);
+
+        public bool IsSuperseded(string cluster) => Known.Any(known => ClusterId.Supersedes(known, cluster));
+
+        public bool IsForeign(Member member) => ClusterOf(member) is { Length: > 0 } other && other != Own
+            && ((Cluster.Length > 0 && other != Cluster) || IsSuperseded(other));
+    }
+
+    private sealed record View(IReadOnlyList<Member> Everybody, Rule Rule, IReadOnlyList<Member> Ours);
+}

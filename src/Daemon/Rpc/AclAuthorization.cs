@@ -1,0 +1,37 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>
+/// What a caller needs for access control itself, and sees of it: policies and roles for who may read it, secrets for who may write.
+/// </summary>
+internal static class AclAuthorization
+{
+    /// <summary>Stands for a secret that the caller may not see.</summary>
+    public const string Hidden = "<hidden>";
+
+    public static bool MayRead<TRequest>(Authorizer rights, TRequest request) => rights.MayRead(AccessResource.Acl);
+
+    public static bool MayWrite<TRequest>(Authorizer rights, TRequest request) => rights.MayWrite(AccessResource.Acl);
+
+    /// <summary>All or nothing.</summary>
+    public static IReadOnlyList<T> Readable<T>(ReplyFilter filter, IReadOnlyList<T> rows) =>
+        filter.Rights.MayRead(AccessResource.Acl) ? rows : [];
+
+    public static TokenResponse Redact(ReplyFilter filter, TokenResponse found) =>
+        found.Token is not { } token || filter.Rights.MayWrite(AccessResource.Acl)
+            ? found : found with { Token = token with { SecretId = Hidden }, Redacted = true };
+
+    public static IReadOnlyList<TokenStub> Redact(ReplyFilter filter, IReadOnlyList<TokenStub> tokens) =>
+        filter.Rights.MayWrite(AccessResource.Acl) ? tokens : [.. tokens.Select(static token => token with { SecretId = Hidden })];
+
+    /// <summary>Says whether something is missing, so that nobody takes the rest for a copy.</summary>
+    public static TokenBatchResponse Redact(ReplyFilter filter, TokenBatchResponse found)
+    {
+        if (found.Tokens is not { Count: > 0 } tokens || filter.Rights.MayWrite(AccessResource.Acl)) return found;
+        return filter.Rights.MayRead(AccessResource.Acl)
+            ? found with { Tokens = [.. tokens.Select(static token => token with { SecretId = Hidden })], Redacted = true }
+            : found with { Tokens = [], Removed = true };
+    }
+}

@@ -1,0 +1,112 @@
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>
+/// Replies that hold configuration entries: byte strings in which the kinds come first, by which a reader knows what to expect.
+/// </summary>
+internal static class ConfigEntryForms
+{
+    private static readonly ReplyForm<bool> s_metadata = ReplyForm.Metadata;
+
+    /// <summary>One entry; an empty kind for none.</summary>
+    public static readonly ReplyForm<IConfigEntry?> One = Wrapped<IConfigEntry?>(
+        static (writer, reply) =>
+        {
+            writer.WriteString(reply.Value?.EntryKind ?? "");
+            if (reply.Value is { } entry) ConfigEntryCodec.Write(writer, entry);
+            WriteMetadata(writer, reply.Meta);
+        },
+        static (ref reader) =>
+        {
+            string kind = reader.ReadString();
+            IConfigEntry? entry = kind.Length == 0 ? null : ConfigEntryCodec.Read(ref reader, kind);
+            return RpcResult<IConfigEntry?>.Ok(entry, s_metadata.Read(ref reader).Meta);
+        });
+
+    /// <summary>Entries of any kinds.</summary>
+    public static readonly ReplyForm<IReadOnlyList<IConfigEntry>> OfAllKinds = Wrapped<IReadOnlyList<IConfigEntry>>(
+        static (writer, reply) =>
+        {
+            writer.WriteInt64(reply.Value.Count);
+            foreach (IConfigEntry entry in reply.Value)
+            {
+                writer.WriteString(entry.EntryKind);
+                ConfigEntryCodec.Write(writer, entry);
+            }
+
+            WriteMetadata(writer, reply.Meta);
+        },
+        static (ref reader) =>
+        {
+            long count = reader.ReadInt64();
+            var entries = new List<IConfigEntry>();
+            while (entries.Count < count && !reader.Failed)
+            {
+                if (ConfigEntryCodec.Read(ref reader, reader.ReadString()) is { } entry) entries.Add(entry);
+            }
+
+            return RpcResult<IReadOnlyList<IConfigEntry>>.Ok(entries, s_metadata.Read(ref reader).Meta);
+        });
+
+    /// <summary>Entries of one kind, which an empty list names as well.</summary>
+    public static readonly ReplyForm<ConfigEntryList> OfOneKind = Wrapped<ConfigEntryList>(WriteList, ReadList);
+
+    /// <summary>A reply inside a byte string.</summary>
+    public static ReplyForm<T> Wrapped<T>(RpcEncoder<RpcResult<T>> write, RpcDecoder<RpcResult<T>> read) => new(
+        (writer, reply) => ConfigEntryCodec.WriteWrapped(writer, inner => write(inner, reply)),
+        (ref reader) =>
+        {
+            var inner = new MsgPackReader(reader.ReadBytesInPlace(out _));
+            RpcResult<T> reply = read(ref inner);
+            if (inner.Failed) reader.Fail();
+            return reply;
+        });
+
+    private static void WriteMetadata(MsgPackWriter writer, in QueryMeta meta) => s_metadata.Write(writer, RpcResult<bool>.Ok(true, meta));
+
+    private static void WriteList(MsgPackWriter writer, RpcResult<ConfigEntryList> reply)
+    {
+        ConfigEntryList list = reply.Value;
+        int beforeEntries = QueryMetaFields.CountBefore("Entries"u8), beforeKind = QueryMetaFields.CountBefore("Kind"u8);
+        writer.WriteInt64(list.Entries.Count);
+        writer.WriteString(list.Kind);
+        writer.WriteMapHeader(2 + QueryMetaFields.Count + QueryMetaFields.Extra(reply.Meta));
+        QueryMetaFields.Write(writer, reply.Meta, 0, beforeEntries);
+        writer.WriteKey("Entries"u8);
+        writer.WriteArrayHeader(list.Entries.Count);
+        foreach (IConfigEntry entry in list.Entries) ConfigEntryCodec.Write(writer, entry);
+        QueryMetaFields.Write(writer, reply.Meta, beforeEntries, beforeKind);
+        writer.WriteKey("Kind"u8);
+        writer.WriteString(list.Kind);
+        QueryMetaFields.Write(writer, reply.Meta, beforeKind, QueryMetaFields.Count);
+    }
+
+    private static RpcResult<ConfigEntryList> ReadList(ref MsgPackReader reader)
+    {
+        reader.ReadInt64();
+        string kind = reader.ReadString();
+        var entries = new List<IConfigEntry>();
+        var meta = default(QueryMetaReader);
+        int fields = reader.ReadMapHeader();
+        for (int i = 0; i < fields && !reader.Failed; i++)
+        {
+            ReadOnlySpan<byte> key = reader.ReadKey();
+            if (key.SequenceEqual("Entries"u8))
+            {
+                int count = reader.ReadArrayHeader();
+                while (entries.Count < count && !reader.Failed)
+                {
+                    if (ConfigEntryCodec.Read(ref reader, kind) is { } entry) entries.Add(entry);
+                }
+            }
+            else if (!meta.TryRead(ref reader, key)) reader.Skip();
+        }
+
+        return RpcResult<ConfigEntryList>.Ok(new ConfigEntryList(kind, entries), meta.Meta);
+    }
+}
+
+/// <summary>Configuration entries of one kind, by name.</summary>
+internal sealed record ConfigEntryList(string Kind, IReadOnlyList<IConfigEntry> Entries);

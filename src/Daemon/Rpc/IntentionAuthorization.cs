@@ -1,0 +1,27 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>What a token must allow for intentions. Both sides may know why something does or does not work.</summary>
+internal static class IntentionAuthorization
+{
+    public static bool MayRead(Authorizer rights, Intention intention) =>
+        MayReadSide(rights, intention.SourceName) || MayReadSide(rights, intention.DestinationName);
+
+    /// <summary>Who may be called is the matter of who is called.</summary>
+    public static bool MayWrite(Authorizer rights, Intention intention) =>
+        rights.MayWrite(AccessResource.Intention, intention.DestinationName);
+
+    public static IndexedIntentions Shown(ReplyFilter filter, IndexedIntentions found)
+    {
+        IReadOnlyList<Intention> all = found.Intentions ?? [];
+        IReadOnlyList<Intention> shown = filter.Keep(
+            all, static (filter, one) => MayRead(filter.Rights, one), "intention", static one => one.ToString());
+        return ReferenceEquals(shown, all) ? found : found with { Intentions = shown };
+    }
+
+    private static bool MayReadSide(Authorizer rights, string name) =>
+        name.Length > 0 && rights.MayRead(AccessResource.Intention, name);
+}

@@ -1,0 +1,33 @@
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Messages;
+
+/// <summary>How far a datacenter has copied access control from the primary one. Indexes are those of the primary.</summary>
+[ConsulStruct("ACLReplicationStatus")]
+public sealed record AclReplicationStatus
+{
+    public bool Enabled { get; init; }
+
+    public bool Running { get; init; }
+
+    public string SourceDatacenter { get; init; } = "";
+
+    /// <summary><c>policies</c>, or <c>tokens</c> where they are copied too.</summary>
+    public string ReplicationType { get; init; } = "";
+
+    /// <summary>Of policies.</summary>
+    public ulong ReplicatedIndex { get; init; }
+
+    public ulong ReplicatedRoleIndex { get; init; }
+
+    public ulong ReplicatedTokenIndex { get; init; }
+
+    /// <summary>Of any kind.</summary>
+    public GoTime LastSuccess { get; init; }
+
+    public GoTime LastError { get; init; }
+
+    /// <summary>Lists the replicators that are failing, with the reason for each; empty if none is. Consul 1.10 lacks this field.</summary>
+    [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
+    public string LastErrorMessage { get; init; } = "";
+}

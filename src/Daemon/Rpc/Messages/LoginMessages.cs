@@ -1,0 +1,141 @@
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Messages;
+
+[ConsulStruct("ACLAuthMethodGetRequest")]
+public sealed class AuthMethodGetRequest : QueryRequest
+{
+    public string AuthMethodName { get; set; } = "";
+}
+
+/// <summary>An auth method to create or change, by its name.</summary>
+[ConsulStruct("ACLAuthMethodSetRequest")]
+public sealed record AuthMethodSetRequest : IDatacenterRequest
+{
+    public string Datacenter { get; init; } = "";
+
+    public AclAuthMethod AuthMethod { get; init; } = new();
+
+    public string Token { get; init; } = "";
+}
+
+[ConsulStruct("ACLAuthMethodDeleteRequest")]
+public sealed record AuthMethodDeleteRequest : IDatacenterRequest
+{
+    public string Datacenter { get; init; } = "";
+
+    public string AuthMethodName { get; init; } = "";
+
+    public string Token { get; init; } = "";
+}
+
+[ConsulStruct("ACLAuthMethodListRequest")]
+public sealed class AuthMethodListRequest : QueryRequest;
+
+/// <summary>An auth method in a list: without its settings, which may hold secrets.</summary>
+[ConsulStruct("ACLAuthMethodListStub")]
+public sealed record AuthMethodStub
+{
+    [Field("MaxTokenTTL", OmitEmpty = true, DurationText = true)]
+    public long MaxTokenTtlNs { get; init; }
+
+    public string Name { get; init; } = "";
+
+    public string Type { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public string DisplayName { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public string Description { get; init; } = "";
+
+    [Field(OmitEmpty = true)]
+    public string TokenLocality { get; init; } = "";
+
+    public ulong CreateIndex { get; init; }
+
+    public ulong ModifyIndex { get; init; }
+
+    public static AuthMethodStub Of(AclAuthMethod method) => new()
+    {
+        MaxTokenTtlNs = method.MaxTokenTtlNs,
+        Name = method.Name,
+        Type = method.Type,
+        DisplayName = method.DisplayName,
+        Description = method.Description,
+        TokenLocality = method.TokenLocality,
+        CreateIndex = method.CreateIndex,
+        ModifyIndex = method.ModifyIndex,
+    };
+}
+
+[ConsulStruct("ACLBindingRuleGetRequest")]
+public sealed class BindingRuleGetRequest : QueryRequest
+{
+    [Field("BindingRuleID")]
+    public string BindingRuleId { get; set; } = "";
+}
+
+/// <summary>A binding rule to change, or without an id to create.</summary>
+[ConsulStruct("ACLBindingRuleSetRequest")]
+public sealed record BindingRuleSetRequest : IDatacenterRequest
+{
+    public string Datacenter { get; init; } = "";
+
+    public AclBindingRule BindingRule { get; init; } = new();
+
+    public string Token { get; init; } = "";
+}
+
+[ConsulStruct("ACLBindingRuleDeleteRequest")]
+public sealed record BindingRuleDeleteRequest : IDatacenterRequest
+{
+    public string Datacenter { get; init; } = "";
+
+    [Field("BindingRuleID")]
+    public string BindingRuleId { get; init; } = "";
+
+    public string Token { get; init; } = "";
+}
+
+/// <summary>Binding rules, those of one auth method alone when it is named.</summary>
+[ConsulStruct("ACLBindingRuleListRequest")]
+public sealed class BindingRuleListRequest : QueryRequest
+{
+    public string AuthMethod { get; set; } = "";
+}
+
+/// <summary>What somebody brings who logs in.</summary>
+[ConsulStruct("ACLLoginParams")]
+public sealed record LoginParameters
+{
+    public string AuthMethod { get; init; } = "";
+
+    /// <summary>The token of the identity provider.</summary>
+    public string BearerToken { get; init; } = "";
+
+    /// <summary>Goes into the description of the token.</summary>
+    [Field(OmitEmpty = true)]
+    public SortedMap<string>? Meta { get; init; }
+}
+
+[ConsulStruct("ACLLoginRequest")]
+public sealed record LoginRequest : IDatacenterRequest
+{
+    public string Datacenter { get; init; } = "";
+
+    public LoginParameters? Auth { get; init; }
+
+    /// <summary>Must be empty: who has a token need not log in.</summary>
+    public string Token { get; init; } = "";
+}
+
+/// <summary>Gives a token back that came from a login.</summary>
+[ConsulStruct("ACLLogoutRequest")]
+public sealed record LogoutRequest : IDatacenterRequest
+{
+    public string Datacenter { get; init; } = "";
+
+    public string Token { get; init; } = "";
+}

@@ -1,0 +1,49 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Messages;
+
+/// <summary>Who calls a service, and whom it calls.</summary>
+/// <param name="FilteredByAcls">Some of them are not shown.</param>
+[ConsulStruct(IsReply = true)]
+public sealed record IndexedServiceTopology(
+    [property: Field("FilteredByACLs")] bool FilteredByAcls, ServiceTopology? ServiceTopology)
+{
+    internal static IndexedServiceTopology Shown(ReplyFilter filter, IndexedServiceTopology found)
+    {
+        if (found.ServiceTopology is not { } all) return found;
+        IReadOnlyList<CheckServiceNode> upstreams = filter.Instances(all.Upstreams);
+        IReadOnlyList<CheckServiceNode> downstreams = filter.Instances(all.Downstreams);
+        return ReferenceEquals(upstreams, all.Upstreams) && ReferenceEquals(downstreams, all.Downstreams)
+            ? found
+            : new IndexedServiceTopology(FilteredByAcls: true, all with { Upstreams = upstreams, Downstreams = downstreams });
+    }
+}
+
+/// <summary>A service that a gateway leads to, with one of its instances; without instances only the service.</summary>
+[ConsulStruct]
+public sealed record ServiceInfo(
+    Node? Node, NodeService? Service, [property: Field(EmptyAsNil = true)] IReadOnlyList<HealthCheck>? Checks,
+    GatewayService? GatewayService)
+{
+    internal static IReadOnlyList<ServiceInfo> Shown(ReplyFilter filter, IReadOnlyList<ServiceInfo> rows) => filter.Keep(
+        rows,
+        static (filter, row) => GatewayLinks.MayRead(filter, row.GatewayService) && (row.Node is null || filter.Node(row.Node.Name)),
+        "service",
+        static row => row.GatewayService?.Service ?? "");
+}
+
+/// <summary>What a token must allow to see which services gateways lead to.</summary>
+internal static class GatewayLinks
+{
+    public static bool MayRead(ReplyFilter filter, GatewayService? link) =>
+        link is null || (filter.Service(link.Gateway) && filter.Service(link.Service));
+
+    /// <summary>Who asks for one gateway may read that.</summary>
+    public static IReadOnlyList<GatewayService> OfOne(ReplyFilter filter, IReadOnlyList<GatewayService> links) => filter.Keep(
+        links, static (filter, link) => filter.Rights.MayRead(AccessResource.Service, link.Service), "service",
+        static link => link.Service);
+
+    public static IReadOnlyList<GatewayService> OfAll(ReplyFilter filter, IReadOnlyList<GatewayService> links) => filter.Keep(
+        links, static (filter, link) => MayRead(filter, link), "service", static link => link.Service);
+}

@@ -1,0 +1,75 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Telemetry.Traffic;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>
+/// The methods that are answered in this process, with their answers behind the rights that they declare. Filled before it is used.
+/// </summary>
+/// <param name="tokens">Finds out what callers may do; null where everybody may do everything.</param>
+internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger = null) : IMethodBinder
+{
+    private readonly ITokenResolver _tokens = tokens ?? OpenAccess.Instance;
+    private readonly ILogger _logger = logger ?? NullLogger.Instance;
+    private readonly Dictionary<ServiceMethod, Delegate> _answers = [];
+
+    public IReadOnlyCollection<ServiceMethod> Methods => _answers.Keys;
+
+    public MethodTable Serve<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> answer)
+    {
+        if (!_tokens.IsEnabled || method.Access.IsOpen)
+        {
+            _answers.Add(method, answer);
+            return this;
+        }
+
+        if (method.Access.IsByService) throw new InvalidOperationException($"{method.Name} has to look at its caller.");
+        return Guard(method, (request, _) => answer(request));
+    }
+
+    /// <summary>For methods whose service decides what the caller may do.</summary>
+    public MethodTable Serve<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> answer)
+    {
+        if (_tokens.IsEnabled) return Guard(method, answer);
+        Func<TRequest, ValueTask<RpcResult<TReply>>> open = request => answer(request, ResolvedToken.Unchecked);
+        _answers.Add(method, open);
+        return this;
+    }
+
+    /// <summary>For methods whose service narrows the result, and therefore has to apply the declared ACL filter first.</summary>
+    public MethodTable ServeNarrowed<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, AclFilter<TReply>, ValueTask<RpcResult<TReply>>> answer)
+    {
+        Func<ReplyFilter, TReply, TReply> filter =
+            method.Access.Filter ?? throw new InvalidOperationException($"{method.Name} declares no ACL filter.");
+        return Serve(method, (request, caller) => answer(request, new AclFilter<TReply>(filter, caller, _logger)));
+    }
+
+    /// <summary>What all of these answer on the wire, through <paramref name="services"/>.</summary>
+    /// <param name="watch">Counts the calls while somebody looks; null for none.</param>
+    public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null)
+    {
+        var registry = new RpcRegistry();
+        foreach (ServiceMethod method in _answers.Keys)
+            registry.Add(watch is null ? method.OnWire(services) : new WatchedMethod(method.OnWire(services), watch));
+        return registry;
+    }
+
+    public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
+        _answers.TryGetValue(method, out Delegate? answer)
+            ? (Func<TRequest, ValueTask<RpcResult<TReply>>>)answer
+            : throw new InvalidOperationException($"{method.Name} is not served here.");
+
+    private MethodTable Guard<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> answer)
+    {
+        Func<TRequest, ValueTask<RpcResult<TReply>>> guarded =
+            new GuardedMethod<TRequest, TReply>(method, answer, _tokens, _logger).CallAsync;
+        _answers.Add(method, guarded);
+        return this;
+    }
+}

@@ -1,0 +1,116 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>ACL</c>: tokens.</summary>
+internal static class AclTokenMethods
+{
+    /// <summary>Begins the error of every further attempt to get a first token.</summary>
+    public const string BootstrapDone = "ACL bootstrap no longer allowed";
+
+    public const string LocalDisabled = "Local tokens are disabled";
+
+    /// <summary>The first token of the cluster, which may do everything.</summary>
+    public static readonly ServiceMethod<TokenBootstrapRequest, AclToken> Bootstrap = new(
+        "ACL.BootstrapTokens", MethodRoute.ReadOfLeader, RpcScheduling.ThreadPool,
+        TokenBootstrapRequestCodec.Write, TokenBootstrapRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
+    {
+        Access = new("none") { IsOpen = true },
+        HasEffect = true,
+        Place = PrimaryRouting.Asked,
+    };
+
+    public static readonly ServiceMethod<TokenGetRequest, TokenResponse> Read = new(
+        "ACL.TokenRead", MethodRoute.Read, RpcScheduling.ThreadPool,
+        TokenGetRequestCodec.Write, TokenGetRequestCodec.Read, TokenResponseCodec.WriteReply, TokenResponseCodec.ReadReply)
+    {
+        Access = new("acl:read, acl:write for secrets")
+        {
+            // Whoever knows the secret has the token.
+            Exempts = static request => request.TokenIdType != TokenGetRequest.Accessor,
+            Allows = AclAuthorization.MayRead,
+            Filter = AclAuthorization.Redact,
+        },
+        Place = PrimaryRouting.Tokens,
+    };
+
+    /// <summary>Answers the token as it was stored.</summary>
+    public static readonly ServiceMethod<TokenSetRequest, AclToken> Set = new(
+        "ACL.TokenSet", MethodRoute.Write, RpcScheduling.ThreadPool,
+        TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
+    {
+        Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
+        Place = PlaceOfSet,
+    };
+
+    /// <summary>Makes another token with the same rights, and answers it.</summary>
+    public static readonly ServiceMethod<TokenSetRequest, AclToken> Clone = new(
+        "ACL.TokenClone", MethodRoute.Write, RpcScheduling.ThreadPool,
+        TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
+    {
+        Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
+        Place = static (request, here) =>
+            PrimaryRouting.Asked(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
+    };
+
+    /// <summary>Answers the accessor, nothing when there was no such token.</summary>
+    public static readonly ServiceMethod<TokenDeleteRequest, string> Delete = new(
+        "ACL.TokenDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
+        TokenDeleteRequestCodec.Write, TokenDeleteRequestCodec.Read, ReplyForm.Text)
+    {
+        Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
+        Place = static (request, here) =>
+            PrimaryRouting.Asked(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
+    };
+
+    public static readonly ServiceMethod<TokenListRequest, IReadOnlyList<TokenStub>> List = new(
+        "ACL.TokenList", MethodRoute.Read, RpcScheduling.ThreadPool,
+        TokenListRequestCodec.Write, TokenListRequestCodec.Read,
+        ReplyForm.List("Tokens", TokenStubCodec.Write, TokenStubCodec.Read))
+    {
+        Access = new("acl:read, acl:write for secrets") { Allows = AclAuthorization.MayRead, Filter = AclAuthorization.Redact },
+        Place = PlaceOfList,
+    };
+
+    public static readonly ServiceMethod<TokenBatchGetRequest, TokenBatchResponse> BatchRead = new(
+        "ACL.TokenBatchRead", MethodRoute.Read, RpcScheduling.ThreadPool,
+        TokenBatchGetRequestCodec.Write, TokenBatchGetRequestCodec.Read,
+        TokenBatchResponseCodec.WriteReply, TokenBatchResponseCodec.ReadReply)
+    {
+        Access = new("acl:read, acl:write for secrets") { Filter = AclAuthorization.Redact },
+        Place = PrimaryRouting.Tokens,
+    };
+
+    /// <summary>What the caller's token allows.</summary>
+    public static readonly ServiceMethod<AclQuestionsRequest, IReadOnlyList<AclAnswer>> Authorize = new(
+        "ACL.Authorize", MethodRoute.Read, RpcScheduling.ThreadPool,
+        AclQuestionsRequestCodec.Write, AclQuestionsRequestCodec.Read,
+        ReplyForm.Plain<IReadOnlyList<AclAnswer>>(
+            static (writer, answers) => MsgPackCollections.WriteList(writer, answers, AclAnswerCodec.Write),
+            static (ref reader) => MsgPackCollections.ReadList(ref reader, AclAnswerCodec.Read) ?? []))
+    {
+        Access = new("those of the token itself") { IsByService = true },
+        Place = PrimaryRouting.Asked,
+    };
+
+    private static RpcResult<TokenSetRequest> PlaceOfSet(TokenSetRequest request, PrimaryRouting here)
+    {
+        if (!here.IsEnabled) return RpcResult<TokenSetRequest>.Fail(AccessErrors.Disabled);
+        if (!request.AclToken.Local) return request with { Datacenter = here.Primary };
+        return here.KeepsTokens ? request : RpcResult<TokenSetRequest>.Fail(LocalDisabled);
+    }
+
+    /// <summary>The primary has no tokens of a datacenter that keeps none.</summary>
+    private static RpcResult<TokenListRequest> PlaceOfList(TokenListRequest request, PrimaryRouting here)
+    {
+        if (here.IsEnabled && !here.KeepsTokens && request.Datacenter != here.Primary)
+        {
+            request.IncludeLocal = false;
+            request.IncludeGlobal = true;
+        }
+
+        return PrimaryRouting.Tokens(request, here);
+    }
+}

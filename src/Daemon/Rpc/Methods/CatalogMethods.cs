@@ -1,0 +1,93 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>Catalog</c>.</summary>
+internal static class CatalogMethods
+{
+    public static readonly ServiceMethod<RegisterRequest, bool> Register = new(
+        "Catalog.Register", MethodRoute.Write, RpcScheduling.Inline,
+        RegisterRequestCodec.Write, RegisterRequestCodec.Read, ReplyForm.Empty)
+    {
+        Access = new("node:write, service:write") { IsByService = true },
+    };
+
+    public static readonly ServiceMethod<DeregisterRequest, bool> Deregister = new(
+        "Catalog.Deregister", MethodRoute.Write, RpcScheduling.Inline, DeregisterRequestCodec.Write, DeregisterRequestCodec.Read,
+        ReplyForm.Empty)
+    {
+        Access = new("node:write or service:write") { IsByService = true },
+    };
+
+    public static readonly ServiceMethod<DatacentersRequest, IReadOnlyList<string>> ListDatacenters = new(
+        "Catalog.ListDatacenters", MethodRoute.Anywhere, RpcScheduling.Inline,
+        DatacentersRequestCodec.Write, DatacentersRequestCodec.Read, ReplyForm.Texts)
+    {
+        Access = new("none") { IsOpen = true },
+    };
+
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<Node>> ListNodes = new(
+        "Catalog.ListNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.SharedList("Nodes", NodeCodec.Write, NodeCodec.Read))
+    {
+        Access = new("node:read") { Filter = static (filter, nodes) => filter.Nodes(nodes) },
+    };
+
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<ServiceTags>> ListServices = new(
+        "Catalog.ListServices", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.Value("Services", ServiceTagsCodec.Write, ServiceTagsCodec.Read, Unset.List<ServiceTags>()))
+    {
+        Access = new("service:read") { Filter = static (filter, services) => filter.Services(services) },
+    };
+
+    /// <summary>The names of all services, without their tags.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<ServiceName>> ServiceList = new(
+        "Catalog.ServiceList", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.List("Services", ServiceNameCodec.Write, ServiceNameCodec.Read))
+    {
+        Access = new("service:read")
+        {
+            Filter = static (filter, services) => filter.Keep(
+                services, static (filter, service) => filter.Service(service.Name), "service", static service => service.Name),
+        },
+    };
+
+    /// <summary>By name, or by address when there is one. The mesh selector counts first, tags last.</summary>
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceInstance>> ServiceNodes = new(
+        "Catalog.ServiceNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        ReplyForm.SharedList("ServiceNodes", ServiceInstanceCodec.Write, ServiceInstanceCodec.Read))
+    {
+        Access = new("node:read, service:read")
+        {
+            Shows = static (rights, request) => !request.Connect || rights.MayRead(AccessResource.Service, request.ServiceName),
+            Nothing = Unset.List<ServiceInstance>(),
+            Filter = static (filter, instances) => filter.Instances(instances),
+        },
+    };
+
+    /// <summary>As <see cref="NodeServiceList"/>, in the older form. Null for an unknown node.</summary>
+    public static readonly ServiceMethod<NodeSpecificRequest, NodeServices?> NodeServices = new(
+        "Catalog.NodeServices", MethodRoute.Read, RpcScheduling.ThreadPool,
+        NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
+        ReplyForm.Value(
+            "NodeServices", NodeServicesCodec.Write,
+            static (ref reader) => reader.TryReadNil() ? null : NodeServicesCodec.Read(ref reader), missing: null))
+    {
+        Access = new("node:read, service:read") { Filter = static (filter, found) => Messages.NodeServices.Filter(filter, found) },
+    };
+
+    /// <summary>A filter applies to the services.</summary>
+    public static readonly ServiceMethod<NodeSpecificRequest, NodeServiceList> NodeServiceList = new(
+        "Catalog.NodeServiceList", MethodRoute.Read, RpcScheduling.ThreadPool,
+        NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
+        ReplyForm.Value("NodeServices", NodeServiceListCodec.Write, NodeServiceListCodec.Read, Messages.NodeServiceList.None))
+    {
+        Access = new("node:read, service:read") { Filter = static (filter, found) => Messages.NodeServiceList.Filter(filter, found) },
+    };
+}

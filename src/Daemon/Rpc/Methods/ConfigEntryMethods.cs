@@ -1,0 +1,77 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.ConfigEntries;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>ConfigEntry</c>. Entries are written in the primary datacenter, whatever datacenter is asked.</summary>
+internal static class ConfigEntryMethods
+{
+    /// <summary>False when the stored entry is another than the caller thinks.</summary>
+    public static readonly ServiceMethod<ConfigEntryRequest, bool> Apply = new(
+        "ConfigEntry.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
+        ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Flag)
+    {
+        Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
+        Place = InPrimary,
+    };
+
+    public static readonly ServiceMethod<ConfigEntryRequest, bool> Delete = new(
+        "ConfigEntry.Delete", MethodRoute.Write, RpcScheduling.ThreadPool,
+        ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Empty)
+    {
+        Access = new("service:write, operator:write or intention:write, by kind") { IsByService = true },
+        Place = InPrimary,
+    };
+
+    public static readonly ServiceMethod<ConfigEntryQuery, IConfigEntry?> Get = new(
+        "ConfigEntry.Get", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ConfigEntryQueryCodec.Write, ConfigEntryQueryCodec.Read, ConfigEntryForms.One)
+    {
+        Access = new("service:read or intention:read, by kind")
+        {
+            // That a kind does not exist may be said to anybody.
+            Allows = static (rights, request) =>
+                ConfigEntryAuthorization.MayRead(rights, request.Kind, request.Name) || !ConfigEntryKinds.All.Contains(request.Kind),
+        },
+    };
+
+    public static readonly ServiceMethod<ConfigEntryQuery, ConfigEntryList> List = new(
+        "ConfigEntry.List", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ConfigEntryQueryCodec.Write, ConfigEntryQueryCodec.Read, ConfigEntryForms.OfOneKind)
+    {
+        Access = new("service:read or intention:read, by kind")
+        {
+            Filter = static (filter, list) => ConfigEntryAuthorization.Shown(filter, list.Entries) is var shown
+                && ReferenceEquals(shown, list.Entries) ? list : list with { Entries = shown },
+        },
+    };
+
+    public static readonly ServiceMethod<ConfigEntryListAllRequest, IReadOnlyList<IConfigEntry>> ListAll = new(
+        "ConfigEntry.ListAll", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ConfigEntryListAllRequestCodec.Write, ConfigEntryListAllRequestCodec.Read, ConfigEntryForms.OfAllKinds)
+    {
+        Access = new("service:read or intention:read, by kind")
+        {
+            Filter = static (filter, entries) => ConfigEntryAuthorization.Shown(filter, entries),
+        },
+    };
+
+    /// <summary>The settings of a proxy that follow from the entries.</summary>
+    public static readonly ServiceMethod<ServiceConfigRequest, ServiceConfigResponse> ResolveServiceConfig = new(
+        "ConfigEntry.ResolveServiceConfig", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceConfigRequestCodec.Write, ServiceConfigRequestCodec.Read,
+        ConfigEntryForms.Wrapped<ServiceConfigResponse>(ServiceConfigResponseCodec.WriteReply, ServiceConfigResponseCodec.ReadReply))
+    {
+        Access = new("service:read")
+        {
+            Allows = static (rights, request) => rights.MayRead(AccessResource.Service, request.Name),
+        },
+    };
+
+    private static ConfigEntryRequest ReadRequest(ref MsgPackReader reader) => ConfigEntryRequestCodec.Read(ref reader)!;
+
+    private static RpcResult<ConfigEntryRequest> InPrimary(ConfigEntryRequest request, PrimaryRouting here) =>
+        request with { Datacenter = here.Primary };
+}

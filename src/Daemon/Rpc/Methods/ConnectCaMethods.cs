@@ -1,0 +1,57 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>ConnectCA</c>: the certificate authority of the mesh.</summary>
+internal static class ConnectCaMethods
+{
+    public const string RateLimited = "Rate limit reached, try again later";
+
+    public const string StateIsReadOnly = "CA Provider State is read-only";
+
+    public static readonly ServiceMethod<DcSpecificRequest, IndexedCARoots> Roots = new(
+        "ConnectCA.Roots", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, IndexedCARootsCodec.WriteReply, IndexedCARootsCodec.ReadReply)
+    {
+        Access = new("none") { IsOpen = true },
+        Place = PrimaryRouting.Mesh,
+    };
+
+    /// <summary>A configured private key is part of it.</summary>
+    public static readonly ServiceMethod<DcSpecificRequest, CAConfiguration> ConfigurationGet = new(
+        "ConnectCA.ConfigurationGet", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.Plain(CAConfigurationCodec.Write, CAConfigurationCodec.Read))
+    {
+        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Place = PrimaryRouting.Mesh,
+    };
+
+    public static readonly ServiceMethod<CARequest, bool> ConfigurationSet = new(
+        "ConnectCA.ConfigurationSet", MethodRoute.Write, RpcScheduling.ThreadPool,
+        CARequestCodec.Write, CARequestCodec.Read, ReplyForm.Nil)
+    {
+        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Place = PrimaryRouting.Mesh,
+    };
+
+    public static readonly ServiceMethod<CASignRequest, IssuedCert> Sign = new(
+        "ConnectCA.Sign", MethodRoute.Write, RpcScheduling.ThreadPool,
+        CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Plain(IssuedCertCodec.Write, IssuedCertCodec.Read))
+    {
+        Access = new("service:write or node:write") { IsByService = true },
+        Place = PrimaryRouting.Mesh,
+    };
+
+    /// <summary>For the leaders of other datacenters. The answer is in PEM.</summary>
+    public static readonly ServiceMethod<CASignRequest, string> SignIntermediate = new(
+        "ConnectCA.SignIntermediate", MethodRoute.Write, RpcScheduling.ThreadPool,
+        CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Text)
+    {
+        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Place = PrimaryRouting.Mesh,
+    };
+}

@@ -1,0 +1,43 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>FederationState</c>: the mesh gateways of all datacenters.</summary>
+internal static class FederationMethods
+{
+    /// <summary>Always in the primary datacenter, from which all others copy.</summary>
+    public static readonly ServiceMethod<FederationStateRequest, bool> Apply = new(
+        "FederationState.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
+        FederationStateRequestCodec.Write, FederationStateRequestCodec.Read, ReplyForm.Flag)
+    {
+        Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
+        Place = static (request, here) => request with { Datacenter = here.Primary },
+    };
+
+    public static readonly ServiceMethod<FederationStateQuery, FederationState?> Get = new(
+        "FederationState.Get", MethodRoute.Read, RpcScheduling.ThreadPool,
+        FederationStateQueryCodec.Write, FederationStateQueryCodec.Read,
+        ReplyForm.Optional<FederationState>("State", FederationStateCodec.Write, FederationStateCodec.Read))
+    {
+        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+    };
+
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<FederationState>> List = new(
+        "FederationState.List", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.List("States", FederationStateCodec.Write, FederationStateCodec.Read))
+    {
+        Access = new("operator:read") { Allows = static (rights, _) => rights.MayRead(AccessResource.Operator) },
+    };
+
+    public static readonly ServiceMethod<DcSpecificRequest, DatacenterIndexedCheckServiceNodes> ListMeshGateways = new(
+        "FederationState.ListMeshGateways", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        DatacenterIndexedCheckServiceNodesCodec.WriteReply, DatacenterIndexedCheckServiceNodesCodec.ReadReply)
+    {
+        Access = new("node:read, service:read") { Filter = DatacenterIndexedCheckServiceNodes.Shown },
+    };
+}

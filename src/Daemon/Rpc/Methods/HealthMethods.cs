@@ -1,0 +1,48 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>Health</c>.</summary>
+internal static class HealthMethods
+{
+    public static readonly ServiceMethod<ChecksInStateRequest, IReadOnlyList<HealthCheck>> ChecksInState = new(
+        "Health.ChecksInState", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ChecksInStateRequestCodec.Write, ChecksInStateRequestCodec.Read,
+        ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
+    {
+        Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
+    };
+
+    public static readonly ServiceMethod<NodeSpecificRequest, IReadOnlyList<HealthCheck>> NodeChecks = new(
+        "Health.NodeChecks", MethodRoute.Read, RpcScheduling.ThreadPool,
+        NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
+        ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
+    {
+        Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
+    };
+
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<HealthCheck>> ServiceChecks = new(
+        "Health.ServiceChecks", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        ReplyForm.SharedList("HealthChecks", HealthCheckCodec.Write, HealthCheckCodec.Read))
+    {
+        Access = new("node:read, service:read") { Filter = static (filter, checks) => filter.Checks(checks) },
+        Check = static request => request.TagFilter ? "Tag filtering is not supported" : null,
+    };
+
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> ServiceNodes = new(
+        "Health.ServiceNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        ReplyForm.SharedList("Nodes", CheckServiceNodeCodec.Write, CheckServiceNodeCodec.Read))
+    {
+        Access = new("node:read, service:read")
+        {
+            Shows = static (rights, request) =>
+                !(request.Connect || request.Ingress) || rights.MayRead(AccessResource.Service, request.ServiceName),
+            Nothing = Unset.List<CheckServiceNode>(),
+            Filter = static (filter, instances) => filter.Instances(instances),
+        },
+    };
+}

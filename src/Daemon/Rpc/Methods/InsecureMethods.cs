@@ -1,0 +1,101 @@
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Protobuf;
+using Consul.Fast.Net.Tls;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The services for agents that have no certificate yet.</summary>
+internal static class InsecureMethods
+{
+    public const string NotAllowed = "AutoEncrypt.AllowTLS must be enabled in order to use this endpoint";
+
+    private const string ConfigureName = "AutoConfig.InitialConfiguration";
+    private const int PatienceSeconds = 45;
+
+    /// <summary>Gives a client agent its settings, its token and its certificate. The caller's side.</summary>
+    public static readonly RpcMethodCall<AutoConfigRequest, RpcResult<AutoConfigResponse>> Configure = new(
+        ConfigureName,
+        static (writer, request) => writer.WriteBytes(Encode(request, AutoConfigRequestProtobuf.Write)),
+        static (ref reader) => RpcResult<AutoConfigResponse>.Ok(Decode(ref reader, AutoConfigResponseProtobuf.Read)));
+
+    /// <summary>Signs the first certificate of a client agent. The caller's side; servers answer it by <see cref="Create"/>.</summary>
+    public static readonly RpcMethodCall<CASignRequest, RpcResult<SignedResponse>> Sign = new(
+        "AutoEncrypt.Sign",
+        CASignRequestCodec.Write,
+        static (ref reader) => RpcResult<SignedResponse>.Ok(SignedResponseCodec.Read(ref reader)));
+
+    /// <param name="services">Sign and know the roots, wherever the leader is.</param>
+    /// <param name="tls">Has the authorities of the servers.</param>
+    /// <param name="refusal">Why clients get no certificates; null when they do.</param>
+    /// <param name="configure">Null when clients get no settings.</param>
+    public static RpcRegistry Create(
+        RpcServices services, TlsContext tls, string? refusal,
+        Func<AutoConfigRequest, ValueTask<RpcResult<AutoConfigResponse>>>? configure) => new RpcRegistry()
+        .Add(new RpcMethod<CASignRequest, SignedResponse>(
+            "AutoEncrypt.Sign",
+            RpcScheduling.ThreadPool,
+            CASignRequestCodec.Read,
+            (request, _) => refusal is null ? SignAsync(services, tls, request) : new(RpcResult<SignedResponse>.Fail(refusal)),
+            static (writer, reply) => SignedResponseCodec.Write(writer, reply.Value)))
+        .Add(configure is null
+            ? new RefusedMethod(ConfigureName, "Auto Config is disabled")
+            : new RpcMethod<AutoConfigRequest, AutoConfigResponse>(
+                ConfigureName,
+                RpcScheduling.ThreadPool,
+                static (ref reader) => Decode(ref reader, AutoConfigRequestProtobuf.Read),
+                (request, _) => configure(request),
+                static (writer, reply) => writer.WriteBytes(Encode(reply.Value, AutoConfigResponseProtobuf.Write))));
+
+    /// <summary>Makes one of the calls. Its connection has no pings, so a server that stays silent is given up after a time.</summary>
+    public static async ValueTask<RpcResponse<TReply>> CallAsync<TRequest, TReply>(
+        RpcPool pool, RpcServerAddress server, RpcMethodCall<TRequest, TReply> method, TRequest request, TimeProvider time,
+        CancellationToken cancellation)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(PatienceSeconds), time);
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation, patience.Token);
+        return await pool.CallInsecureAsync(server, method, request, limit.Token);
+    }
+
+    private static ReadOnlySpan<byte> Encode<T>(T message, ProtobufParts.PartWriter<T> write)
+    {
+        var writer = new ProtobufWriter();
+        write(writer, message);
+        return writer.Written;
+    }
+
+    /// <summary>Reads a message in protobuf out of one value of msgpack.</summary>
+    private static T Decode<T>(ref MsgPackReader reader, ProtobufParts.PartReader<T> read)
+    {
+        var inner = new ProtobufReader(reader.ReadBytesInPlace(out _));
+        T message = read(ref inner);
+        if (inner.Failed) reader.Fail();
+        return message;
+    }
+
+    private static async ValueTask<RpcResult<SignedResponse>> SignAsync(RpcServices services, TlsContext tls, CASignRequest request)
+    {
+        RpcResult<IssuedCert> signed = await services.CallAsync(ConnectCaMethods.Sign, request);
+        if (signed.Error is { } unsigned) return RpcResult<SignedResponse>.Fail(unsigned);
+        var asked = new DcSpecificRequest { Datacenter = request.Datacenter };
+        RpcResult<IndexedCARoots> roots = await services.CallAsync(ConnectCaMethods.Roots, asked);
+        if (roots.Error is { } unknown) return RpcResult<SignedResponse>.Fail(unknown);
+        return new SignedResponse
+        {
+            IssuedCert = signed.Value,
+            ConnectCaRoots = roots.Value,
+            ManualCaRoots = tls.OwnAuthorities,
+            VerifyServerHostname = tls.Settings.VerifyServerHostname,
+        };
+    }
+
+    private sealed class RefusedMethod(string name, string error) : RpcMethod(name, RpcScheduling.Inline)
+    {
+        public override ValueTask InvokeAsync(RpcCall call)
+        {
+            call.Fail(error);
+            return default;
+        }
+    }
+}

@@ -1,0 +1,48 @@
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>KVS</c>.</summary>
+internal static class KvsMethods
+{
+    /// <summary>The value is the verdict of a conditional operation, false for all others.</summary>
+    public static readonly ServiceMethod<KvsRequest, bool> Apply = new(
+        "KVS.Apply", MethodRoute.Write, RpcScheduling.Inline,
+        KvsRequestCodec.Write, KvsRequestCodec.Read, ReplyForm.Flag)
+    {
+        Access = new("key:write")
+        {
+            Allows = static (rights, request) => request.Op == KvsOp.DeleteTree
+                ? rights.MayWriteKeys(request.DirEnt.Key) : rights.MayWriteKey(request.DirEnt.Key),
+        },
+    };
+
+    /// <summary>Null for a missing key. Completes in place and allocates nothing when it need not wait.</summary>
+    public static readonly ServiceMethod<KeyRequest, DirEntry?> Get = new(
+        "KVS.Get", MethodRoute.Read, RpcScheduling.Inline,
+        KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Row("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
+    {
+        Access = new("key:read") { Allows = static (rights, request) => rights.MayReadKey(request.Key.Span) },
+        Special = static answer => new KeyReadMethod("KVS.Get", answer),
+    };
+
+    /// <summary>Entries with the prefix, in byte order.</summary>
+    public static readonly ServiceMethod<KeyRequest, IReadOnlyList<DirEntry>> List = new(
+        "KVS.List", MethodRoute.Read, RpcScheduling.ThreadPool,
+        KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.List("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
+    {
+        Access = new("key:read, key:list") { IsByService = true },
+    };
+
+    /// <summary>Keys in byte order, each cut result once.</summary>
+    public static readonly ServiceMethod<KeyListRequest, IReadOnlyList<ReadOnlyMemory<byte>>> ListKeys = new(
+        "KVS.ListKeys", MethodRoute.Read, RpcScheduling.ThreadPool,
+        KeyListRequestCodec.Write, KeyListRequestCodec.Read,
+        ReplyForm.List<ReadOnlyMemory<byte>>(
+            "Keys", static (writer, key) => writer.WriteBytes(key.Span), static (ref reader) => reader.ReadKey().ToArray()))
+    {
+        Access = new("key:read, key:list") { IsByService = true },
+    };
+}

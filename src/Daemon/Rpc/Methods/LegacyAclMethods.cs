@@ -1,0 +1,54 @@
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>ACL</c>: what is left of the system before policies. A token is known by its secret.</summary>
+internal static class LegacyAclMethods
+{
+    public static readonly ServiceMethod<DcSpecificRequest, LegacyAcl> Bootstrap = new(
+        "ACL.Bootstrap", MethodRoute.ReadOfLeader, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(LegacyAclCodec.Write, LegacyAclCodec.Read))
+    {
+        Access = new("none") { IsOpen = true },
+        HasEffect = true,
+        Place = PrimaryRouting.Asked,
+    };
+
+    /// <summary>Answers the secret.</summary>
+    public static readonly ServiceMethod<LegacyAclRequest, string> Apply = new(
+        "ACL.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
+        LegacyAclRequestCodec.Write, LegacyAclRequestCodec.Read, ReplyForm.Text)
+    {
+        Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
+        Place = PrimaryRouting.Asked,
+    };
+
+    public static readonly ServiceMethod<LegacyAclGetRequest, LegacyAcl?> Get = new(
+        "ACL.Get", MethodRoute.Read, RpcScheduling.ThreadPool,
+        LegacyAclGetRequestCodec.Write, LegacyAclGetRequestCodec.Read,
+        ReplyForm.Row("ACLs", LegacyAclCodec.Write, LegacyAclCodec.Read))
+    {
+        Access = new("none") { IsOpen = true },
+        Place = PrimaryRouting.Asked,
+    };
+
+    public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<LegacyAcl>> List = new(
+        "ACL.List", MethodRoute.Read, RpcScheduling.ThreadPool,
+        DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
+        ReplyForm.List("ACLs", LegacyAclCodec.Write, LegacyAclCodec.Read))
+    {
+        Access = new("acl:write") { Allows = AclAuthorization.MayWrite },
+        Place = PrimaryRouting.Asked,
+    };
+
+    public static readonly ServiceMethod<LegacyPolicyRequest, LegacyPolicyResponse> GetPolicy = new(
+        "ACL.GetPolicy", MethodRoute.Read, RpcScheduling.ThreadPool,
+        LegacyPolicyRequestCodec.Write, LegacyPolicyRequestCodec.Read,
+        LegacyPolicyResponseCodec.WriteReply, LegacyPolicyResponseCodec.ReadReply)
+    {
+        Access = new("none") { IsOpen = true },
+        Place = PrimaryRouting.Asked,
+    };
+}

@@ -1,0 +1,67 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>What the services <c>Internal</c> and <c>Catalog</c> tell of gateways and of who calls whom.</summary>
+internal static class MeshViewMethods
+{
+    /// <summary>The services that a gateway leads to.</summary>
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<GatewayService>> GatewayServices = new(
+        "Catalog.GatewayServices", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        ReplyForm.List("Services", GatewayServiceCodec.Write, GatewayServiceCodec.Read))
+    {
+        Access = new("service:read") { Allows = MayRead, Filter = GatewayLinks.OfOne },
+    };
+
+    /// <summary>The same with the instances of those services.</summary>
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceInfo>> GatewayServiceDump = new(
+        "Internal.GatewayServiceDump", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        ReplyForm.List("Dump", ServiceInfoCodec.Write, ServiceInfoCodec.Read))
+    {
+        Access = new("service:read, node:read") { Allows = MayRead, Filter = ServiceInfo.Shown },
+    };
+
+    /// <summary>The intentions for the services that a gateway leads to.</summary>
+    public static readonly ServiceMethod<IntentionQueryRequest, IndexedIntentions> GatewayIntentions = new(
+        "Internal.GatewayIntentions", MethodRoute.Read, RpcScheduling.ThreadPool,
+        IntentionQueryRequestCodec.Write, IntentionQueryRequestCodec.Read,
+        IndexedIntentionsCodec.WriteReply, IndexedIntentionsCodec.ReadReply)
+    {
+        Access = new("service:read, intention:read")
+        {
+            Allows = static (rights, request) =>
+                (request.Match?.Entries ?? []).All(entry => rights.MayRead(AccessResource.Service, entry.Name)),
+            Filter = IntentionAuthorization.Shown,
+        },
+    };
+
+    public static readonly ServiceMethod<ServiceSpecificRequest, IndexedServiceTopology> ServiceTopology = new(
+        "Internal.ServiceTopology", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        IndexedServiceTopologyCodec.WriteReply, IndexedServiceTopologyCodec.ReadReply)
+    {
+        Access = new("service:read, node:read") { Allows = MayRead, Filter = IndexedServiceTopology.Shown },
+    };
+
+    /// <summary>The services that a service may call, which a proxy needs to know that takes all of its calls.</summary>
+    public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreams = new(
+        "Internal.IntentionUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
+        ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
+        ReplyForm.List("Services", ServiceNameCodec.Write, ServiceNameCodec.Read))
+    {
+        Access = new("service:read")
+        {
+            Filter = static (filter, services) => filter.Keep(
+                services, static (filter, service) => filter.Service(service.Name), "service", static service => service.Name),
+        },
+        Place = PrimaryRouting.Mesh,
+    };
+
+    private static bool MayRead(Authorizer rights, ServiceSpecificRequest request) =>
+        rights.MayRead(AccessResource.Service, request.ServiceName);
+}

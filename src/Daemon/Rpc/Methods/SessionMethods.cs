@@ -1,0 +1,54 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc.Methods;
+
+/// <summary>The service <c>Session</c>.</summary>
+internal static class SessionMethods
+{
+    /// <summary>Create answers the id; destroy answers an empty text.</summary>
+    public static readonly ServiceMethod<SessionRequest, string> Apply = new(
+        "Session.Apply", MethodRoute.Write, RpcScheduling.Inline,
+        SessionRequestCodec.Write, SessionRequestCodec.Read, ReplyForm.Text)
+    {
+        Access = new("session:write") { IsByService = true },
+    };
+
+    public static readonly ServiceMethod<SessionSpecificRequest, Session?> Get = new(
+        "Session.Get", MethodRoute.Read, RpcScheduling.Inline,
+        SessionSpecificRequestCodec.Write, SessionSpecificRequestCodec.Read,
+        ReplyForm.Row("Sessions", SessionCodec.Write, SessionCodec.Read))
+    {
+        Access = new("session:read")
+        {
+            Filter = static (filter, session) =>
+                session is null || filter.Rights.MayRead(AccessResource.Session, session.Node) ? session : null,
+        },
+    };
+
+    public static readonly ServiceMethod<SessionSpecificRequest, IReadOnlyList<Session>> List = new(
+        "Session.List", MethodRoute.Read, RpcScheduling.ThreadPool,
+        SessionSpecificRequestCodec.Write, SessionSpecificRequestCodec.Read,
+        ReplyForm.List("Sessions", SessionCodec.Write, SessionCodec.Read))
+    {
+        Access = new("session:read") { Filter = static (filter, sessions) => filter.Sessions(sessions) },
+    };
+
+    public static readonly ServiceMethod<NodeSpecificRequest, IReadOnlyList<Session>> NodeSessions = new(
+        "Session.NodeSessions", MethodRoute.Read, RpcScheduling.ThreadPool,
+        NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read, ReplyForm.List("Sessions", SessionCodec.Write, SessionCodec.Read))
+    {
+        Access = new("session:read") { Filter = static (filter, sessions) => filter.Sessions(sessions) },
+    };
+
+    /// <summary>Re-arms the TTL; null when the session does not exist. Only the leader keeps the time of sessions.</summary>
+    public static readonly ServiceMethod<SessionSpecificRequest, Session?> Renew = new(
+        "Session.Renew", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
+        SessionSpecificRequestCodec.Write, SessionSpecificRequestCodec.Read,
+        ReplyForm.Row("Sessions", SessionCodec.Write, SessionCodec.Read))
+    {
+        Access = new("session:write") { IsByService = true },
+    };
+}

@@ -1,0 +1,115 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>
+/// Leaves out of lists what a caller may not see. A list of which nothing is left out stays the same object, and so do the rows that
+/// are kept, by which kept answers know that they still hold.
+/// </summary>
+internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
+{
+    private readonly bool _allNodes = rights.ReadsNodes;
+    private readonly bool _allServices = rights.ReadsServices;
+
+    // Rows of one service stand together and share its name.
+    private string? _lastService;
+    private bool _mayReadLast;
+
+    public Authorizer Rights => rights;
+
+    /// <summary>Something was left out.</summary>
+    public bool HasHidden { get; private set; }
+
+    public bool Node(string name) => _allNodes || MayRead(AccessResource.Node, name);
+
+    /// <summary>An empty name is that of no service, as checks of nodes have it.</summary>
+    public bool Service(string name)
+    {
+        if (_allServices || name.Length == 0) return true;
+        if (ReferenceEquals(name, _lastService)) return _mayReadLast;
+        _lastService = name;
+        return _mayReadLast = MayRead(AccessResource.Service, name);
+    }
+
+    public IReadOnlyList<Node> Nodes(IReadOnlyList<Node> rows) => _allNodes
+        ? rows : Keep(rows, static (filter, node) => filter.Node(node.Name), "node", static node => node.Name);
+
+    public IReadOnlyList<ServiceTags> Services(IReadOnlyList<ServiceTags> rows) => _allServices
+        ? rows : Keep(rows, static (filter, row) => filter.Service(row.Service), "service", static row => row.Service);
+
+    public IReadOnlyList<ServiceInstance> Instances(IReadOnlyList<ServiceInstance> rows) => rights.ReadsCatalog ? rows : Keep(
+        rows, static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",
+        static row => row.Node.Name);
+
+    public IReadOnlyList<CheckServiceNode> Instances(IReadOnlyList<CheckServiceNode> rows) => rights.ReadsCatalog ? rows : Keep(
+        rows, static (filter, row) => filter.Node(row.Node.Name) && filter.Service(row.Service.Service), "node",
+        static row => row.Node.Name);
+
+    public IReadOnlyList<HealthCheck> Checks(IReadOnlyList<HealthCheck> rows) => rights.ReadsCatalog ? rows : Keep(
+        rows, static (filter, row) => filter.Node(row.Node) && filter.Service(row.ServiceName), "check", static row => row.CheckId);
+
+    public IReadOnlyList<Coordinate> Coordinates(IReadOnlyList<Coordinate> rows) => _allNodes
+        ? rows : Keep(rows, static (filter, row) => filter.Node(row.Node), "node", static row => row.Node);
+
+    public IReadOnlyList<Session> Sessions(IReadOnlyList<Session> rows) => Keep(
+        rows, static (filter, row) => filter.Rights.MayRead(AccessResource.Session, row.Node), "session", static row => row.Id);
+
+    /// <summary>Null when the node itself may not be seen.</summary>
+    public NodeInfo? Info(NodeInfo? node)
+    {
+        if (node is null || rights.ReadsCatalog) return node;
+        if (!Node(node.Node.Name))
+        {
+            Drop("node", node.Node.Name);
+            return null;
+        }
+
+        IReadOnlyList<NodeService> services = ServicesByName(node.Services);
+        IReadOnlyList<HealthCheck> checks = Checks(node.Checks);
+        return ReferenceEquals(services, node.Services) && ReferenceEquals(checks, node.Checks)
+            ? node : node with { Services = services, Checks = checks };
+    }
+
+    public IReadOnlyList<NodeInfo> Infos(IReadOnlyList<NodeInfo> rows) =>
+        rights.ReadsCatalog || rows.Count == 0 ? rows : [.. rows.Select(Info).OfType<NodeInfo>()];
+
+    public IReadOnlyList<NodeService> ServicesByName(IReadOnlyList<NodeService> rows) => _allServices
+        ? rows : Keep(rows, static (filter, row) => filter.Service(row.Service), "service", static row => row.Id);
+
+    /// <summary>The rows to show, in their order.</summary>
+    public IReadOnlyList<T> Keep<T>(IReadOnlyList<T> rows, Func<ReplyFilter, T, bool> isShown, string kind, Func<T, string> nameOf)
+    {
+        List<T>? kept = null;
+        for (int i = 0; i < rows.Count; i++)
+        {
+            T row = rows[i];
+            if (isShown(this, row))
+            {
+                kept?.Add(row);
+                continue;
+            }
+
+            Drop(kind, nameOf(row));
+            if (kept is not null) continue;
+            kept = new List<T>(rows.Count - 1);
+            for (int before = 0; before < i; before++) kept.Add(rows[before]);
+        }
+
+        return kept ?? rows;
+    }
+
+    private bool MayRead(AccessResource resource, string name)
+    {
+        bool isShown = rights.MayRead(resource, name);
+        HasHidden |= !isShown;
+        return isShown;
+    }
+
+    private void Drop(string kind, string name)
+    {
+        HasHidden = true;
+        if (logger.IsEnabled(LogLevel.Debug)) AccessLog.Dropped(logger, kind, name);
+    }
+}

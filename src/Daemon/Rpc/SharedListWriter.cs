@@ -1,0 +1,47 @@
+using System.Buffers;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>
+/// Writes lists of immutable rows. The queries that one change wakes come one after the other with the same rows: from the second on
+/// they get a copy of the same bytes. Nothing is kept beyond the next garbage collection. Thread safe.
+/// </summary>
+internal sealed class SharedListWriter<T>(MsgPackCollections.ItemWriter<T> write)
+    where T : class
+{
+    private readonly WeakReference<IReadOnlyList<T>?> _last = new(null);
+    private readonly WeakReference<Encoded?> _encoded = new(null);
+
+    public void Write(MsgPackWriter writer, IReadOnlyList<T> rows)
+    {
+        if (rows.Count > 0 && Find(rows) is { } encoded) writer.WriteRaw(encoded.Bytes.Span);
+        else MsgPackCollections.WriteList(writer, Unset.Is(rows) ? null : rows, write);
+    }
+
+    private static bool AreSame(IReadOnlyList<T> one, IReadOnlyList<T> other)
+    {
+        if (one.Count != other.Count) return false;
+        for (int i = 0; i < one.Count; i++)
+        {
+            if (!ReferenceEquals(one[i], other[i])) return false;
+        }
+
+        return true;
+    }
+
+    private Encoded? Find(IReadOnlyList<T> rows)
+    {
+        if (_encoded.TryGetTarget(out Encoded? encoded) && AreSame(encoded.Rows, rows)) return encoded;
+        bool isRepeated = _last.TryGetTarget(out IReadOnlyList<T>? last) && AreSame(last, rows);
+        _last.SetTarget(rows);
+        if (!isRepeated) return null;
+        var output = new ArrayBufferWriter<byte>();
+        MsgPackCollections.WriteList(new MsgPackWriter(output), rows, write);
+        _encoded.SetTarget(encoded = new Encoded(rows, output.WrittenMemory));
+        return encoded;
+    }
+
+    private sealed record Encoded(IReadOnlyList<T> Rows, ReadOnlyMemory<byte> Bytes);
+}

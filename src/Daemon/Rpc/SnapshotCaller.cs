@@ -1,0 +1,91 @@
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Net.Transport;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>Saves and restores archives at another server: one connection each, never repeated. Thread safe.</summary>
+/// <param name="datacenter">The agent's own; a snapshot request has to name one.</param>
+internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
+{
+    private const int ResponseBytesMax = 1024 * 1024;
+    private const int CopyBytes = 64 * 1024;
+
+    public async ValueTask<RpcResult<Stream>> SaveAsync(RpcServerAddress server, DcSpecificRequest request)
+    {
+        DialResult dialed = await DialAsync(server, request.Cancellation);
+        return dialed.Connection is { } connection ? await SaveAsync(connection, request) : RpcResult<Stream>.Fail(dialed.Error!);
+    }
+
+    public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(
+        RpcServerAddress server, DcSpecificRequest request, Stream archive)
+    {
+        DialResult dialed = await DialAsync(server, request.Cancellation);
+        return dialed.Connection is { } connection
+            ? await RestoreAsync(connection, request, archive)
+            : RpcResult<IReadOnlyList<string>>.Fail(dialed.Error!);
+    }
+
+    /// <summary>Opens a connection for one archive. Until it is used, no server knows of the operation.</summary>
+    public ValueTask<DialResult> DialAsync(RpcServerAddress server, CancellationToken cancellation) =>
+        dialer.DialAsync(server, ProtocolMode.Snapshot, cancellation);
+
+    /// <summary>Saves over a connection of <see cref="DialAsync"/>, which belongs to the archive from here on.</summary>
+    public async ValueTask<RpcResult<Stream>> SaveAsync(TcpConnection dialed, DcSpecificRequest request)
+    {
+        (TcpConnection? connection, RpcResult<IReadOnlyList<string>> response) =
+            await ExchangeAsync(dialed, request, SnapshotOperation.Save, Stream.Null);
+        if (connection is null) return RpcResult<Stream>.Fail(response.Error!);
+        return RpcResult<Stream>.Ok(new ArchiveStream(connection), response.Meta);
+    }
+
+    /// <summary>Restores over a connection of <see cref="DialAsync"/>, and closes it.</summary>
+    public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(TcpConnection dialed, DcSpecificRequest request, Stream archive)
+    {
+        (TcpConnection? connection, RpcResult<IReadOnlyList<string>> response) =
+            await ExchangeAsync(dialed, request, SnapshotOperation.Restore, archive);
+        if (connection is not null) await connection.DisposeAsync();
+        return response;
+    }
+
+    /// <summary>The connection is open behind the response when that is no error, and closed otherwise.</summary>
+    private async ValueTask<(TcpConnection? Connection, RpcResult<IReadOnlyList<string>> Response)> ExchangeAsync(
+        TcpConnection connection, DcSpecificRequest request, SnapshotOperation operation, Stream archive)
+    {
+        string error;
+        try
+        {
+            RpcResult<IReadOnlyList<string>>? response = await SendAsync(connection, request, operation, archive);
+            if (response is { Error: null } answered) return (connection, answered);
+            error = response?.Error ?? RpcErrors.EndOfFile;
+        }
+        catch (Exception exception) when (CloseReason.IsLoss(exception))
+        {
+            error = CloseReason.FromException(exception).Text;
+        }
+
+        await connection.DisposeAsync();
+        return (null, RpcResult<IReadOnlyList<string>>.Fail(error));
+    }
+
+    private async ValueTask<RpcResult<IReadOnlyList<string>>?> SendAsync(
+        TcpConnection connection, DcSpecificRequest request, SnapshotOperation operation, Stream archive)
+    {
+        string target = request.Datacenter.Length == 0 ? datacenter : request.Datacenter;
+        var head = new SnapshotRequest(target, request.Token, request.AllowStale, operation);
+        SnapshotRequestCodec.Write(new MsgPackWriter(connection.Output), head);
+        await connection.Output.FlushAsync(request.Cancellation);
+        await archive.CopyToAsync(connection.Stream, CopyBytes, request.Cancellation);
+        await connection.ShutdownSendAsync();
+        byte[]? response = await MsgPackStream.ReadValueAsync(connection.Input, ResponseBytesMax, request.Cancellation);
+        return response is null ? null : Read(response);
+    }
+
+    private static RpcResult<IReadOnlyList<string>>? Read(byte[] response)
+    {
+        var reader = new MsgPackReader(response);
+        RpcResult<IReadOnlyList<string>> result = SnapshotResponse.ResultOf(SnapshotResponseCodec.ReadReply(ref reader));
+        if (reader.Failed) return null;
+        return result;
+    }
+}

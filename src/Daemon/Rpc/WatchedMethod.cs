@@ -1,0 +1,30 @@
+using System.Diagnostics;
+using Consul.Fast.Daemon.Telemetry.Traffic;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>A method whose calls are counted while somebody looks; otherwise it costs one comparison.</summary>
+internal sealed class WatchedMethod(RpcMethod method, RequestWatch watch) : RpcMethod(method.Name, method.Scheduling)
+{
+    public override ValueTask InvokeAsync(RpcCall call) => watch.IsActive ? CountAsync(call) : method.InvokeAsync(call);
+
+    private async ValueTask CountAsync(RpcCall call)
+    {
+        long start = Stopwatch.GetTimestamp();
+        string client = call.Remote.Address.ToString(), secret = SecretOf(call.Body.Span);
+        await method.InvokeAsync(call);
+        watch.Record(client, secret, Name, start);
+    }
+
+    private static string SecretOf(ReadOnlySpan<byte> request)
+    {
+        var reader = new MsgPackReader(request);
+        return CallerTokenCodec.Read(ref reader).Token;
+    }
+}
+
+/// <summary>All requests have it among their own fields.</summary>
+[ConsulStruct]
+public sealed record CallerToken(string Token);

@@ -1,0 +1,109 @@
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Acl;
+
+/// <summary>
+/// What the leader does for access control: in the primary datacenter it makes sure of the policy and the tokens that are always there;
+/// then it renews tokens of the old system and deletes expired ones. Used by the leader loop alone.
+/// </summary>
+/// <param name="master">The secret of a management token from the configuration; empty for none.</param>
+internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger logger) : ILeaderRoutine
+{
+    private CancellationTokenSource? _leading;
+    private Task _work = Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public async ValueTask<string?> StartAsync(CancellationToken leadership)
+    {
+        PrimaryRouting place = acl.Place;
+        if (!place.IsEnabled) return null;
+        string? error = place.IsPrimary ? await InitializeAsync() : await RemoveHiddenAsync();
+        if (error is not null) return error;
+        _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
+        Task renewal = place.IsPrimary ? new TokenRenewal(acl, logger).RunAsync(_leading.Token) : Task.CompletedTask;
+        _work = Task.WhenAll(renewal, new ExpiredTokens(acl, logger).RunAsync(_leading.Token));
+        return null;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask StopAsync()
+    {
+        if (_leading is null) return;
+        await _leading.CancelAsync();
+        await _work;
+        _leading.Dispose();
+        _leading = null;
+    }
+
+    private async ValueTask<string?> InitializeAsync()
+    {
+        AclLog.Initializing(logger);
+        if (await StorePolicyAsync() is { } noPolicy) return "failed to create global-management policy: " + noPolicy;
+        if (master.Length > 0 && await StoreMasterAsync() is { } noMaster) return "failed to create master token: " + noMaster;
+        return await StoreAnonymousAsync() is { } noAnonymous ? "failed to create anonymous token: " + noAnonymous : null;
+    }
+
+    /// <summary>People may have renamed it; its rules are those of the program.</summary>
+    private async ValueTask<string?> StorePolicyAsync()
+    {
+        AclPolicy? stored = acl.State.AclPolicy(AclPolicy.GlobalManagementId, null).Value;
+        if (stored?.Rules == AclPolicy.GlobalManagementRules) return null;
+        var policy = new AclPolicy
+        {
+            Id = AclPolicy.GlobalManagementId,
+            Name = stored?.Name ?? "global-management",
+            Description = stored?.Description ?? "Builtin Policy that grants unlimited access",
+            Rules = AclPolicy.GlobalManagementRules,
+        };
+        policy = policy with { Hash = AclHash.Of(policy) };
+        if (await acl.ApplyAsync(new AclPolicySetRequest([policy]), AclCommandCodec.Encode) is { } error) return error;
+        AclLog.PolicyCreated(logger);
+        return null;
+    }
+
+    private async ValueTask<string?> StoreMasterAsync()
+    {
+        if (UuidText.CheckStrict(master) is not null) AclLog.MasterIsNoUuid(logger);
+        if (acl.State.AclTokenBySecret(master, null).Value is not null) return null;
+        AclToken token = AclBootstrapService.ManagementToken(acl.NewTokenId(), master, "Master Token", acl.Now);
+        // It is the first token, so that nobody can ask for one afterwards.
+        if (acl.State.AclBootstrapIndex == 0
+            && await acl.ApplyAsync(new AclBootstrapRequest(token, ResetIndex: 0), AclCommandCodec.Encode) is null)
+        {
+            AclLog.MasterBootstrapped(logger);
+            return null;
+        }
+
+        if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [token] }, AclCommandCodec.Encode) is { } error) return error;
+        AclLog.MasterCreated(logger);
+        return null;
+    }
+
+    private async ValueTask<string?> StoreAnonymousAsync()
+    {
+        if (acl.State.AclTokenBySecret(AclToken.AnonymousSecret, null).Value is not null) return null;
+        var token = new AclToken
+        {
+            AccessorId = AclToken.AnonymousId,
+            SecretId = AclToken.AnonymousSecret,
+            Description = "Anonymous Token",
+            CreateTime = acl.Now,
+        };
+        token = token with { Hash = AclHash.Of(token) };
+        if (await acl.ApplyAsync(new AclTokenSetRequest { Tokens = [token] }, AclCommandCodec.Encode) is { } error) return error;
+        AclLog.AnonymousCreated(logger);
+        return null;
+    }
+
+    /// <summary>Old servers copied tokens whose secret they were not shown, and everybody knows what they were shown instead.</summary>
+    private async ValueTask<string?> RemoveHiddenAsync()
+    {
+        if (acl.State.AclTokenBySecret(AclAuthorization.Hidden, null).Value is not { } token) return null;
+        return await acl.ApplyAsync(new AclTokenDeleteRequest([token.AccessorId]), AclCommandCodec.Encode) is { } error
+            ? "failed to remove token with a redacted secret: " + error : null;
+    }
+}

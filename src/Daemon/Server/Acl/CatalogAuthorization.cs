@@ -1,0 +1,82 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+
+namespace Consul.Fast.Daemon.Server.Acl;
+
+/// <summary>What a caller may change in the catalog. It depends on what is there.</summary>
+internal static class CatalogAuthorization
+{
+    /// <param name="request">Checked and completed.</param>
+    /// <returns>Null when it may be done.</returns>
+    public static string? Refuse(Authorizer rights, RegisterRequest request, IServerContext server)
+    {
+        if (rights == Authorizer.ManageAll) return null;
+        ClusterState state = server.Store.Current;
+        Node? node = state.FindNode(request.Node);
+        bool writesNode = rights.MayWrite(AccessResource.Node, request.Node);
+        if (!writesNode && Changes(request, node, server.Datacenter)) return AccessErrors.PermissionDenied;
+        if (request.Service is { } service && !MayWrite(rights, service, state.NodeService(request.Node, service.Id)))
+            return AccessErrors.PermissionDenied;
+        foreach (HealthCheck check in request.Checks ?? [])
+        {
+            if (!string.Equals(check.Node, request.Node, StringComparison.Ordinal))
+                return $"Node '{check.Node}' for check '{check.CheckId}' doesn't match register request node '{request.Node}'";
+            if (check.ServiceId.Length > 0 && check.ServiceId == request.Service?.Id) continue;
+            if (check.ServiceId.Length > 0 && state.NodeService(request.Node, check.ServiceId) is not { } other)
+                return $"Unknown service '{check.ServiceId}' for check '{check.CheckId}'";
+            bool mayWrite = check.ServiceId.Length == 0
+                ? writesNode : rights.MayWrite(AccessResource.Service, state.NodeService(request.Node, check.ServiceId)!.Service);
+            if (!mayWrite) return AccessErrors.PermissionDenied;
+        }
+
+        return null;
+    }
+
+    /// <summary>The right to the node is enough for everything on it, so that its agent can clean up.</summary>
+    public static string? Refuse(Authorizer rights, DeregisterRequest request, ClusterState state)
+    {
+        if (rights.MayWrite(AccessResource.Node, request.Node)) return null;
+        string owner;
+        if (request.ServiceId.Length > 0)
+        {
+            if (state.NodeService(request.Node, request.ServiceId) is not { } service) return $"Unknown service '{request.ServiceId}'";
+            owner = service.Service;
+        }
+        else if (request.CheckId.Length > 0)
+        {
+            if (state.NodeCheck(request.Node, request.CheckId) is not { } check) return $"Unknown check '{request.CheckId}'";
+            if (check.ServiceId.Length == 0) return AccessErrors.PermissionDenied;
+            owner = check.ServiceName;
+        }
+        else
+        {
+            return AccessErrors.PermissionDenied;
+        }
+
+        return rights.MayWrite(AccessResource.Service, owner) ? null : AccessErrors.PermissionDenied;
+    }
+
+    /// <summary>Whether a service may take its place and that of another with its id. A proxy speaks for its destination too.</summary>
+    public static bool MayWrite(Authorizer rights, NodeService service, NodeService? replaced)
+    {
+        string destination = service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : "";
+        return rights.MayWrite(AccessResource.Service, service.Service)
+            && (replaced is null || rights.MayWrite(AccessResource.Service, replaced.Service))
+            && (destination.Length == 0 || rights.MayWrite(AccessResource.Service, destination));
+    }
+
+    /// <summary>Whether the node is new or would be another; services may repeat what is known of their node.</summary>
+    private static bool Changes(RegisterRequest request, Node? node, string datacenter)
+    {
+        if (node is null) return true;
+        if (request.SkipNodeUpdate) return false;
+        return request.Id != node.Id
+            || !request.Node.Equals(node.Name, StringComparison.OrdinalIgnoreCase)
+            || request.Address != node.Address
+            || (request.Datacenter.Length > 0 && request.Datacenter != datacenter)
+            || !SortedMap<string>.Same(request.TaggedAddresses, node.TaggedAddresses)
+            || !SortedMap<string>.Same(request.NodeMeta, node.Meta);
+    }
+}

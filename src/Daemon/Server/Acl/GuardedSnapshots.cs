@@ -1,0 +1,24 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+
+namespace Consul.Fast.Daemon.Server.Acl;
+
+/// <summary>Archives for who manages access control: they hold all secrets, and a restored one can bring its own.</summary>
+internal sealed class GuardedSnapshots(ISnapshots snapshots, ITokenResolver tokens) : ISnapshots
+{
+    public async ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request) =>
+        await RefuseAsync(request) is { } refused ? RpcResult<Stream>.Fail(refused) : await snapshots.SaveAsync(request);
+
+    public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(DcSpecificRequest request, Stream archive) =>
+        await RefuseAsync(request) is { } refused
+            ? RpcResult<IReadOnlyList<string>>.Fail(refused) : await snapshots.RestoreAsync(request, archive);
+
+    private async ValueTask<string?> RefuseAsync(DcSpecificRequest request)
+    {
+        ResolvedToken caller = await tokens.ResolveAsync(request.Token);
+        if (caller.Error is { } unresolved) return unresolved;
+        return caller.Authorizer.MayWrite(AccessResource.Snapshot)
+            ? null : Denial.Of(caller, AccessResource.Snapshot, static (rights, resource) => rights.MayWrite(resource));
+    }
+}

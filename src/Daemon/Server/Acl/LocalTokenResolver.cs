@@ -1,0 +1,89 @@
+using System.Collections.Concurrent;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Acl;
+
+/// <summary>
+/// Finds tokens in this server's own state, so that every change counts at once. What a secret stands for is worked out once and kept
+/// until a token, policy or role changes. Thread safe.
+/// </summary>
+/// <param name="master">The agent master token, empty for none.</param>
+internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, Func<string> master, TimeProvider time, ILogger logger)
+    : ITokenResolver
+{
+    private const string Anonymous = "anonymous";
+
+    /// <summary>Kept at once; beyond it all are forgotten, and those in use come back with their next request.</summary>
+    private const int KeptMax = 10_240;
+
+    private readonly PolicyCompiler _rights = new(
+        config.Node.Datacenter, config.Node.Name, Authorizer.OfDefaultPolicy(config.Acl.DefaultPolicy));
+
+    private volatile Known _known = new(default);
+
+    public bool IsEnabled => true;
+
+    public ValueTask<ResolvedToken> ResolveAsync(string secret) => new(Resolve(secret));
+
+    /// <inheritdoc cref="ResolveAsync"/>
+    public ResolvedToken Resolve(string secret)
+    {
+        if (secret.Length == 0) secret = Anonymous;
+        if (PolicyCompiler.IsMaster(secret, master())) return _rights.Master;
+        ClusterState state = store.Current;
+        AclVersion version = state.AclVersion;
+        Known known = _known;
+        if (!known.Version.Is(version)) _known = known = new Known(version);
+        if (!known.Tokens.TryGetValue(secret, out ResolvedToken? found))
+        {
+            if (AccessErrors.IsReserved(secret)) return ResolvedToken.Reserved;
+            found = Find(state, secret);
+            // Secrets that do not exist are without number.
+            if (found.Token is null) return found;
+            if (known.Tokens.Count >= KeptMax) known.Tokens.Clear();
+            known.Tokens[secret] = found;
+        }
+
+        return found.IsExpired(time) ? ResolvedToken.NotFound : found;
+    }
+
+    private ResolvedToken Find(ClusterState state, string secret)
+    {
+        if (state.AclTokenBySecret(secret, watches: null).Value is not { } token)
+        {
+            // The leader of a new cluster has not written it yet.
+            return secret == Anonymous ? new ResolvedToken { Authorizer = _rights.Fallback } : ResolvedToken.NotFound;
+        }
+
+        var roles = new List<AclRole>();
+        foreach (AclLink link in token.Roles ?? [])
+        {
+            if (state.AclRole(link.Id, watches: null).Value is { } role) roles.Add(role);
+            else TokenResolverLog.RoleMissing(logger, link.Id, token.AccessorId);
+        }
+
+        var policies = new List<AclPolicy>();
+        foreach (string id in roles.SelectMany(static role => role.Policies ?? []).Concat(token.Policies ?? [])
+            .Select(static link => link.Id).Distinct(StringComparer.Ordinal))
+        {
+            if (state.AclPolicy(id, watches: null).Value is { } policy) policies.Add(policy);
+            else TokenResolverLog.PolicyMissing(logger, id, token.AccessorId);
+        }
+
+        ResolvedToken found = _rights.Resolve(token, roles, policies);
+        if (found.Error is { } error) TokenResolverLog.Unresolved(logger, token.AccessorId, error);
+        return found;
+    }
+
+    /// <summary>What was worked out for one version of tokens, policies and roles.</summary>
+    private sealed class Known(AclVersion version)
+    {
+        public AclVersion Version => version;
+
+        public ConcurrentDictionary<string, ResolvedToken> Tokens { get; } = new(StringComparer.Ordinal);
+    }
+}

@@ -1,0 +1,87 @@
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+
+namespace Consul.Fast.Daemon.Server.Acl;
+
+/// <summary>
+/// What a caller may do and see in a transaction. Services and checks are judged by what they really belong to, which the request may
+/// name wrongly or not at all.
+/// </summary>
+internal readonly struct TxnAuthorization(Authorizer rights, ClusterState state, IReadOnlyList<TxnOp> ops)
+{
+    /// <returns>Null when the operation may run. Reads may always; what they find is filtered.</returns>
+    public string? Refuse(TxnOp op) => ReferenceEquals(rights, Authorizer.ManageAll) || MayRun(op) ? null : AccessErrors.PermissionDenied;
+
+    /// <summary>Leaves out what the caller may not read, of what was written too.</summary>
+    public static TxnResponse Shown(Authorizer rights, TxnResponse response)
+    {
+        if (response.Results is not { Count: > 0 } results || (rights.ReadsCatalog && rights.ReadsKeys)) return response;
+        return response with { Results = [.. results.Where(result => MayRead(rights, result))] };
+    }
+
+    private static bool MayRead(Authorizer rights, TxnResult result) => result switch
+    {
+        { Kv: { } entry } => rights.MayReadKey(entry.Key),
+        { Node: { } node } => rights.MayRead(AccessResource.Node, node.Name),
+        { Service: { } service } => rights.MayRead(AccessResource.Service, service.Service),
+        { Check: { ServiceName.Length: > 0 } check } => rights.MayRead(AccessResource.Service, check.ServiceName),
+        { Check: { } check } => rights.MayRead(AccessResource.Node, check.Node),
+        _ => true,
+    };
+
+    private bool MayRun(TxnOp op) => op switch
+    {
+        { Kv: { } kv } => MayRun(kv),
+        { Node: { Verb: not KvsOp.Get } node } => rights.MayWrite(AccessResource.Node, node.Node.Name),
+        { Service: { Verb: not KvsOp.Get } service } => MayRun(service),
+        { Check: { Verb: not KvsOp.Get } check } => MayRun(check),
+        { Session: { } session } => rights.MayWrite(AccessResource.Session, session.Session.Node),
+        _ => true,
+    };
+
+    private bool MayRun(TxnKvOp kv) => kv.Verb switch
+    {
+        KvsOp.Get or KvsOp.GetOrEmpty or KvsOp.GetTree => true,
+        KvsOp.CheckIndex or KvsOp.CheckSession => rights.MayReadKey(kv.DirEnt.Key),
+        KvsOp.DeleteTree => rights.MayWriteKeys(kv.DirEnt.Key),
+        _ => rights.MayWriteKey(kv.DirEnt.Key),
+    };
+
+    private bool MayRun(TxnServiceOp op)
+    {
+        NodeService? stored = state.NodeService(op.Node, op.Service.Id);
+        bool deletes = op.Verb.StartsWith("delete", StringComparison.Ordinal);
+        return deletes && stored is not null
+            ? rights.MayWrite(AccessResource.Service, stored.Service)
+            : CatalogAuthorization.MayWrite(rights, op.Service, stored);
+    }
+
+    private bool MayRun(TxnCheckOp op)
+    {
+        HealthCheck check = op.Check;
+        HealthCheck? stored = state.NodeCheck(check.Node, check.CheckId);
+        if (stored is not null && !MayWrite(stored.Node, stored.ServiceId.Length == 0 ? null : stored.ServiceName)) return false;
+        if (stored is not null && op.Verb.StartsWith("delete", StringComparison.Ordinal)) return true;
+        return MayWrite(check.Node, check.ServiceId.Length == 0 ? null : NameOf(check));
+    }
+
+    private bool MayWrite(string node, string? service) =>
+        service is null ? rights.MayWrite(AccessResource.Node, node) : rights.MayWrite(AccessResource.Service, service);
+
+    /// <summary>The name of the check's service: stored, or written by this transaction. Without either the check will fail.</summary>
+    private string NameOf(HealthCheck check)
+    {
+        foreach (TxnOp op in ops)
+        {
+            if (op.Service is { Verb: not KvsOp.Get } made && made.Service.Id == check.ServiceId
+                && made.Node.Equals(check.Node, StringComparison.OrdinalIgnoreCase))
+            {
+                return made.Service.Service;
+            }
+        }
+
+        return state.NodeService(check.Node, check.ServiceId)?.Service ?? check.ServiceName;
+    }
+}

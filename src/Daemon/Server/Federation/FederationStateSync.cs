@@ -1,0 +1,154 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Forwarding;
+using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Federation;
+
+/// <summary>
+/// Tells the primary datacenter of the own mesh gateways whenever they change, and copies from it what all others tell. The primary
+/// forgets datacenters that are gone. Used by the leader loop alone.
+/// </summary>
+/// <param name="isKnownToAll">Whether all servers of the datacenter know such states.</param>
+/// <param name="token">By which the primary datacenter is asked and told.</param>
+internal sealed class FederationStateSync(
+    IServerContext server, BlockingQuery queries, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll,
+    Func<string> token, ReplicationFailures failures, ILogger logger) : ILeaderRoutine
+{
+    private const int Burst = 5;
+    private static readonly TimeSpan s_step = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan s_firstPause = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_pauseMax = TimeSpan.FromSeconds(256);
+    private static readonly TimeSpan s_pruning = TimeSpan.FromHours(1);
+
+    private CancellationTokenSource? _leading;
+    private Task _work = Task.CompletedTask;
+
+    /// <inheritdoc/>
+    public ValueTask<string?> StartAsync(CancellationToken leadership)
+    {
+        _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
+        CancellationToken leading = _leading.Token;
+        _work = Task.WhenAll(TellAsync(leading), server.Acl.IsPrimary ? PruneAsync(leading) : ReplicateAsync(leading));
+        return default;
+    }
+
+    /// <inheritdoc/>
+    public async ValueTask StopAsync()
+    {
+        if (_leading is null) return;
+        await _leading.CancelAsync();
+        await _work;
+        _leading.Dispose();
+        _leading = null;
+    }
+
+    private Task ReplicateAsync(CancellationToken leading)
+    {
+        var replicator = new FederationReplicator(server, commands, isKnownToAll);
+        var primary = new PrimaryReader(server, others, token, logger);
+        return new ReplicationLoop(replicator, primary, server, failures, logger).RunAsync(leading);
+    }
+
+    private async Task TellAsync(CancellationToken leading)
+    {
+        var pace = new RateLimiter(1 / s_step.TotalSeconds, Burst, server.Time);
+        TimeSpan pause = s_firstPause;
+        ulong reached = 0;
+        while (!leading.IsCancellationRequested)
+        {
+            if (!isKnownToAll() || !pace.TryTake())
+            {
+                await WaitAsync(s_firstPause, leading);
+                continue;
+            }
+
+            RpcResult<(FederationState? Told, FederationState Now)> own = await ReadAsync(reached, leading);
+            if (leading.IsCancellationRequested) return;
+            string? error = own.Error;
+            if (error is null && !IsSame(own.Value.Told, own.Value.Now)) error = await TellAsync(own.Value.Now);
+            if (error is null)
+            {
+                (reached, pause) = (own.Meta.Index, s_firstPause);
+                continue;
+            }
+
+            if (leading.IsCancellationRequested) return;
+            FederationLog.NotTold(logger, error);
+            reached = 0;
+            await WaitAsync(pause, leading);
+            pause = pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
+        }
+    }
+
+    /// <summary>What is told of the own gateways, and how they are; waits until either changes.</summary>
+    private ValueTask<RpcResult<(FederationState? Told, FederationState Now)>> ReadAsync(ulong since, CancellationToken leading) =>
+        queries.RunAsync(
+            new DcSpecificRequest { MinQueryIndex = since, Cancellation = leading },
+            server.Datacenter,
+            static (ClusterState state, string datacenter, WatchSet? watches) =>
+            {
+                QueryResult<FederationState?> told = state.FederationStateOf(datacenter, watches);
+                QueryResult<IReadOnlyList<CheckServiceNode>> gateways = state.ServiceDump(ServiceKinds.MeshGateway, watches);
+                var now = new FederationState
+                {
+                    Datacenter = datacenter,
+                    MeshGateways = gateways.Value.Count == 0 ? null
+                        : [.. gateways.Value.Select(static one => new FederationGateway(one.Node, one.Service, one.Checks))],
+                };
+                return new QueryOutcome<(FederationState? Told, FederationState Now)>(
+                    Math.Max(told.Index, gateways.Index), (told.Value, now));
+            });
+
+    private async ValueTask<string?> TellAsync(FederationState state)
+    {
+        var request = new FederationStateRequest
+        {
+            Op = FederationStateRequest.Upsert,
+            State = state with { UpdatedAt = GoTime.Of(server.Time.GetUtcNow().UtcDateTime) },
+        };
+        string? error = server.Acl.IsPrimary
+            ? ProposalError.Of(await commands.ProposeAsync(request, CommandCodec.Encode))
+            : await SendToPrimaryAsync(request);
+        if (error is null) FederationLog.Told(logger, state.MeshGateways?.Count ?? 0);
+        return error;
+    }
+
+    private async ValueTask<string?> SendToPrimaryAsync(FederationStateRequest request) =>
+        (await others.CallAsync(FederationMethods.Apply, request with { Token = token() }, server.Acl.Primary)).Error is { } error
+            ? ReplicationError.FromRpc("failed to update the primary datacenter", "operator:write", error).Message
+            : null;
+
+    private async Task PruneAsync(CancellationToken leading)
+    {
+        while (true)
+        {
+            await WaitAsync(s_pruning, leading);
+            if (leading.IsCancellationRequested) return;
+            foreach (FederationState state in server.Store.Current.FederationStates(watches: null).Value)
+            {
+                if (server.Datacenters.Contains(state.Datacenter)) continue;
+                FederationLog.Forgotten(logger, state.Datacenter);
+                var request = new FederationStateRequest
+                {
+                    Op = FederationStateRequest.Delete,
+                    State = new FederationState { Datacenter = state.Datacenter },
+                };
+                ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
+                if (ProposalError.Of(result) is { } error) FederationLog.NotForgotten(logger, state.Datacenter, error);
+            }
+        }
+    }
+
+    private async Task WaitAsync(TimeSpan time, CancellationToken leading) =>
+        await Task.Delay(time, server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+    private static bool IsSame(FederationState? told, FederationState now) => told is not null && FederationGateways.AreSame(told, now);
+}

@@ -1,0 +1,217 @@
+using System.Diagnostics;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Server.Acl;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>The catalog: registrations, and lists of nodes and services. Thread safe.</summary>
+internal sealed class CatalogService
+{
+    private const string NodeMissing = "Must provide node";
+
+    private readonly IServerContext _server;
+    private readonly BlockingQuery _queries;
+    private readonly CommandProposer _commands;
+    private readonly IMetricSeries _registered;
+    private readonly IMetricSeries _deregistered;
+    private readonly ListQuery<DcSpecificRequest, Node> _nodes;
+    private readonly ListQuery<ServiceSpecificRequest, ServiceInstance> _instances;
+
+    public CatalogService(IServerContext server, BlockingQuery queries, CommandProposer commands)
+    {
+        _server = server;
+        _queries = queries;
+        _commands = commands;
+        _registered = server.Metrics.Series(MetricKind.Sample, "catalog.register");
+        _deregistered = server.Metrics.Series(MetricKind.Sample, "catalog.deregister");
+        _nodes = new(queries, server.Datacenter, FilterSelectors.Node, static (state, _, watches) => state.Nodes(watches))
+        {
+            NodeOf = static (_, node) => node,
+            NodeNameOf = static node => node.Name,
+            MayBeNotModified = true,
+        };
+        var counters = new ServiceQueryCounters(server.Metrics, "catalog");
+        _instances = new(queries, server.Datacenter, FilterSelectors.ServiceInstance, Find)
+        {
+            Narrow = static (request, rows) => request.SelectsByTags && request.ServiceAddress.Length == 0 ? WithTags(request, rows) : rows,
+            NodeOf = static (_, instance) => instance.Node,
+            NodeNameOf = static instance => instance.Node.Name,
+            IsShort = static (state, request) => request.Connect || request.ServiceAddress.Length > 0
+                ? state.HasFewInstances
+                : state.HasFewInstancesOf(request.ServiceName),
+            Asked = counters.Asked,
+            Found = counters.Found,
+        };
+    }
+
+    public void AddTo(MethodTable table) => table
+        .Serve(CatalogMethods.Register, RegisterAsync)
+        .Serve(CatalogMethods.Deregister, DeregisterAsync)
+        .Serve(CatalogMethods.ListDatacenters, ListDatacentersAsync)
+        .ServeNarrowed(CatalogMethods.ListNodes, _nodes.RunAsync)
+        .ServeNarrowed(CatalogMethods.ListServices, ListServicesAsync)
+        .Serve(CatalogMethods.ServiceList, ServiceListAsync)
+        .ServeNarrowed(CatalogMethods.ServiceNodes, ServiceNodesAsync)
+        .ServeNarrowed(CatalogMethods.NodeServices, NodeServicesAsync)
+        .ServeNarrowed(CatalogMethods.NodeServiceList, NodeServiceListAsync);
+
+    private async ValueTask<RpcResult<bool>> RegisterAsync(RegisterRequest request, ResolvedToken caller)
+    {
+        long start = Stopwatch.GetTimestamp();
+        if ((Prepare(ref request) ?? CatalogAuthorization.Refuse(caller.Authorizer, request, _server)) is { } fault)
+            return RpcResult<bool>.Fail(fault);
+        ProposalResult result = await _commands.ProposeAsync(request);
+        _registered.RecordSince(start);
+        return Outcome(result);
+    }
+
+    private async ValueTask<RpcResult<bool>> DeregisterAsync(DeregisterRequest request, ResolvedToken caller)
+    {
+        long start = Stopwatch.GetTimestamp();
+        if (request.Node.Length == 0) return RpcResult<bool>.Fail(NodeMissing);
+        if (CatalogAuthorization.Refuse(caller.Authorizer, request, _server.Store.Current) is { } refused)
+            return RpcResult<bool>.Fail(refused);
+        ProposalResult result = await _commands.ProposeAsync(request);
+        _deregistered.RecordSince(start);
+        return Outcome(result);
+    }
+
+    private async ValueTask<RpcResult<IReadOnlyList<string>>> ListDatacentersAsync(DatacentersRequest request) =>
+        RpcResult<IReadOnlyList<string>>.Ok(await _server.DatacentersByDistanceAsync());
+
+    private ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> ListServicesAsync(
+        DcSpecificRequest request, AclFilter<IReadOnlyList<ServiceTags>> acl)
+    {
+        if (request.Filter.Length == 0 && request.NodeMetaFilters is null or { Count: 0 }) return ListAllServicesAsync(request);
+        if (!ListFilter<ServiceInstance>.TryCreate(request, FilterSelectors.ServiceInstance, out var filter, out string error))
+            return Failed<IReadOnlyList<ServiceTags>>(error);
+        return _queries.RunAsync(
+            request,
+            (Request: request, Filter: filter, acl.Caller),
+            static (state, a, watches) => MatchingServices(state, a.Request, a.Filter, a.Caller, watches));
+    }
+
+    /// <summary>
+    /// The services that have a matching instance, with the tags of those instances. The list needs only <c>service:read</c>, but an
+    /// instance also needs <c>node:read</c>. Without that permission the filter sees only what the list shows: the name and the tags.
+    /// </summary>
+    private static QueryOutcome<IReadOnlyList<ServiceTags>> MatchingServices(
+        ClusterState state, DcSpecificRequest request, ListFilter<ServiceInstance> filter, ResolvedToken caller, WatchSet? watches)
+    {
+        bool hasHidden = false;
+        QueryResult<IReadOnlyList<ServiceTags>> found = state.MatchingServices(Matches, watches);
+        return UnlessUnmodified(request, found) with { FilteredByAcls = hasHidden && !caller.IsAnonymous };
+
+        bool Matches(Node node, NodeService service)
+        {
+            bool mayReadService = caller.Authorizer.MayRead(AccessResource.Service, service.Service);
+            if (mayReadService && caller.Authorizer.MayRead(AccessResource.Node, node.Name))
+                return filter.Matches(new ServiceInstance(node, service), node);
+            hasHidden = true;
+            return mayReadService && filter.Matches(
+                new ServiceInstance(new Node(), new NodeService { Service = service.Service, Tags = service.Tags }), node: null);
+        }
+    }
+
+    private ValueTask<RpcResult<IReadOnlyList<ServiceTags>>> ListAllServicesAsync(DcSpecificRequest request) => _queries.RunAsync(
+        request,
+        request,
+        static (ClusterState state, DcSpecificRequest r, WatchSet? watches) => UnlessUnmodified(r, state.Services(watches)),
+        static (state, _) => state.HasListedServices || state.HasFewInstances);
+
+    private static QueryOutcome<IReadOnlyList<ServiceTags>> UnlessUnmodified(
+        DcSpecificRequest request, QueryResult<IReadOnlyList<ServiceTags>> found) => request.IsUnmodified(found.Index)
+        ? new QueryOutcome<IReadOnlyList<ServiceTags>>(found.Index, Unset.List<ServiceTags>(), NotModified: true) : found;
+
+    private ValueTask<RpcResult<IReadOnlyList<ServiceName>>> ServiceListAsync(DcSpecificRequest request) => _queries.RunAsync(
+        request,
+        0,
+        static (ClusterState state, int _, WatchSet? watches) =>
+        {
+            QueryResult<IReadOnlyList<ServiceTags>> found = state.Services(watches);
+            return new QueryOutcome<IReadOnlyList<ServiceName>>(
+                found.Index, [.. found.Value.Select(static service => new ServiceName(service.Service))]);
+        });
+
+    private ValueTask<RpcResult<IReadOnlyList<ServiceInstance>>> ServiceNodesAsync(
+        ServiceSpecificRequest request, AclFilter<IReadOnlyList<ServiceInstance>> acl) =>
+        request.ServiceName.Length == 0 && request.ServiceAddress.Length == 0
+            ? Failed<IReadOnlyList<ServiceInstance>>("Must provide service name")
+            : _instances.RunAsync(request, acl);
+
+    private async ValueTask<RpcResult<NodeServices?>> NodeServicesAsync(NodeSpecificRequest request, AclFilter<NodeServices?> acl)
+    {
+        RpcResult<NodeServiceList> found = await NodeServiceListAsync(request, acl.With<NodeServiceList>(NodeServiceList.Filter));
+        return found.Error is { } error
+            ? RpcResult<NodeServices?>.Fail(error)
+            : RpcResult<NodeServices?>.Ok(NodeServices.Of(found.Value), found.Meta);
+    }
+
+    private ValueTask<RpcResult<NodeServiceList>> NodeServiceListAsync(NodeSpecificRequest request, AclFilter<NodeServiceList> acl)
+    {
+        if (request.Node.Length == 0) return Failed<NodeServiceList>(NodeMissing);
+        if (!ListFilter<NodeService>.TryCreate(request, FilterSelectors.NodeService, out var filter, out string error))
+            return Failed<NodeServiceList>(error);
+        return _queries.RunAsync(
+            request,
+            (request.Node, Filter: filter, Acl: acl),
+            static (state, a, watches) =>
+            {
+                QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?> found = state.NodeServices(a.Node, watches);
+                if (found.Value is not { } value) return new QueryOutcome<NodeServiceList>(found.Index, NodeServiceList.None);
+                NodeServiceList visible = a.Acl.Apply(new NodeServiceList(value.Node, value.Services), out bool isFiltered);
+                IReadOnlyList<NodeService>? kept = visible.Services is null ? null : a.Filter.Keep(visible.Services);
+                return new QueryOutcome<NodeServiceList>(found.Index, visible with { Services = Unset.AsNull(kept) })
+                {
+                    FilteredByAcls = isFiltered,
+                };
+            },
+            BlockingQuery.AlwaysShort);
+    }
+
+    private static QueryResult<IReadOnlyList<ServiceInstance>> Find(ClusterState state, ServiceSpecificRequest request, WatchSet? watches)
+    {
+        if (request.Connect) return state.ConnectServiceNodes(request.ServiceName, watches);
+        return request.ServiceAddress.Length > 0
+            ? state.ServiceNodesByAddress(request.ServiceAddress, watches)
+            : state.ServiceNodes(request.ServiceName, watches);
+    }
+
+    private static IReadOnlyList<ServiceInstance> WithTags(ServiceSpecificRequest request, IReadOnlyList<ServiceInstance> instances) =>
+        [.. instances.Where(instance => request.HasRequiredTags(instance.Service))];
+
+    /// <summary>Checks a registration and brings it into the form that goes into the log.</summary>
+    /// <returns>Null when it is valid, otherwise the error.</returns>
+    private static string? Prepare(ref RegisterRequest request)
+    {
+        if (RegistrationRules.CheckNode(request.Node, request.Id) is { } nodeFault) return nodeFault;
+        if (request.Address.Length == 0 && !request.SkipNodeUpdate) return "Must provide address if SkipNodeUpdate is not set";
+        if (request.Service is { } service)
+        {
+            if (RegistrationRules.Prepare(ref service) is { } serviceFault) return serviceFault;
+            request = request with { Service = service };
+        }
+
+        string node = request.Node;
+        IEnumerable<HealthCheck> checks = request.Checks ?? [];
+        if (request.Check is not null) checks = checks.Append(request.Check);
+        List<HealthCheck> completed = [.. checks.Select(check => RegistrationRules.Complete(check, node))];
+        request = request with { Check = null, Checks = completed.Count == 0 ? request.Checks : completed };
+        return null;
+    }
+
+    private static RpcResult<bool> Outcome(in ProposalResult result) =>
+        ProposalError.Of(result) is { } error ? RpcResult<bool>.Fail(error) : RpcResult<bool>.Ok(true);
+
+    private static ValueTask<RpcResult<T>> Failed<T>(string error) => new(RpcResult<T>.Fail(error));
+}

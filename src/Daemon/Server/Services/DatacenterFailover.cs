@@ -1,0 +1,60 @@
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>Runs a prepared query in other datacenters, one after the other, until one has instances. Thread safe.</summary>
+/// <param name="ask">Calls <c>PreparedQuery.ExecuteRemote</c> in the datacenter that the request names.</param>
+internal sealed class DatacenterFailover(
+    IServerContext server,
+    Func<PreparedQueryExecuteRemoteRequest, ValueTask<RpcResult<PreparedQueryExecuteResponse>>> ask,
+    ILogger logger)
+{
+    /// <param name="here">The answer of this datacenter, which stands when no other gives one.</param>
+    public async ValueTask<PreparedQueryExecuteResponse> RunAsync(
+        PreparedQuery query, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse here)
+    {
+        if (query.Service.Failover is { NearestN: 0, Datacenters: null or { Count: 0 } }) return here;
+        IReadOnlyList<string> datacenters = Order(query.Service.Failover, await server.DatacentersByDistanceAsync());
+        PreparedQueryExecuteResponse last = here;
+        int asked = 0;
+        foreach (string datacenter in datacenters)
+        {
+            asked++;
+            RpcResult<PreparedQueryExecuteResponse> result = await ask(Remote(query, request, datacenter));
+            if (result.Error is { } error)
+            {
+                PreparedQueryLog.DatacenterFailed(logger, query.Service.Service, datacenter, error);
+                continue;
+            }
+
+            last = result.Value;
+            if (last.Nodes is { Count: > 0 }) break;
+        }
+
+        return last with { Failovers = asked };
+    }
+
+    /// <summary>The nearest first, then those that the query lists; of these only known ones that were not taken for being near.</summary>
+    private List<string> Order(QueryFailover failover, IReadOnlyList<string> nearest)
+    {
+        List<string> others = [.. nearest.Where(datacenter => datacenter != server.Datacenter)];
+        List<string> near = [.. others.Take((int)Math.Min(failover.NearestN, others.Count))];
+        return [.. near, .. (failover.Datacenters ?? []).Where(listed => others.Contains(listed) && !near.Contains(listed))];
+    }
+
+    private static PreparedQueryExecuteRemoteRequest Remote(
+        PreparedQuery query, PreparedQueryExecuteRequest request, string datacenter) => new()
+        {
+            Datacenter = datacenter,
+            Query = query,
+            Limit = request.Limit,
+            Connect = request.Connect,
+            Token = request.Token,
+            AllowStale = request.AllowStale,
+            RequireConsistent = request.RequireConsistent,
+            MaxStale = request.MaxStale,
+            Cancellation = request.Cancellation,
+        };
+}

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>Where calls of services lead. Thread safe.</summary>
+internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery queries)
+{
+    private const string NoAuthority = "no cluster ca config setup";
+
+    private readonly IMetricSeries _read = server.Metrics.Series(MetricKind.Sample, "discovery_chain.get");
+
+    public void AddTo(MethodTable table) => table.Serve(
+        DiscoveryChainMethods.Get, request => GetAsync(request).MeasuredAsync(_read, Stopwatch.GetTimestamp()));
+
+    /// <summary>Part of every name in the mesh; null before there is a certificate authority.</summary>
+    public static string? TrustDomain(ClusterState state, WatchSet? watches) =>
+        state.CaConfiguration(watches) is { } authority ? authority.ClusterId.ToLowerInvariant() + ".consul" : null;
+
+    private ValueTask<RpcResult<CompiledDiscoveryChain?>> GetAsync(DiscoveryChainRequest request)
+    {
+        if (request.Name.Length == 0) return new(RpcResult<CompiledDiscoveryChain?>.Fail("Must provide service name"));
+        return queries.RunAsync(
+            request, new Reading(request, server.Datacenter), static (state, reading, watches) => reading.Run(state, watches));
+    }
+
+    /// <summary>One read, which may run again and again until its result is another.</summary>
+    private sealed class Reading(DiscoveryChainRequest request, string datacenter)
+    {
+        private static readonly Func<CompiledDiscoveryChain?, CompiledDiscoveryChain?, bool> s_isSame =
+            static (before, now) => before is not null && now is not null && ServiceChain.Same(before, now);
+
+        public QueryOutcome<CompiledDiscoveryChain?> Run(ClusterState state, WatchSet? watches)
+        {
+            if (TrustDomain(state, watches) is not { } trustDomain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(NoAuthority);
+            string place = request.EvaluateInDatacenter.Length == 0 ? datacenter : request.EvaluateInDatacenter;
+            QueryResult<ServiceChain> found = state.DiscoveryChain(
+                new DiscoveryChainQuery(request.Name, place, datacenter, trustDomain)
+                {
+                    OverrideMeshGateway = request.OverrideMeshGateway.Mode,
+                    OverrideProtocol = request.OverrideProtocol,
+                    OverrideConnectTimeoutNs = request.OverrideConnectTimeoutNs,
+                },
+                watches);
+            if (found.Value.Chain is not { } chain) return QueryOutcome<CompiledDiscoveryChain?>.Fail(found.Value.Fault!);
+            return new(found.Index, chain, NotFound: !found.Value.HasEntries, IsSame: s_isSame);
+        }
+    }
+}

@@ -1,0 +1,94 @@
+using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>Checks, and service instances with the checks that decide their health. Thread safe.</summary>
+internal sealed class HealthService
+{
+    private readonly ListQuery<ChecksInStateRequest, HealthCheck> _inState;
+    private readonly ListQuery<NodeSpecificRequest, HealthCheck> _ofNode;
+    private readonly ListQuery<ServiceSpecificRequest, HealthCheck> _ofService;
+    private readonly ListQuery<ServiceSpecificRequest, CheckServiceNode> _instances;
+
+    public HealthService(IServerContext server, BlockingQuery queries)
+    {
+        string datacenter = server.Datacenter;
+        Selectable<HealthCheck> checks = FilterSelectors.HealthCheck;
+        _inState = new(queries, datacenter, checks, static (state, request, watches) => state.ChecksInState(request.State, watches))
+        {
+            NodeOf = static (state, check) => state.FindNode(check.Node),
+            NodeNameOf = static check => check.Node,
+        };
+        _ofNode = new(queries, datacenter, checks, static (state, request, watches) => state.NodeChecks(request.Node, watches))
+        {
+            IsShort = BlockingQuery.AlwaysShort,
+            NodeNameOf = static check => check.Node,
+        };
+        _ofService = new(queries, datacenter, checks, FindChecks)
+        {
+            NodeOf = static (state, check) => state.FindNode(check.Node),
+            NodeNameOf = static check => check.Node,
+        };
+        var counters = new ServiceQueryCounters(server.Metrics, "health");
+        _instances = new(queries, datacenter, FilterSelectors.CheckServiceNode, FindInstances)
+        {
+            Narrow = Narrow,
+            NodeOf = static (_, instance) => instance.Node,
+            NodeNameOf = static instance => instance.Node.Name,
+            IsShort = static (state, request) => request.Connect || request.Ingress
+                ? state.HasFewInstances
+                : state.HasFewInstancesOf(request.ServiceName),
+            Asked = counters.Asked,
+            Found = counters.Found,
+        };
+    }
+
+    public void AddTo(MethodTable table) => table
+        .ServeNarrowed(HealthMethods.ChecksInState, _inState.RunAsync)
+        .ServeNarrowed(HealthMethods.NodeChecks, _ofNode.RunAsync)
+        .ServeNarrowed(HealthMethods.ServiceChecks, _ofService.RunAsync)
+        .ServeNarrowed(HealthMethods.ServiceNodes, ServiceNodesAsync);
+
+    private ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ServiceNodesAsync(
+        ServiceSpecificRequest request, AclFilter<IReadOnlyList<CheckServiceNode>> acl) => request.ServiceName.Length == 0
+        ? new(RpcResult<IReadOnlyList<CheckServiceNode>>.Fail("Must provide service name"))
+        : _instances.RunAsync(request, acl);
+
+    private static QueryResult<IReadOnlyList<HealthCheck>> FindChecks(
+        ClusterState state, ServiceSpecificRequest request, WatchSet? watches) => request.NodeMetaFilters is { Count: > 0 }
+        ? state.ServiceChecksWithNodes(request.ServiceName, watches)
+        : state.ServiceChecks(request.ServiceName, watches);
+
+    private static QueryResult<IReadOnlyList<CheckServiceNode>> FindInstances(
+        ClusterState state, ServiceSpecificRequest request, WatchSet? watches)
+    {
+        if (request.Connect) return state.CheckConnectServiceNodes(request.ServiceName, watches);
+        // As in Consul, a tag filter takes precedence over the ingress selector.
+        if (request.Ingress && !request.TagFilter) return state.CheckIngressServiceNodes(request.ServiceName, watches);
+        return state.CheckServiceNodes(request.ServiceName, watches);
+    }
+
+    private static IReadOnlyList<CheckServiceNode> Narrow(ServiceSpecificRequest request, IReadOnlyList<CheckServiceNode> instances) =>
+        request.SelectsByTags || request.HealthFilterType != 0 ? KeepMatching(request, instances) : instances;
+
+    private static IReadOnlyList<CheckServiceNode> KeepMatching(ServiceSpecificRequest request, IReadOnlyList<CheckServiceNode> instances)
+    {
+        bool byTags = request.SelectsByTags;
+        long health = request.HealthFilterType;
+        return [.. instances.Where(each => (!byTags || request.HasRequiredTags(each.Service)) && IsHealthy(each, health))];
+    }
+
+    /// <param name="filterType"><see cref="ServiceSpecificRequest.HealthFilterType"/>.</param>
+    private static bool IsHealthy(CheckServiceNode instance, long filterType) => filterType switch
+    {
+        0 => true,
+        1 => instance.Checks.All(static check => check.Status != CheckStatus.Critical),
+        _ => instance.Checks.All(static check => check.Status == CheckStatus.Passing),
+    };
+}

@@ -1,0 +1,118 @@
+using System.Diagnostics;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>The key-value store. Thread safe.</summary>
+internal sealed class KvsService(IServerContext server, BlockingQuery queries, CommandProposer commands)
+{
+    public const string KeyMissing = "Must provide key";
+
+    /// <summary>In bytes. Applies only to new keys, so that keys which Consul stored stay usable.</summary>
+    public const int MaxKeyLength = 16 * 1024;
+
+    public static readonly string KeyTooLong = $"Key is too long: the limit is {MaxKeyLength} bytes";
+
+    private const string ApplyPrefix = "raft apply failed: ";
+
+    private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "kvs.apply");
+
+    public void AddTo(MethodTable table) => table
+        .Serve(KvsMethods.Apply, ApplyAsync)
+        .Serve(KvsMethods.Get, GetAsync)
+        .Serve(KvsMethods.List, ListAsync)
+        .Serve(KvsMethods.ListKeys, ListKeysAsync);
+
+    private async ValueTask<RpcResult<bool>> ApplyAsync(KvsRequest request)
+    {
+        long start = Stopwatch.GetTimestamp();
+        if (Check(server.Store, request.Op, request.DirEnt) is { } fault) return RpcResult<bool>.Fail(fault);
+        if (IsDelayed(server.Store, request.Op, request.DirEnt)) return RpcResult<bool>.Ok(false);
+        ProposalResult result = await commands.ProposeAsync(request);
+        _applied.RecordSince(start);
+        return ProposalError.Of(result) is { } error
+            ? RpcResult<bool>.Fail(ApplyPrefix + error)
+            : RpcResult<bool>.Ok(result.Value is true);
+    }
+
+    private ValueTask<RpcResult<DirEntry?>> GetAsync(KeyRequest request) =>
+        queries.RunAsync(request, request, Get, BlockingQuery.AlwaysShort);
+
+    private ValueTask<RpcResult<IReadOnlyList<DirEntry>>> ListAsync(KeyRequest request, ResolvedToken caller)
+    {
+        if (RefuseList(caller, request.Key) is { } refusal) return new(RpcResult<IReadOnlyList<DirEntry>>.Fail(refusal));
+        return queries.RunAsync(
+            request,
+            (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
+            static (state, a, watches) =>
+            {
+                QueryResult<IReadOnlyList<DirEntry>> found = state.KvList(a.Request.Key.Span, watches);
+                IReadOnlyList<DirEntry> shown = a.Rights.ReadsKeys
+                    ? found.Value : [.. found.Value.Where(entry => a.Rights.MayReadKey(entry.Key))];
+                return new QueryOutcome<IReadOnlyList<DirEntry>>(found.Index, Unset.IfEmpty(shown))
+                {
+                    FilteredByAcls = a.IsTold && shown.Count < found.Value.Count,
+                };
+            },
+            static (state, a) => state.HasFewKeys(a.Request.Key.Span));
+    }
+
+    private ValueTask<RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>> ListKeysAsync(KeyListRequest request, ResolvedToken caller)
+    {
+        if (RefuseList(caller, request.Prefix) is { } refusal)
+            return new(RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>>.Fail(refusal));
+        return queries.RunAsync(
+            request,
+            (Request: request, Rights: caller.Authorizer, IsTold: !caller.IsAnonymous),
+            static (state, a, watches) =>
+            {
+                ReadOnlyMemory<byte> prefix = a.Request.Prefix;
+                List<ReadOnlyMemory<byte>> keys =
+                    KvKeys.Cut(state.KvWalk(prefix.Span, watches), prefix.Length, a.Request.Separator.Span, a.Rights, out bool hasHidden);
+                return new QueryOutcome<IReadOnlyList<ReadOnlyMemory<byte>>>(
+                    state.KvPrefixIndex(prefix.Span), Unset.IfEmpty<ReadOnlyMemory<byte>>(keys))
+                {
+                    FilteredByAcls = a.IsTold && hasHidden,
+                };
+            },
+            static (state, a) => state.HasFewKeys(a.Request.Prefix.Span));
+    }
+
+    private string? RefuseList(ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
+        server.Options.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span)
+            ? Denial.Of(caller, prefix, static (rights, asked) => rights.MayListKeys(asked.Span)) : null;
+
+    /// <summary>Validates an operation before it is proposed.</summary>
+    /// <returns>The error, or null.</returns>
+    internal static string? Check(StateStore store, string op, DirEntry entry)
+    {
+        if (entry.Key.Length > MaxKeyLength && op is KvsOp.Set or KvsOp.Cas or KvsOp.Lock && store.Current.KvGet(entry.Key, null) is null)
+            return KeyTooLong;
+        // Only a deletion may mean the whole tree.
+        return op != KvsOp.DeleteTree && entry.Key.Length == 0 ? KeyMissing : null;
+    }
+
+    /// <summary>
+    /// True when a lock may not be taken yet because its last holder's session ended just now. Only the leader looks at
+    /// this, before it proposes: the delay is its own clock's matter and no part of the replicated state.
+    /// </summary>
+    internal static bool IsDelayed(StateStore store, string op, DirEntry entry) =>
+        op == KvsOp.Lock && store.KvLockDelay(entry.Key) > TimeSpan.Zero;
+
+    private static QueryOutcome<DirEntry?> Get(ClusterState state, KeyRequest request, WatchSet? watches)
+    {
+        DirEntry? entry = state.KvGet(request.Key.Span, watches);
+        return entry is null
+            ? new QueryOutcome<DirEntry?>(state.KvTableIndex, null, NotFound: true)
+            : new QueryOutcome<DirEntry?>(entry.ModifyIndex, entry);
+    }
+}

@@ -1,0 +1,197 @@
+using System.Diagnostics;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>Prepared queries: their definitions, and what they find. Thread safe.</summary>
+internal sealed class PreparedQueryService(
+    IServerContext server, BlockingQuery queries, CommandProposer commands, DatacenterFailover failover, ILogger logger)
+{
+    private const string ApplyPrefix = "raft apply failed: ";
+    private const string LookupPrefix = "failed prepared query lookup: index error: ";
+
+    private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "prepared-query.apply");
+    private readonly IMetricSeries _explained = server.Metrics.Series(MetricKind.Sample, "prepared-query.explain");
+    private readonly IMetricSeries _executed = server.Metrics.Series(MetricKind.Sample, "prepared-query.execute");
+    private readonly IMetricSeries _executedForOthers = server.Metrics.Series(MetricKind.Sample, "prepared-query.execute_remote");
+
+    public void AddTo(MethodTable table) => table
+        .Serve(
+            PreparedQueryMethods.Apply,
+            (request, caller) => ApplyAsync(request, caller.Authorizer).MeasuredAsync(_applied, Stopwatch.GetTimestamp()))
+        .Serve(PreparedQueryMethods.Get, GetAsync)
+        .Serve(PreparedQueryMethods.List, ListAsync)
+        .Serve(
+            PreparedQueryMethods.Explain,
+            (request, caller) => ExplainAsync(request, caller.Authorizer).MeasuredAsync(_explained, Stopwatch.GetTimestamp()))
+        .Serve(PreparedQueryMethods.Execute, request => ExecuteAsync(request).MeasuredAsync(_executed, Stopwatch.GetTimestamp()))
+        .Serve(
+            PreparedQueryMethods.ExecuteRemote,
+            request => ExecuteRemoteAsync(request).MeasuredAsync(_executedForOthers, Stopwatch.GetTimestamp()));
+
+    private async ValueTask<RpcResult<string>> ApplyAsync(PreparedQueryRequest request, Authorizer rights)
+    {
+        PreparedQuery query = request.Query ?? new PreparedQuery();
+        if (request.Op == PreparedQueryRequest.Create)
+        {
+            if (query.Id.Length > 0) return RpcResult<string>.Fail("ID must be empty when creating a new prepared query");
+            query = query with { Id = NewId() };
+        }
+
+        if (!PreparedQueryAuthorization.MayWrite(rights, query)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
+        if (request.Op != PreparedQueryRequest.Create)
+        {
+            if (CheckExists(query.Id, out PreparedQuery? stored) is { } missing) return RpcResult<string>.Fail(missing);
+            if (!PreparedQueryAuthorization.MayWrite(rights, stored!)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
+        }
+
+        if (request.Op is not (PreparedQueryRequest.Create or PreparedQueryRequest.Update or PreparedQueryRequest.Delete))
+            return RpcResult<string>.Fail($"Unknown prepared query operation: {request.Op}");
+        if (request.Op != PreparedQueryRequest.Delete && PreparedQueryRules.Check(query) is { } fault)
+            return RpcResult<string>.Fail("Invalid prepared query: " + fault);
+        ProposalResult result = await commands.ProposeAsync(request with { Query = query });
+        return ProposalError.Of(result) is { } error ? RpcResult<string>.Fail(ApplyPrefix + error) : RpcResult<string>.Ok(query.Id);
+    }
+
+    private ValueTask<RpcResult<PreparedQuery?>> GetAsync(PreparedQuerySpecificRequest request, ResolvedToken caller) => queries.RunAsync(
+        request,
+        (Id: request.QueryId, Rights: caller.Authorizer),
+        static (ClusterState state, (string Id, Authorizer Rights) a, WatchSet? watches) =>
+        {
+            if (UuidText.Check(a.Id) is { } fault) return QueryOutcome<PreparedQuery?>.Fail(LookupPrefix + fault);
+            QueryResult<PreparedQuery?> found = state.PreparedQuery(a.Id, watches);
+            if (found.Value is not { } query) return QueryOutcome<PreparedQuery?>.Fail(PreparedQueryMethods.NotFound);
+            // Whoever knows the id of a query without a name may see it.
+            return PreparedQueryAuthorization.IsNamed(query) && !PreparedQueryAuthorization.MayRead(a.Rights, query)
+                ? QueryOutcome<PreparedQuery?>.Fail(AccessErrors.PermissionDenied)
+                : new QueryOutcome<PreparedQuery?>(found.Index, PreparedQueryAuthorization.Redact(a.Rights, query));
+        });
+
+    private ValueTask<RpcResult<IReadOnlyList<PreparedQuery>>> ListAsync(DcSpecificRequest request) => queries.RunAsync(
+        request,
+        0,
+        static (ClusterState state, int _, WatchSet? watches) =>
+        {
+            QueryResult<IReadOnlyList<PreparedQuery>> found = state.PreparedQueries(watches);
+            return new QueryOutcome<IReadOnlyList<PreparedQuery>>(found.Index, Unset.IfEmpty(found.Value));
+        });
+
+    private ValueTask<RpcResult<PreparedQuery>> ExplainAsync(PreparedQueryExecuteRequest request, Authorizer rights)
+    {
+        request.MinQueryIndex = 0;
+        return queries.RunAsync(request, (Request: request, Rights: rights), static (state, a, _) =>
+        {
+            QueryOutcome<PreparedQuery> resolved = Resolve(state, a.Request);
+            if (resolved.Error is not null) return resolved;
+            return PreparedQueryAuthorization.MayRead(a.Rights, resolved.Value)
+                ? resolved with { Value = PreparedQueryAuthorization.Redact(a.Rights, resolved.Value) }
+                : QueryOutcome<PreparedQuery>.Fail(AccessErrors.PermissionDenied);
+        });
+    }
+
+    private async ValueTask<RpcResult<PreparedQueryExecuteResponse>> ExecuteAsync(PreparedQueryExecuteRequest request)
+    {
+        request.MinQueryIndex = 0;
+        RpcResult<(PreparedQuery Query, CheckServiceNode[] Found)> here = await queries.RunAsync(
+            request, request, static (state, asked, _) => Find(state, asked));
+        if (here.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, here.Meta);
+        (PreparedQuery query, CheckServiceNode[] instances) = here.Value;
+        ResolvedToken rights = await RightsOfAsync(query, request);
+        if (rights.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
+        ClusterState state = server.Store.Current;
+        IReadOnlyList<CheckServiceNode> nearest = Sort(state, Shown(instances, rights), Source(state, query, request));
+        PreparedQueryExecuteResponse found = Response(server.Datacenter, query, Limit(nearest, request.Limit));
+        if (found.Nodes!.Count == 0) found = await failover.RunAsync(query, request, found);
+        return RpcResult<PreparedQueryExecuteResponse>.Ok(found, here.Meta);
+    }
+
+    private async ValueTask<RpcResult<PreparedQueryExecuteResponse>> ExecuteRemoteAsync(PreparedQueryExecuteRemoteRequest request)
+    {
+        request.MinQueryIndex = 0;
+        RpcResult<CheckServiceNode[]> found = await queries.RunAsync(request, request, static (state, asked, _) =>
+            new QueryOutcome<CheckServiceNode[]>(1, ServiceQueryRun.Find(state, asked.Query.Service, asked.Connect)));
+        if (found.Error is { } error) return RpcResult<PreparedQueryExecuteResponse>.Fail(error, found.Meta);
+        ResolvedToken rights = await RightsOfAsync(request.Query, request);
+        if (rights.Error is { } unresolved) return RpcResult<PreparedQueryExecuteResponse>.Fail(unresolved);
+        IReadOnlyList<CheckServiceNode> nodes = Limit(Shown(found.Value, rights), request.Limit);
+        return RpcResult<PreparedQueryExecuteResponse>.Ok(Response(server.Datacenter, request.Query, nodes), found.Meta);
+    }
+
+    /// <summary>A query with a token of its own shows what that one may see, whoever asks.</summary>
+    private ValueTask<ResolvedToken> RightsOfAsync(PreparedQuery query, QueryRequest request) =>
+        server.Tokens.ResolveAsync(query.Token.Length > 0 ? query.Token : request.Token);
+
+    private IReadOnlyList<CheckServiceNode> Shown(CheckServiceNode[] found, ResolvedToken rights) =>
+        rights.Authorizer.ReadsCatalog ? found : new ReplyFilter(rights.Authorizer, logger).Instances(found);
+
+    private static QueryOutcome<PreparedQuery> Resolve(ClusterState state, PreparedQueryExecuteRequest request)
+    {
+        PreparedQuery? query = state.ResolvePreparedQuery(request.QueryIdOrName, request.Agent.Segment, out string error);
+        if (error.Length > 0) return QueryOutcome<PreparedQuery>.Fail(error);
+        return query is null ? QueryOutcome<PreparedQuery>.Fail(PreparedQueryMethods.NotFound) : new QueryOutcome<PreparedQuery>(1, query);
+    }
+
+    private static QueryOutcome<(PreparedQuery Query, CheckServiceNode[] Found)> Find(
+        ClusterState state, PreparedQueryExecuteRequest request)
+    {
+        QueryOutcome<PreparedQuery> resolved = Resolve(state, request);
+        return resolved.Error is { } error
+            ? QueryOutcome<(PreparedQuery, CheckServiceNode[])>.Fail(error)
+            : new(1, (resolved.Value, ServiceQueryRun.Find(state, resolved.Value.Service, request.Connect)));
+    }
+
+    private static PreparedQueryExecuteResponse Response(string datacenter, PreparedQuery query, IReadOnlyList<CheckServiceNode> nodes) =>
+        new() { Service = query.Service.Service, Nodes = nodes, Dns = query.Dns, Datacenter = datacenter };
+
+    private static IReadOnlyList<CheckServiceNode> Limit(IReadOnlyList<CheckServiceNode> nodes, int limit) =>
+        limit > 0 && nodes.Count > limit ? [.. nodes.Take(limit)] : nodes;
+
+    /// <summary>The node from which distances are taken: the caller's choice overrides the query's.</summary>
+    private QuerySource Source(ClusterState state, PreparedQuery query, PreparedQueryExecuteRequest request)
+    {
+        QuerySource source = request.Source;
+        if (source.Datacenter.Length == 0) source = source with { Datacenter = request.Agent.Datacenter };
+        string node = source.Node.Length > 0 ? source.Node : query.Service.Near;
+        if (node == PreparedQueryExecuteRequest.NearAgent) node = request.Agent.Node;
+        if (node != PreparedQueryExecuteRequest.NearIp) return source with { Node = node };
+        if (source.Ip.Length == 0) PreparedQueryLog.SourceIpMissing(logger);
+        Node? asking = source.Ip.Length == 0 ? null : state.Nodes(null).Value.FirstOrDefault(each => each.Address == source.Ip);
+        return source with { Node = asking?.Name ?? "" };
+    }
+
+    /// <summary>Nearest first, and instances on the named node itself before all others, even when places are not known.</summary>
+    private IReadOnlyList<CheckServiceNode> Sort(ClusterState state, IReadOnlyList<CheckServiceNode> found, QuerySource source)
+    {
+        IReadOnlyList<CheckServiceNode> sorted =
+            DistanceSort.Apply(found, source, server.Datacenter, state, static instance => instance.Node.Name);
+        if (source.Node.Length == 0 || source.Datacenter != server.Datacenter) return sorted;
+        return [.. sorted.Where(IsThere), .. sorted.Where(instance => !IsThere(instance))];
+
+        bool IsThere(CheckServiceNode instance) => instance.Node.Name == source.Node;
+    }
+
+    private string? CheckExists(string id, out PreparedQuery? stored)
+    {
+        stored = null;
+        if (UuidText.Check(id) is { } fault) return "Prepared Query lookup failed: " + LookupPrefix + fault;
+        stored = server.Store.Current.PreparedQuery(id, null).Value;
+        return stored is null ? $"Cannot modify non-existent prepared query: '{id}'" : null;
+    }
+
+    private string NewId()
+    {
+        string id = Guid.NewGuid().ToString();
+        while (server.Store.Current.PreparedQuery(id, null).Value is not null) id = Guid.NewGuid().ToString();
+        return id;
+    }
+}

@@ -1,0 +1,59 @@
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>Finds the instances that a prepared query asks for in this datacenter.</summary>
+internal static class ServiceQueryRun
+{
+    /// <param name="connect">Instances that can be reached over the mesh, whatever the query says.</param>
+    /// <returns>In random order, so that the load is spread.</returns>
+    public static CheckServiceNode[] Find(ClusterState state, ServiceQuery query, bool connect)
+    {
+        IReadOnlyList<CheckServiceNode> found = connect || query.Connect
+            ? state.CheckConnectServiceNodes(query.Service, null).Value
+            : state.CheckServiceNodes(query.Service, null).Value;
+        CheckServiceNode[] kept = [.. found.Where(instance => IsWanted(instance, query))];
+        Random.Shared.Shuffle(kept);
+        return kept;
+    }
+
+    private static bool IsWanted(CheckServiceNode instance, ServiceQuery query) =>
+        IsHealthy(instance, query)
+        && HasAll(instance.Node.Meta, query.NodeMeta)
+        && HasAll(instance.Service.Meta, query.ServiceMeta)
+        && HasTags(instance.Service.Tags ?? [], query.Tags ?? []);
+
+    private static bool IsHealthy(CheckServiceNode instance, ServiceQuery query)
+    {
+        foreach (HealthCheck check in instance.Checks)
+        {
+            if (query.IgnoreCheckIds?.Contains(check.CheckId) == true) continue;
+            if (check.Status == CheckStatus.Critical || (query.OnlyPassing && check.Status != CheckStatus.Passing)) return false;
+        }
+
+        return true;
+    }
+
+    private static bool HasAll(SortedMap<string>? meta, SortedMap<string>? wanted)
+    {
+        foreach ((string key, string value) in wanted ?? SortedMap<string>.Empty)
+        {
+            if (meta is null || !meta.TryGetValue(key, out string found) || found != value) return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>All must be there, but those behind an exclamation mark must not.</summary>
+    private static bool HasTags(IReadOnlyList<string> tags, IReadOnlyList<string> wanted)
+    {
+        foreach (string tag in wanted)
+        {
+            bool isForbidden = tag.StartsWith('!');
+            if (tags.Contains(isForbidden ? tag[1..] : tag, StringComparer.OrdinalIgnoreCase) == isForbidden) return false;
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,138 @@
+using System.Diagnostics;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+
+namespace Consul.Fast.Daemon.Server.Services;
+
+/// <summary>Sessions: what the leader decides before the log, and their time limits. Thread safe.</summary>
+internal sealed class SessionService(
+    IServerContext server, BlockingQuery queries, CommandProposer commands, ISessionTimers timers)
+{
+    public const string BehaviorRelease = "release";
+    public const string BehaviorDelete = "delete";
+
+    private const string ApplyPrefix = "apply failed: ";
+    private const string LookupPrefix = "failed session lookup: index error: ";
+
+    private static readonly TimeSpan TtlMax = TimeSpan.FromHours(24);
+
+    private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "session.apply");
+    private readonly IMetricSeries _renewed = server.Metrics.Series(MetricKind.Sample, "session.renew");
+
+    public void AddTo(MethodTable table) => table
+        .Serve(SessionMethods.Apply, ApplyAsync)
+        .Serve(SessionMethods.Get, GetAsync)
+        .Serve(SessionMethods.List, ListAsync)
+        .Serve(SessionMethods.NodeSessions, NodeSessionsAsync)
+        .Serve(SessionMethods.Renew, RenewAsync);
+
+    private async ValueTask<RpcResult<string>> ApplyAsync(SessionRequest request, ResolvedToken caller)
+    {
+        long start = Stopwatch.GetTimestamp();
+        if (Check(request) is { } fault) return RpcResult<string>.Fail(fault);
+        if (!MayApply(caller.Authorizer, request)) return RpcResult<string>.Fail(AccessErrors.PermissionDenied);
+        bool create = request.Op == SessionRequest.Create;
+        if (create) request = request with { Session = Complete(request.Session) };
+        ProposalResult result = await commands.ProposeAsync(request);
+        _applied.RecordSince(start);
+        if (ProposalError.Of(result) is { } error) return RpcResult<string>.Fail(ApplyPrefix + error);
+        if (!create)
+        {
+            timers.Clear(request.Session.Id);
+            return RpcResult<string>.Ok("");
+        }
+
+        timers.Reset(request.Session);
+        return RpcResult<string>.Ok(request.Session.Id);
+    }
+
+    private ValueTask<RpcResult<Session?>> GetAsync(SessionSpecificRequest request) =>
+        queries.RunAsync(request, request, Get, BlockingQuery.AlwaysShort);
+
+    private ValueTask<RpcResult<IReadOnlyList<Session>>> ListAsync(SessionSpecificRequest request) => queries.RunAsync(
+        request,
+        0,
+        static (ClusterState state, int _, WatchSet? watches) => Found(state.Sessions(watches)));
+
+    private ValueTask<RpcResult<IReadOnlyList<Session>>> NodeSessionsAsync(NodeSpecificRequest request) => queries.RunAsync(
+        request,
+        request.Node,
+        static (ClusterState state, string node, WatchSet? watches) =>
+            Found(state.NodeSessions(node, watches)));
+
+    private ValueTask<RpcResult<Session?>> RenewAsync(SessionSpecificRequest request, ResolvedToken caller) =>
+        new(Renew(request, caller.Authorizer));
+
+    private RpcResult<Session?> Renew(SessionSpecificRequest request, Authorizer rights)
+    {
+        long start = Stopwatch.GetTimestamp();
+        QueryOutcome<Session?> found = Get(server.Store.Current, request, null);
+        if (found.Error is not null) return RpcResult<Session?>.Fail(found.Error);
+        if (found.Value is not null && !rights.MayWrite(AccessResource.Session, found.Value.Node))
+            return RpcResult<Session?>.Fail(AccessErrors.PermissionDenied);
+        if (found.Value is not null) timers.Reset(found.Value);
+        _renewed.RecordSince(start);
+        // As in Consul, the reply has no data about the leader: only the leader answers it.
+        return RpcResult<Session?>.Ok(found.Value, new QueryMeta(found.Index, TimeSpan.Zero, knownLeader: false));
+    }
+
+    /// <summary>To end a session that does not exist takes no right.</summary>
+    private bool MayApply(Authorizer rights, SessionRequest request)
+    {
+        string? node = request.Op == SessionRequest.Destroy
+            ? server.Store.Current.Session(request.Session.Id, watches: null).Value?.Node : request.Session.Node;
+        return node is null || rights.MayWrite(AccessResource.Session, node);
+    }
+
+    private static QueryOutcome<IReadOnlyList<Session>> Found(QueryResult<IReadOnlyList<Session>> found) =>
+        new(found.Index, Unset.IfEmpty(found.Value));
+
+    private static QueryOutcome<Session?> Get(ClusterState state, SessionSpecificRequest request, WatchSet? watches)
+    {
+        if (UuidText.Check(request.SessionId) is { } fault) return QueryOutcome<Session?>.Fail(LookupPrefix + fault);
+        QueryResult<Session?> found = state.Session(request.SessionId, watches);
+        return new QueryOutcome<Session?>(found.Index, found.Value, NotFound: found.Value is null);
+    }
+
+    private string? Check(SessionRequest request)
+    {
+        Session session = request.Session;
+        if (request.Op == SessionRequest.Destroy)
+        {
+            if (session.Id.Length == 0) return "Must provide ID";
+            return UuidText.Check(session.Id) is { } fault ? ApplyPrefix + LookupPrefix + fault : null;
+        }
+
+        if (request.Op != SessionRequest.Create) return null;
+        if (session.Node.Length == 0) return "Must provide Node";
+        if (session.Behavior is not ("" or BehaviorRelease or BehaviorDelete)) return $"Invalid Behavior setting '{session.Behavior}'";
+        return CheckTtl(session.Ttl);
+    }
+
+    private string? CheckTtl(string text)
+    {
+        if (text.Length == 0) return null;
+        if (!GoDuration.TryParse(text, out long ttl, out string error)) return $"Session TTL '{text}' invalid: {error}";
+        TimeSpan minimum = server.Options.SessionTtlMin;
+        if (ttl == 0 || (ttl >= GoDuration.ToNanoseconds(minimum) && ttl <= GoDuration.ToNanoseconds(TtlMax))) return null;
+        return $"Invalid Session TTL '{ttl}', must be between [{GoDuration.Format(minimum)}={GoDuration.Format(TtlMax)}]";
+    }
+
+    /// <summary>Chooses what must not differ between replicas: behaviour and an id that is not in use.</summary>
+    private Session Complete(Session session)
+    {
+        ClusterState state = server.Store.Current;
+        string id = Guid.NewGuid().ToString();
+        while (state.Session(id, null).Value is not null) id = Guid.NewGuid().ToString();
+        return session with { Id = id, Behavior = session.Behavior.Length == 0 ? BehaviorRelease : session.Behavior };
+    }
+}

@@ -1,0 +1,31 @@
+using System.Buffers;
+using System.Text;
+
+namespace Consul.Fast.Net.GoCompat;
+
+/// <summary>What the scanner found wrong in a text that a person wrote: the place, and the usual mistakes by their names.</summary>
+public static class JsonFault
+{
+    /// <param name="scanner">Where it stopped.</param>
+    /// <param name="error">What it returned. A text that is merely cut has no place to point at.</param>
+    public static string Describe(ReadOnlySpan<byte> text, JsonScanner scanner, string error)
+    {
+        int position = scanner.Position;
+        return position >= text.Length ? error : $"{TextPlace.Of(text, position)}: {Mistake(text, position, error) ?? error}";
+    }
+
+    private static string? Mistake(ReadOnlySpan<byte> text, int position, string error)
+    {
+        char found = Rune.DecodeFromUtf8(text[position..], out Rune rune, out _) == OperationStatus.Done && rune.IsBmp
+            ? (char)rune.Value : '\ufffd';
+        ReadOnlySpan<byte> before = text[..position].TrimEnd(" \t\r\n"u8);
+        if (found is '}' or ']' && before.EndsWith(","u8)) return $"a comma before \"{found}\", where nothing follows it";
+        bool behindItem = error.EndsWith("after object key:value pair", StringComparison.Ordinal)
+            || error.EndsWith("after array element", StringComparison.Ordinal);
+        if (behindItem && found is '"' or '{' or '[') return $"a comma is missing before {found}";
+        if (found is '/' or '#') return "JSON has no comments, HCL has";
+        bool behindKey = error.EndsWith("after object key", StringComparison.Ordinal);
+        if (behindKey && found == '=') return "a colon belongs between key and value, not =";
+        return found == '\'' ? "texts stand in double quotes (\"), not in '" : TypedMarks.Explain(found);
+    }
+}

@@ -1,0 +1,88 @@
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Changes of policies and roles. All answer null or what keeps the change from being made.</summary>
+internal static class AclPolicyWriter
+{
+    public static string? Set(StateEdit edit, ulong index, AclPolicy policy)
+    {
+        if (policy.Id.Length == 0) return "Missing ACL Policy ID";
+        if (policy.Name.Length == 0) return "Missing ACL Policy Name";
+        if (UuidText.Check(policy.Id) is { } malformed) return $"index error: {malformed}";
+        AclPolicy? stored = edit.Get(AclTables.Policies, RowKey.OfUuid(policy.Id));
+        if (stored is not null && policy.Id == AclPolicy.GlobalManagementId)
+        {
+            // Compared with the rules of the program, not with the stored ones: a newer version may bring others.
+            if (policy.Rules != AclPolicy.GlobalManagementRules)
+                return "Changing the Rules for the builtin global-management policy is not permitted";
+            if (policy.Datacenters is { Count: > 0 })
+                return "Changing the Datacenters of the builtin global-management policy is not permitted";
+        }
+
+        if (edit.Get(AclTables.PoliciesByName, RowKey.OfName(policy.Name)) is { } named && named.Id != policy.Id)
+            return $"A policy with name {GoText.Quote(policy.Name)} already exists";
+        Insert(edit, policy with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index });
+        return null;
+    }
+
+    /// <summary>Stores a policy as it is.</summary>
+    public static void Insert(StateEdit edit, AclPolicy policy)
+    {
+        byte[] key = RowKey.OfUuid(policy.Id);
+        if (edit.Get(AclTables.Policies, key) is { } replaced) edit.Remove(AclTables.PoliciesByName, RowKey.OfName(replaced.Name));
+        edit.Set(AclTables.Policies, key, policy);
+        edit.Set(AclTables.PoliciesByName, RowKey.OfName(policy.Name), policy);
+        edit.RaiseIndex(IndexNames.AclPolicies, policy.ModifyIndex);
+    }
+
+    public static string? Delete(StateEdit edit, ulong index, string id)
+    {
+        if (UuidText.Check(id) is { } malformed) return $"failed acl policy lookup: index error: {malformed}";
+        byte[] key = RowKey.OfUuid(id);
+        if (edit.Get(AclTables.Policies, key) is not { } policy) return null;
+        if (policy.Id == AclPolicy.GlobalManagementId) return "Deletion of the builtin global-management policy is not permitted";
+        edit.Remove(AclTables.Policies, key);
+        edit.Remove(AclTables.PoliciesByName, RowKey.OfName(policy.Name));
+        edit.RaiseIndex(IndexNames.AclPolicies, index);
+        return null;
+    }
+
+    public static string? Set(StateEdit edit, ulong index, AclRole role, bool allowMissingLinks)
+    {
+        if (role.Id.Length == 0) return "Missing ACL Role ID";
+        if (role.Name.Length == 0) return "Missing ACL Role Name";
+        if (UuidText.Check(role.Id) is { } malformed) return $"failed acl role lookup: index error: {malformed}";
+        AclRole? stored = edit.Get(AclTables.Roles, RowKey.OfUuid(role.Id));
+        if (edit.Get(AclTables.RolesByName, RowKey.OfName(role.Name)) is { } named && named.Id != role.Id)
+            return $"A role with name {GoText.Quote(role.Name)} already exists";
+        if (AclLinks.ResolvePolicies(edit, "Role", role.Policies, allowMissingLinks, out AclLinks policies) is { } noPolicy)
+            return noPolicy;
+        if (AclLinks.Check("Role", role.ServiceIdentities, role.NodeIdentities) is { } nameless) return nameless;
+        Insert(edit, role with { Policies = policies.Links, CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index });
+        return null;
+    }
+
+    /// <summary>Stores a role as it is.</summary>
+    public static void Insert(StateEdit edit, AclRole role)
+    {
+        byte[] key = RowKey.OfUuid(role.Id);
+        if (edit.Get(AclTables.Roles, key) is { } replaced) edit.Remove(AclTables.RolesByName, RowKey.OfName(replaced.Name));
+        edit.Set(AclTables.Roles, key, role);
+        edit.Set(AclTables.RolesByName, RowKey.OfName(role.Name), role);
+        edit.RaiseIndex(IndexNames.AclRoles, role.ModifyIndex);
+    }
+
+    public static string? DeleteRole(StateEdit edit, ulong index, string id)
+    {
+        if (UuidText.Check(id) is { } malformed) return $"failed acl role lookup: index error: {malformed}";
+        byte[] key = RowKey.OfUuid(id);
+        if (edit.Get(AclTables.Roles, key) is not { } role) return null;
+        edit.Remove(AclTables.Roles, key);
+        edit.Remove(AclTables.RolesByName, RowKey.OfName(role.Name));
+        edit.RaiseIndex(IndexNames.AclRoles, index);
+        return null;
+    }
+}

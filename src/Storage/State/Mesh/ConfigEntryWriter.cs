@@ -1,0 +1,106 @@
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Writes and deletes configuration entries, with what follows for gateways. What is refused changes nothing.</summary>
+internal static class ConfigEntryWriter
+{
+    /// <summary>By kind, name.</summary>
+    public static readonly GenericTable<IConfigEntry> Table = new();
+
+    /// <summary>Keys of intentions' entries, by the ids of intentions in them that have one.</summary>
+    public static readonly GenericTable<byte[]> ByIntentionId = new();
+
+    public static IConfigEntry? Find(StateEdit edit, string kind, string name) => edit.Get(Table, KeyOf(kind, name));
+
+    /// <summary>The entry in which an intention is that has an id.</summary>
+    public static ServiceIntentionsConfigEntry? FindByIntentionId(StateEdit edit, string id) =>
+        edit.Get(ByIntentionId, RowKey.OfUuid(id)) is { } key ? edit.Get(Table, key) as ServiceIntentionsConfigEntry : null;
+
+    /// <returns>Null, or why it is refused.</returns>
+    public static string? Set(StateEdit edit, ulong index, IConfigEntry entry)
+    {
+        IConfigEntry? stored = Find(edit, entry.EntryKind, entry.Name);
+        if (entry is ServiceIntentionsConfigEntry intentions && stored is ServiceIntentionsConfigEntry known)
+        {
+            (ServiceIntentionsConfigEntry? updated, string? fault) = IntentionUpdate.Over(known, intentions);
+            if (updated is null) return fault;
+            entry = updated;
+        }
+
+        entry = entry.WithIndexes(stored?.CreateIndex ?? index, index);
+        return ConfigEntryGraph.Check(new StoredConfigEntries(edit), entry.EntryKind, entry.Name, entry) ?? Insert(edit, index, entry);
+    }
+
+    /// <summary>Puts back an entry of a snapshot as it is.</summary>
+    /// <returns>Null, or why that cannot be.</returns>
+    public static string? Restore(StateEdit edit, IConfigEntry entry) => Insert(edit, entry.ModifyIndex, entry);
+
+    /// <summary>A missing one is no error.</summary>
+    /// <returns>Null, or why it has to stay.</returns>
+    public static string? Delete(StateEdit edit, ulong index, string kind, string name)
+    {
+        if (Find(edit, kind, name) is not { } stored) return null;
+        if (ConfigEntryGraph.Check(new StoredConfigEntries(edit), kind, name, proposed: null) is { } refusal) return refusal;
+        GatewayServices.DeleteGateway(edit, index, kind, name);
+        byte[] key = KeyOf(kind, name);
+        RemoveIds(edit, stored);
+        edit.Remove(Table, key);
+        edit.SetIndex(IndexNames.ConfigEntries, index);
+        return null;
+    }
+
+    private static string? Insert(StateEdit edit, ulong index, IConfigEntry entry)
+    {
+        if (entry.Name.Length == 0) return "failed inserting config entry: object missing primary index";
+        foreach (string id in IntentionIds(entry))
+        {
+            if (UuidText.Check(id) is { } malformed)
+                return $"failed inserting config entry: failed to build index 'intention-legacy-id': {malformed}";
+        }
+
+        byte[] key = KeyOf(entry.EntryKind, entry.Name);
+        IConfigEntry? stored = edit.Get(Table, key);
+        GatewayServices.SetGateway(edit, index, stored, entry);
+        RemoveIds(edit, stored);
+        foreach (string id in IntentionIds(entry)) edit.Set(ByIntentionId, RowKey.OfUuid(id), key);
+        edit.Set(Table, key, entry);
+        edit.RaiseIndex(IndexNames.ConfigEntries, index);
+        return null;
+    }
+
+    private static void RemoveIds(StateEdit edit, IConfigEntry? stored)
+    {
+        foreach (string id in IntentionIds(stored)) edit.Remove(ByIntentionId, RowKey.OfUuid(id));
+    }
+
+    private static IEnumerable<string> IntentionIds(IConfigEntry? entry) => entry is ServiceIntentionsConfigEntry { Sources: { } sources }
+        ? sources.Select(static source => source.LegacyId).Where(static id => id.Length > 0)
+        : [];
+
+    public static byte[] KeyOf(string kind, string name)
+    {
+        var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
+        key.AddScope(kind);
+        key.AddLower(name);
+        return key.ToArray();
+    }
+}
+
+/// <summary>The entries as the command at hand finds them.</summary>
+internal sealed class StoredConfigEntries(StateEdit edit) : IConfigEntrySource
+{
+    public IConfigEntry? Find(string kind, string name) => ConfigEntryWriter.Find(edit, kind, name);
+
+    public IReadOnlyList<IConfigEntry> OfKind(string kind)
+    {
+        var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
+        scope.AddScope(kind);
+        var entries = new List<IConfigEntry>();
+        foreach (ByteMapEntry<IConfigEntry> entry in edit.Rows(ConfigEntryWriter.Table).WithPrefix(scope.Span)) entries.Add(entry.Value);
+        return entries;
+    }
+}

@@ -1,0 +1,132 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>The certificate authority of the mesh: its roots, its configuration, and the keys of the built-in provider.</summary>
+internal static class ConnectCaCommands
+{
+    /// <summary>By id.</summary>
+    public static readonly GenericTable<CARoot> Roots = new();
+
+    /// <summary>By id.</summary>
+    public static readonly GenericTable<CAConsulProviderState> ProviderStates = new();
+
+    /// <summary>One record, under the empty key.</summary>
+    public static readonly GenericTable<CAConfiguration> Configuration = new();
+
+    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    {
+        result = null;
+        var reader = new MsgPackReader(body);
+        CARequest request = CARequestCodec.Read(ref reader);
+        if (reader.Failed || !HasWhatItNeeds(request)) return false;
+        edit.Operation = request.Op;
+        result = request.Op switch
+        {
+            CARequest.SetConfig when request.Configuration!.ModifyIndex == 0 => SetConfiguration(edit, index, request.Configuration),
+            CARequest.SetConfig => SwapConfiguration(edit, index, request.Configuration!),
+            CARequest.SetRoots => SetRoots(edit, index, request),
+            // What the roots have become stays when the configuration is refused.
+            CARequest.SetRootsAndConfig => SetRoots(edit, index, request) is var set && set is true
+                ? SwapConfiguration(edit, index, request.Configuration!)
+                : set,
+            CARequest.SetProviderState => SetProviderState(edit, index, request.ProviderState!),
+            CARequest.DeleteProviderState => DeleteProviderState(edit, index, request.ProviderState!.Id),
+            CARequest.IncrementSerial => IncrementSerial(edit),
+            _ => new ApplyError($"Invalid CA operation '{request.Op}'"),
+        };
+        return true;
+    }
+
+    public static void Restore(StateEdit edit, CARoot root)
+    {
+        edit.Set(Roots, RowKey.OfText(root.Id), root);
+        edit.RaiseIndex(IndexNames.CaRoots, root.ModifyIndex);
+    }
+
+    public static void Restore(StateEdit edit, CAConsulProviderState state)
+    {
+        edit.Set(ProviderStates, RowKey.OfText(state.Id), state);
+        edit.RaiseIndex(IndexNames.CaProvider, state.ModifyIndex);
+    }
+
+    /// <summary>Old servers wrote a blank one where there was none.</summary>
+    public static void Restore(StateEdit edit, CAConfiguration configuration)
+    {
+        if (configuration.Provider.Length > 0) edit.Set(Configuration, [], configuration);
+    }
+
+    private static bool HasWhatItNeeds(CARequest request) => request.Op switch
+    {
+        CARequest.SetConfig or CARequest.SetRootsAndConfig => request.Configuration is not null,
+        CARequest.SetProviderState or CARequest.DeleteProviderState => request.ProviderState is not null,
+        _ => true,
+    };
+
+    private static object? SetConfiguration(StateEdit edit, ulong index, CAConfiguration configuration)
+    {
+        CAConfiguration? stored = edit.Get(Configuration, []);
+        edit.Set(Configuration, [], configuration with
+        {
+            ClusterId = configuration.ClusterId.Length == 0 && stored is not null ? stored.ClusterId : configuration.ClusterId,
+            CreateIndex = stored?.CreateIndex ?? index,
+            ModifyIndex = index,
+        });
+        return null;
+    }
+
+    private static object SwapConfiguration(StateEdit edit, ulong index, CAConfiguration configuration)
+    {
+        if ((edit.Get(Configuration, [])?.ModifyIndex ?? 0) != configuration.ModifyIndex)
+            return new ApplyError("ModifyIndex did not match existing");
+        SetConfiguration(edit, index, configuration);
+        return ApplyResults.Of(true);
+    }
+
+    private static object SetRoots(StateEdit edit, ulong index, CARequest request)
+    {
+        IReadOnlyList<CARoot> roots = request.Roots ?? [];
+        if (roots.Count(static root => root.Active) != 1) return new ApplyError("there must be exactly one active CA");
+        if (edit.IndexOf(IndexNames.CaRoots) != request.Index) return ApplyResults.Of(false);
+        if (roots.Any(static root => root.Id.Length == 0)) return new ApplyError("Missing CA Root ID");
+        CARoot[] written =
+        [
+            .. from root in roots
+               let stored = edit.Get(Roots, RowKey.OfText(root.Id))
+               select root with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index },
+        ];
+        edit.RemoveRange(Roots, []);
+        // An id may come twice: the later one counts.
+        foreach (CARoot root in written) edit.Set(Roots, RowKey.OfText(root.Id), root);
+        edit.SetIndex(IndexNames.CaRoots, index);
+        return ApplyResults.Of(true);
+    }
+
+    private static object SetProviderState(StateEdit edit, ulong index, CAConsulProviderState state)
+    {
+        if (state.Id.Length == 0) return new ApplyError("failed updating built-in CA state: object missing primary index");
+        byte[] key = RowKey.OfText(state.Id);
+        ulong createIndex = edit.Get(ProviderStates, key)?.CreateIndex ?? index;
+        edit.Set(ProviderStates, key, state with { CreateIndex = createIndex, ModifyIndex = index });
+        edit.SetIndex(IndexNames.CaProvider, index);
+        return ApplyResults.Of(true);
+    }
+
+    private static object DeleteProviderState(StateEdit edit, ulong index, string id)
+    {
+        if (edit.Remove(ProviderStates, RowKey.OfText(id))) edit.SetIndex(IndexNames.CaProvider, index);
+        return ApplyResults.Of(true);
+    }
+
+    /// <summary>The serial number for the next certificate. Servers of old took the index of the keys for it.</summary>
+    private static ulong IncrementSerial(StateEdit edit)
+    {
+        ulong next = (edit.FindIndex(IndexNames.CaSerial) ?? edit.IndexOf(IndexNames.CaProvider)) + 1;
+        edit.SetIndex(IndexNames.CaSerial, next);
+        return next;
+    }
+}

@@ -1,0 +1,60 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Commands for the federation states of datacenters.</summary>
+internal static class FederationCommands
+{
+    /// <summary>By datacenter.</summary>
+    public static readonly GenericTable<FederationState> Table = new();
+
+    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    {
+        result = null;
+        var reader = new MsgPackReader(body);
+        FederationStateRequest request = FederationStateRequestCodec.Read(ref reader);
+        if (reader.Failed) return false;
+        if (request.Op is not (FederationStateRequest.Upsert or FederationStateRequest.Delete))
+        {
+            result = new ApplyError($"invalid federation state operation type: {request.Op}");
+            return true;
+        }
+
+        if (request.State is not { } state) return false;
+        if (request.Op == FederationStateRequest.Upsert) result = Set(edit, index, state);
+        else Delete(edit, index, state.Datacenter);
+        return true;
+    }
+
+    /// <summary>Snapshots hold the command.</summary>
+    public static void Restore(StateEdit edit, FederationStateRequest record)
+    {
+        if (record.State is not { } state) return;
+        edit.Set(Table, RowKey.OfName(state.Datacenter), state);
+        edit.RaiseIndex(IndexNames.FederationStates, state.ModifyIndex);
+    }
+
+    private static object Set(StateEdit edit, ulong index, FederationState state)
+    {
+        if (state.Datacenter.Length == 0) return new ApplyError("missing datacenter on federation state");
+        byte[] key = RowKey.OfName(state.Datacenter);
+        edit.Set(Table, key, state with
+        {
+            CreateIndex = edit.Get(Table, key)?.CreateIndex ?? index,
+            ModifyIndex = index,
+            // Written in this datacenter: copies bring the index of their origin.
+            PrimaryModifyIndex = state.PrimaryModifyIndex == 0 ? index : state.PrimaryModifyIndex,
+        });
+        edit.SetIndex(IndexNames.FederationStates, index);
+        return ApplyResults.Of(true);
+    }
+
+    private static void Delete(StateEdit edit, ulong index, string datacenter)
+    {
+        if (edit.Remove(Table, RowKey.OfName(datacenter))) edit.SetIndex(IndexNames.FederationStates, index);
+    }
+}

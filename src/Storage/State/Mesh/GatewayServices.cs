@@ -1,0 +1,172 @@
+using System.Buffers.Binary;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>
+/// Which services gateways lead to. Worked out from their configuration entries, and for wildcards from the catalog; not part of
+/// snapshots, but when its index moves is.
+/// </summary>
+internal static class GatewayServices
+{
+    /// <summary>By gateway, service, port.</summary>
+    public static readonly GenericTable<GatewayService> Table = new();
+
+    /// <summary>The same rows by service, gateway, port.</summary>
+    public static readonly GenericTable<GatewayService> ByService = new();
+
+    /// <summary>The servers themselves, which no gateway leads to.</summary>
+    public const string Consul = "consul";
+
+    /// <summary>Follows the entry of a gateway, before that is stored. Nothing happens when it lists the same as before.</summary>
+    public static void SetGateway(StateEdit edit, ulong index, IConfigEntry? stored, IConfigEntry entry)
+    {
+        IEnumerable<GatewayService> services;
+        switch (entry)
+        {
+            case IngressGatewayConfigEntry ingress:
+                if (stored is IngressGatewayConfigEntry old && RecordEquality.Same(old.Listeners, ingress.Listeners)) return;
+                services = Of(ingress);
+                break;
+            case TerminatingGatewayConfigEntry terminating:
+                if (stored is TerminatingGatewayConfigEntry known && RecordEquality.Same(known.Services, terminating.Services)) return;
+                services = Of(terminating);
+                break;
+            default:
+                return;
+        }
+
+        RemoveAll(edit, index, entry.EntryKind, entry.Name);
+        foreach (GatewayService service in services)
+        {
+            if (service.Service == ConfigEntryKinds.Wildcard) AddAll(edit, index, service);
+            else Set(edit, index, service);
+        }
+
+        edit.RaiseIndex(IndexNames.GatewayServices, index);
+    }
+
+    public static void DeleteGateway(StateEdit edit, ulong index, string kind, string name)
+    {
+        if (kind is not (ConfigEntryKinds.IngressGateway or ConfigEntryKinds.TerminatingGateway)) return;
+        RemoveAll(edit, index, kind, name);
+        edit.RaiseIndex(IndexNames.GatewayServices, index);
+    }
+
+    /// <summary>
+    /// Links gateways with a wildcard to a newly registered service. Settings of their entry for that service by name are lost
+    /// then, as in Consul.
+    /// </summary>
+    public static void AddInstance(StateEdit edit, ulong index, NodeService service)
+    {
+        if (service.Kind.Length > 0 || service.Service == Consul || edit.Rows(ByService).Count == 0) return;
+        foreach (GatewayService wildcard in OfService(edit, ConfigEntryKinds.Wildcard))
+            Set(edit, index, wildcard with { Service = service.Service, FromWildcard = true });
+    }
+
+    /// <summary>Removes a service without instances, unless a gateway's entry names it.</summary>
+    public static void RemoveService(StateEdit edit, ulong index, string service)
+    {
+        if (edit.Rows(ByService).Count == 0) return;
+        foreach (GatewayService row in OfService(edit, service))
+        {
+            if (!row.FromWildcard) continue;
+            Remove(edit, row);
+            edit.RaiseIndex(IndexNames.GatewayServices, index);
+            if (row.GatewayKind == ServiceKinds.IngressGateway) MeshTopology.RemovePair(edit, index, row.Service, row.Gateway);
+        }
+    }
+
+    private static IEnumerable<GatewayService> Of(IngressGatewayConfigEntry entry) =>
+        from listener in entry.Listeners ?? []
+        from service in listener.Services ?? []
+        select new GatewayService
+        {
+            Gateway = entry.Name,
+            Service = service.Name,
+            GatewayKind = ServiceKinds.IngressGateway,
+            Hosts = service.Hosts,
+            Port = listener.Port,
+            Protocol = listener.Protocol,
+        };
+
+    private static IEnumerable<GatewayService> Of(TerminatingGatewayConfigEntry entry) =>
+        from service in entry.Services ?? []
+        select new GatewayService
+        {
+            Gateway = entry.Name,
+            Service = service.Name,
+            GatewayKind = ServiceKinds.TerminatingGateway,
+            CaFile = service.CaFile,
+            CertFile = service.CertFile,
+            KeyFile = service.KeyFile,
+            Sni = service.Sni,
+        };
+
+    /// <summary>Leads a gateway to every ordinary service it is not led to yet, and to those that will come.</summary>
+    private static void AddAll(StateEdit edit, ulong index, GatewayService wildcard)
+    {
+        foreach (ByteMapEntry<NodeService> instance in edit.Services.WithPrefix([]))
+        {
+            if (instance.Value.Kind.Length > 0 || instance.Value.Service == Consul) continue;
+            GatewayService row = wildcard with { Service = instance.Value.Service, FromWildcard = true };
+            if (edit.Get(Table, KeyOf(row.Gateway, row.Service, row.Port)) is null) Set(edit, index, row);
+        }
+
+        Set(edit, index, wildcard);
+    }
+
+    private static void Set(StateEdit edit, ulong index, GatewayService row)
+    {
+        byte[] key = KeyOf(row.Gateway, row.Service, row.Port);
+        GatewayService? stored = edit.Get(Table, key);
+        if (stored is not null && Same(stored, row)) return;
+        row = row with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index };
+        edit.Set(Table, key, row);
+        edit.Set(ByService, KeyOf(row.Service, row.Gateway, row.Port), row);
+        edit.RaiseIndex(IndexNames.GatewayServices, index);
+        if (row.GatewayKind == ServiceKinds.IngressGateway && row.Service != ConfigEntryKinds.Wildcard)
+            MeshTopology.SetGateway(edit, index, row);
+    }
+
+    private static void RemoveAll(StateEdit edit, ulong index, string kind, string gateway)
+    {
+        foreach (GatewayService row in RowsOf(edit, Table, gateway)) Remove(edit, row);
+        if (kind == ConfigEntryKinds.IngressGateway) MeshTopology.RemoveCaller(edit, index, gateway);
+    }
+
+    private static void Remove(StateEdit edit, GatewayService row)
+    {
+        edit.Remove(Table, KeyOf(row.Gateway, row.Service, row.Port));
+        edit.Remove(ByService, KeyOf(row.Service, row.Gateway, row.Port));
+    }
+
+    private static List<GatewayService> OfService(StateEdit edit, string service) => RowsOf(edit, ByService, service);
+
+    private static List<GatewayService> RowsOf(StateEdit edit, GenericTable<GatewayService> table, string name)
+    {
+        var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
+        scope.AddScope(name);
+        var rows = new List<GatewayService>();
+        foreach (ByteMapEntry<GatewayService> row in edit.Rows(table).WithPrefix(scope.Span)) rows.Add(row.Value);
+        return rows;
+    }
+
+    /// <summary>No hosts and an empty list of them are the same here.</summary>
+    private static bool Same(GatewayService left, GatewayService right) =>
+        (left.Hosts ?? []).SequenceEqual(right.Hosts ?? [])
+        && left == right with { Hosts = left.Hosts, CreateIndex = left.CreateIndex, ModifyIndex = left.ModifyIndex };
+
+    private static byte[] KeyOf(string first, string second, long port)
+    {
+        var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
+        key.AddScope(first);
+        key.AddScope(second);
+        Span<byte> number = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(number, port);
+        key.Add(number);
+        return key.ToArray();
+    }
+}

@@ -1,0 +1,155 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.MsgPack;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>
+/// Changes of intentions: each changes one source in the configuration entry of its destination, once a leader has left the old
+/// form behind.
+/// </summary>
+internal static class IntentionCommands
+{
+    private const string Disabled = "Legacy intention modifications are disabled after the config entry migration.";
+    private const string NotMigrated =
+        "state: IntentionMutation() is not allowed when intentions are not stored in config entries";
+
+    public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
+    {
+        result = null;
+        var reader = new MsgPackReader(body);
+        IntentionRequest request = IntentionRequestCodec.Read(ref reader);
+        if (reader.Failed) return false;
+        edit.Operation = request.Op;
+        bool needsValue = request.Op is IntentionRequest.Create or IntentionRequest.Update or IntentionRequest.Upsert;
+        string? fault;
+        if (request.Mutation is not { } mutation)
+        {
+            bool needsIntention = request.Op is IntentionRequest.Create or IntentionRequest.Update or IntentionRequest.Delete;
+            if (request.Intention is null && needsIntention) return false;
+            fault = Change(edit, index, request);
+        }
+        else if (!IsMigrated(edit))
+        {
+            fault = NotMigrated;
+        }
+        else
+        {
+            if (mutation.Value is null && needsValue) return false;
+            fault = Mutate(edit, index, request.Op, mutation);
+        }
+
+        if (fault is not null) result = new ApplyError(fault);
+        return true;
+    }
+
+    private static string? Change(StateEdit edit, ulong index, IntentionRequest request)
+    {
+        switch (request.Op)
+        {
+            case IntentionRequest.Create or IntentionRequest.Update or IntentionRequest.Delete when IsMigrated(edit):
+                return Disabled;
+            case IntentionRequest.Create or IntentionRequest.Update:
+                return LegacyIntentions.Apply(edit, index, request);
+            case IntentionRequest.Delete:
+                return LegacyIntentions.Apply(edit, index, request) is { } fault ? $"failed intention delete: {fault}" : null;
+            case IntentionRequest.DeleteAll:
+                LegacyIntentions.Clear(edit, index);
+                // Secondary datacenters see from this row that they have copied all that the old table held.
+                edit.SetIndex(IndexNames.ConfigEntries, index);
+                SystemMetadataCommands.Set(edit, index, new SystemMetadataEntry(
+                    SystemMetadataEntry.IntentionFormat, SystemMetadataEntry.IntentionsAreConfigEntries));
+                return null;
+            default:
+                return $"Invalid Intention operation '{request.Op}'";
+        }
+    }
+
+    private static string? Mutate(StateEdit edit, ulong index, string op, IntentionMutation mutation) => op switch
+    {
+        IntentionRequest.Create => Create(edit, index, mutation),
+        IntentionRequest.Update => ChangeById(edit, index, mutation, "modify"),
+        IntentionRequest.Delete when mutation.Id.Length > 0 => ChangeById(edit, index, mutation with { Value = null }, "delete"),
+        IntentionRequest.Delete => DeleteByName(edit, index, mutation),
+        IntentionRequest.Upsert => Upsert(edit, index, mutation),
+        _ => $"Invalid Intention mutation operation '{op}'",
+    };
+
+    /// <summary>Adds an intention with an id.</summary>
+    private static string? Create(StateEdit edit, ulong index, IntentionMutation mutation)
+    {
+        ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
+        if (stored is not null && RefuseIds(stored) is { } refusal) return refusal;
+        return Store(edit, index, With(stored, mutation.Destination.Name, [.. stored?.Sources ?? [], mutation.Value!]), isLegacy: true);
+    }
+
+    /// <summary>Replaces an intention that is known by its id, or removes it.</summary>
+    private static string? ChangeById(StateEdit edit, ulong index, IntentionMutation mutation, string verb)
+    {
+        if (UuidText.Check(mutation.Id) is { } malformed)
+            return $"Intention lookup failed: failed config entry lookup: index error: {malformed}";
+        ServiceIntentionsConfigEntry? stored = ConfigEntryWriter.FindByIntentionId(edit, mutation.Id);
+        if (stored?.Sources?.FirstOrDefault(source => source.LegacyId == mutation.Id) is not { } old)
+            return $"Cannot {verb} non-existent intention: '{mutation.Id}'";
+        return RefuseIds(stored) ?? Replace(edit, index, stored, old, mutation.Value, isLegacy: true);
+    }
+
+    private static string? DeleteByName(StateEdit edit, ulong index, IntentionMutation mutation)
+    {
+        ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
+        return SourceOf(stored, mutation) is { } old ? Replace(edit, index, stored!, old, null, isLegacy: false) : null;
+    }
+
+    private static string? Upsert(StateEdit edit, ulong index, IntentionMutation mutation)
+    {
+        ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
+        if (SourceOf(stored, mutation) is { } old) return Replace(edit, index, stored!, old, mutation.Value, isLegacy: false);
+        return Store(edit, index, With(stored, mutation.Destination.Name, [.. stored?.Sources ?? [], mutation.Value!]), isLegacy: false);
+    }
+
+    private static SourceIntention? SourceOf(ServiceIntentionsConfigEntry? entry, IntentionMutation mutation) =>
+        entry?.Sources?.FirstOrDefault(source => source.Name == mutation.Source.Name);
+
+    /// <param name="replacement">Null to remove it; with the last source goes the entry.</param>
+    private static string? Replace(
+        StateEdit edit, ulong index, ServiceIntentionsConfigEntry entry, SourceIntention old, SourceIntention? replacement, bool isLegacy)
+    {
+        SourceIntention[] sources =
+        [
+            .. from source in entry.Sources!
+               let kept = ReferenceEquals(source, old) ? replacement : source
+               where kept is not null
+               select kept,
+        ];
+        return sources.Length == 0
+            ? ConfigEntryWriter.Delete(edit, index, ConfigEntryKinds.ServiceIntentions, entry.Name)
+            : Store(edit, index, entry with { Sources = sources }, isLegacy);
+    }
+
+    private static string? Store(StateEdit edit, ulong index, ServiceIntentionsConfigEntry entry, bool isLegacy)
+    {
+        entry = IntentionRules.Normalize(entry, isLegacy);
+        return IntentionRules.Check(entry, isLegacy) ?? ConfigEntryWriter.Set(edit, index, entry);
+    }
+
+    private static ServiceIntentionsConfigEntry With(ServiceIntentionsConfigEntry? stored, string destination, SourceIntention[] sources) =>
+        (stored ?? new ServiceIntentionsConfigEntry { Name = destination }) with { Sources = sources };
+
+    /// <summary>Intentions that were written by name cannot be written by id.</summary>
+    private static string? RefuseIds(ServiceIntentionsConfigEntry stored) =>
+        (stored.Sources ?? []).Any(static source => source.LegacyId.Length == 0)
+            ? $"cannot use legacy intention API to edit intentions with a destination of {GoText.Quote(stored.Name)} "
+                + "after editing them via a service-intentions config entry"
+            : null;
+
+    private static ServiceIntentionsConfigEntry? Find(StateEdit edit, string destination) =>
+        ConfigEntryWriter.Find(edit, ConfigEntryKinds.ServiceIntentions, destination) as ServiceIntentionsConfigEntry;
+
+    private static bool IsMigrated(StateEdit edit) => SystemMetadataCommands.ValueOf(edit, SystemMetadataEntry.IntentionFormat)
+        == SystemMetadataEntry.IntentionsAreConfigEntries;
+}

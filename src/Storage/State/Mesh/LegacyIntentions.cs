@@ -1,0 +1,87 @@
+using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.ConfigEntries;
+using Consul.Fast.Storage.ConfigEntries.Core;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.State;
+
+/// <summary>Intentions from before they became configuration entries.</summary>
+internal static class LegacyIntentions
+{
+    /// <summary>By id.</summary>
+    public static readonly GenericTable<Intention> Table = new();
+
+    /// <returns>Null, or why nothing has changed.</returns>
+    public static string? Apply(StateEdit edit, ulong index, IntentionRequest request) => request switch
+    {
+        { Op: IntentionRequest.Create or IntentionRequest.Update, Intention: { } intention } => Set(edit, index, intention),
+        { Op: IntentionRequest.Delete, Intention: { } intention } => Delete(edit, index, intention.Id),
+        _ => $"unknown Intention op {GoText.Quote(request.Op)}",
+    };
+
+    public static void Restore(StateEdit edit, Intention intention)
+    {
+        edit.Set(Table, RowKey.OfUuid(intention.Id), intention);
+        edit.RaiseIndex(IndexNames.Intentions, intention.ModifyIndex);
+    }
+
+    public static void Clear(StateEdit edit, ulong index)
+    {
+        edit.RemoveRange(Table, []);
+        edit.SetIndex(IndexNames.Intentions, index);
+    }
+
+    private static string? Set(StateEdit edit, ulong index, Intention intention)
+    {
+        if (intention.Id.Length == 0) return "Missing Intention ID";
+        if (UuidText.Check(intention.Id) is { } malformed) return $"failed intention lookup: index error: {malformed}";
+        byte[] key = RowKey.OfUuid(intention.Id);
+        Intention? stored = edit.Get(Table, key);
+        intention = intention with
+        {
+            Precedence = Precedence(intention),
+            Meta = intention.Meta ?? SortedMap<string>.Empty,
+            CreatedAt = stored?.CreatedAt ?? intention.CreatedAt,
+            CreateIndex = stored?.CreateIndex ?? index,
+            ModifyIndex = index,
+        };
+        if (FindSame(edit, intention) is { } duplicate && duplicate.Id != intention.Id) return $"duplicate intention found: {duplicate}";
+        edit.Set(Table, key, intention);
+        edit.SetIndex(IndexNames.Intentions, index);
+        return null;
+    }
+
+    private static string? Delete(StateEdit edit, ulong index, string id)
+    {
+        if (UuidText.Check(id) is { } malformed) return $"failed intention lookup: index error: {malformed}";
+        if (edit.Remove(Table, RowKey.OfUuid(id))) edit.SetIndex(IndexNames.Intentions, index);
+        return null;
+    }
+
+    /// <summary>The intention between the same services, if all names are given.</summary>
+    private static Intention? FindSame(StateEdit edit, Intention intention)
+    {
+        string[] names = NamesOf(intention);
+        if (names.Contains("")) return null;
+        foreach (ByteMapEntry<Intention> other in edit.Rows(Table).WithPrefix([]))
+        {
+            if (NamesOf(other.Value).SequenceEqual(names, StringComparer.OrdinalIgnoreCase)) return other.Value;
+        }
+
+        return null;
+    }
+
+    private static string[] NamesOf(Intention intention) =>
+        [intention.SourceNamespace, intention.SourceName, intention.DestinationNamespace, intention.DestinationName];
+
+    /// <summary>The old form may have a wildcard for all namespaces.</summary>
+    private static int Precedence(Intention intention)
+    {
+        bool isForAll = intention.DestinationNamespace == ConfigEntryKinds.Wildcard;
+        int most = isForAll ? 3 : IntentionRules.Precedence("", intention.DestinationName);
+        int less = intention.SourceNamespace == ConfigEntryKinds.Wildcard ? 2 : intention.SourceName == ConfigEntryKinds.Wildcard ? 1 : 0;
+        return most - less;
+    }
+}

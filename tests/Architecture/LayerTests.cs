@@ -1,0 +1,55 @@
+using Microsoft.CodeAnalysis.CSharp.Syntax;
+
+namespace Consul.Fast.Architecture.Tests;
+
+/// <summary>The layers of the daemon stand in an order, and each knows only those before it.</summary>
+public sealed class LayerTests
+{
+    private const string Daemon = "src/Daemon/";
+    private const string Namespace = "Consul.Fast.Daemon.";
+
+    /// <summary>From the ground up; <c>Host</c> wires all of them.</summary>
+    private static readonly string[] s_layers =
+    [
+        "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Streaming", "Json", "Pools", "Outbound", "Checks",
+        "Client", "Cache", "Datacenters", "Server", "Agent", "Dns", "Http", "Cli", "Watch", "Host",
+    ];
+
+    /// <summary>Files that use a later layer. The list can only shrink.</summary>
+    private static readonly HashSet<string> s_exceptions = [];
+
+    [Fact]
+    public void Every_layer_has_its_place() => Assert.Equal(
+        s_layers.Order(StringComparer.Ordinal),
+        Repository.Sources.Select(LayerOf).OfType<string>().Distinct().Order(StringComparer.Ordinal));
+
+    [Fact]
+    public void Layers_know_only_those_before_them() => Offences.OnlyKnown(Repository.Sources.SelectMany(LaterLayers), s_exceptions);
+
+    [Fact]
+    public void A_later_layer_is_found()
+    {
+        SourceFile file = SourceFile.Of("src/Daemon/Text/X.cs", "using Consul.Fast.Daemon.Server.Leader;\nnamespace Consul.Fast.Daemon.Text;");
+        Assert.Equal("src/Daemon/Text/X.cs: Server", Assert.Single(LaterLayers(file)).Key);
+    }
+
+    private static IEnumerable<(string Key, string What)> LaterLayers(SourceFile file)
+    {
+        if (LayerOf(file) is not { } own) return [];
+        return from layer in file.Tree.DescendantNodes().OfType<NameSyntax>().Select(LayerOf).OfType<string>().Distinct()
+               where Array.IndexOf(s_layers, layer) > Array.IndexOf(s_layers, own)
+               select ($"{file.Path}: {layer}", $"{file.Path} is in {own}, which comes before {layer}");
+    }
+
+    private static string? LayerOf(SourceFile file)
+    {
+        string[] parts = file.Path.StartsWith(Daemon, StringComparison.Ordinal) ? file.Path[Daemon.Length..].Split('/') : [];
+        return parts.Length > 1 ? parts[0] : null;
+    }
+
+    private static string? LayerOf(NameSyntax name)
+    {
+        string text = name.ToString();
+        return text.StartsWith(Namespace, StringComparison.Ordinal) ? text[Namespace.Length..].Split('.')[0] : null;
+    }
+}

@@ -1,0 +1,111 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Tests.Acl;
+
+/// <summary>Duplicate keys, unknown keys and <c>mesh</c> in ACL rules: on write, and in policies that are already stored.</summary>
+public sealed class RulesReviewTests(AclFixture fixture) : IClassFixture<AclFixture>
+{
+    private const string DenyThenWrite = "key \"a\" {\n  policy = \"deny\"\n  policy = \"write\"\n}";
+
+    [Theory]
+    [InlineData(DenyThenWrite, """At 3:3: duplicate key "policy" in key "a";""")]
+    [InlineData("""acl = "deny" ACL = "write" """, """At 1:14: duplicate key "ACL";""")]
+    [InlineData("""mesh = "deny" mesh = "write" """, """At 1:15: duplicate key "mesh";""")]
+    [InlineData("""{"operator": "read", "operator": "write"}""", """duplicate key "operator";""")]
+    [InlineData("""{"key_prefix": [{"a": {"policy": "deny", "Policy": "read"}}]}""", """duplicate key "Policy" in key_prefix "a";""")]
+    [InlineData("""{"service": {"s": {"policy": "read", "intentions": "deny", "intentions": "write"}}}""", """duplicate key "intentions" in service "s";""")]
+    public void Duplicate_keys_are_rejected_unless_the_text_is_stored(string text, string message)
+    {
+        Assert.Equal($"Failed to parse ACL rules: {message} remove all but one", Review(text).Error);
+        var stored = RulesReview.Of(text, AccessRules.CurrentSyntax, isStored: true);
+        Assert.Null(stored.Error);
+        Assert.Contains(stored.Warnings, warning => warning.StartsWith(message, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(AclPolicy.GlobalManagementRules)]
+    [InlineData("""key "a" { policy = "deny" } key "a" { policy = "write" } mesh = "deny" """)]
+    [InlineData("""{"key": {"a": {"policy": "deny"}}, "key": {"a": {"policy": "write"}}}  """)]
+    public void Valid_rules_and_repeated_blocks_cause_no_warning(string text)
+    {
+        Assert.Null(Review(text).Error);
+        Assert.Empty(Review(text).Warnings);
+    }
+
+    [Theory]
+    [InlineData("""keyprefix "a" { policy = "deny" }""", """At 1:1: unknown key "keyprefix" is ignored; did you mean "key_prefix"?""")]
+    [InlineData("""{"namespace": {"n": {}}}""", """unknown key "namespace" is ignored""")]
+    [InlineData("""service "s" { policy = "write" intention = "deny" }""", """At 1:32: unknown key "intention" in service "s" is ignored; did you mean "intentions"?""")]
+    [InlineData("""key { policy = "deny" }""", """At 1:7: "policy" is ignored, because its key rule has no name""")]
+    [InlineData("""operator = "Write" """, """At 1:1: operator = "Write" is ignored; write the level in lower case""")]
+    [InlineData("""mesh = "write" """, """At 1:1: "mesh" is ignored unless it is "deny"; use "operator" to grant access""")]
+    [InlineData("""{} {"acl": "deny"}""", "the text after the JSON object is ignored")]
+    public void Ignored_parts_cause_a_warning(string text, string warning)
+    {
+        Assert.Null(Review(text).Error);
+        Assert.Equal(warning, Assert.Single(Review(text).Warnings));
+    }
+
+    [Fact]
+    public void Warnings_are_bounded_in_number_and_length()
+    {
+        IReadOnlyList<string> warnings = Review(string.Concat(Enumerable.Repeat($"{new string('x', 5000)} = 1\n", 50))).Warnings;
+        Assert.Equal(11, warnings.Count);
+        Assert.Equal("40 more warnings are not shown", warnings[^1]);
+        Assert.All(warnings, static warning => Assert.InRange(warning.Length, 1, 200));
+    }
+
+    [Fact]
+    public void Stored_rules_keep_their_meaning_unless_it_ignores_a_deny()
+    {
+        Assert.Equal("deny", Rights.LevelOfKey(Rights.Of(DenyThenWrite), "a"));
+        Assert.Equal("read", Rights.LevelOfKey(Rights.Of("""key "a" { policy = "write" policy = "read" }"""), "a"));
+        Assert.Equal("write", Rights.LevelOfKey(Rights.Of("""key "a" { policy = "bogus" policy = "write" }"""), "a"));
+        Assert.False(Authorizer.Create([Rights.Parse("""keyring = "DENY" """)], Authorizer.AllowAll).MayRead(AccessResource.Keyring));
+        Assert.False(Rights.Of("""mesh = "write" """).MayWrite(AccessResource.Mesh));
+        foreach (string mesh in new[] { """mesh = "read" """, """mesh = "bogus" """, "mesh { a = 1 }", "mesh = true" })
+            Assert.True(Rights.Of($"""operator = "write" {mesh}""").MayWrite(AccessResource.Mesh));
+    }
+
+    [Fact]
+    public async Task A_stored_policy_with_a_duplicate_denies_and_can_be_renamed()
+    {
+        const string Route = "/v1/acl/policy/" + AclFixture.PolicyId;
+        var stored = new AclPolicy { Id = AclFixture.PolicyId, Name = "p1", Rules = DenyThenWrite + """ key "b" { policy = "write" }""" };
+        stored = stored with { Hash = AclHash.Of(stored) };
+        Assert.Null(await fixture.Server.AclContext!.ApplyAsync(new AclPolicySetRequest([stored]), AclCommandCodec.Encode));
+        Assert.Equal(403, (await fixture.AskAsync("PUT", "/v1/kv/a", "1", AclFixture.Secret)).Status);
+        Assert.Equal(200, (await fixture.AskAsync("PUT", "/v1/kv/b", "1", AclFixture.Secret)).Status);
+        Assert.Equal(200, (await fixture.AskAsync("GET", Route)).Status);
+
+        Reply renamed = await RenameAsync(stored.Rules);
+        Assert.Equal(200, renamed.Status);
+        Assert.Contains("duplicate key", renamed.Header(RulesReview.Header), StringComparison.Ordinal);
+        Assert.Equal(500, (await RenameAsync(stored.Rules + "\n")).Status);
+
+        Task<Reply> RenameAsync(string rules) =>
+            fixture.AskAsync("PUT", Route, $$"""{"Name":"renamed","Rules":"{{JsonEncodedText.Encode(rules)}}"}""");
+    }
+
+    [Theory]
+    [InlineData("mesh", "mesh", """{"Kind":"mesh"}""")]
+    [InlineData("proxy-defaults", "global", """{"Kind":"proxy-defaults","Name":"global"}""")]
+    [InlineData("ingress-gateway", "g", """{"Kind":"ingress-gateway","Name":"g"}""")]
+    [InlineData("terminating-gateway", "g", """{"Kind":"terminating-gateway","Name":"g"}""")]
+    public async Task Mesh_deny_overrides_operator_write(string kind, string name, string entry)
+    {
+        await using GuardedAgent agent = await GuardedAgent.StartAsync();
+        string denied = await agent.SecretAsync("""operator = "write" mesh = "deny" """);
+        Reply response = await agent.SendAsync("PUT", "/v1/config", entry, denied);
+        Assert.Equal(403, response.Status);
+        Assert.EndsWith("lacks permission 'mesh:write'", response.Headers.GetValues(Denial.Header).Single(), StringComparison.Ordinal);
+        Assert.Equal(200, (await agent.SendAsync("PUT", "/v1/config", entry, await agent.SecretAsync("""operator = "write" """))).Status);
+        Assert.Equal(403, (await agent.SendAsync("DELETE", $"/v1/config/{kind}/{name}", null, denied)).Status);
+    }
+
+    private static RulesReview Review(string text) => RulesReview.Of(text, AccessRules.CurrentSyntax, isStored: false);
+}

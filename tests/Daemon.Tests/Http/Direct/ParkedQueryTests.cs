@@ -1,0 +1,271 @@
+using System.Collections.Concurrent;
+using System.Net.Sockets;
+using System.Text;
+using System.Threading.Channels;
+using System.Threading.Tasks.Sources;
+using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Endpoints;
+using Consul.Fast.Daemon.Http.Routing;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Daemon.Tests.Rpc;
+using Consul.Fast.Net.Transport;
+using Consul.Fast.Storage.Records;
+
+namespace Consul.Fast.Daemon.Tests.Http.Direct;
+
+public sealed class ParkedQueryTests
+{
+    private const string Close = "Connection: close\r\n";
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(20);
+
+    private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
+    private readonly ConcurrentQueue<HttpExchange> _runs = new();
+
+    [Fact]
+    public async Task Watches_share_their_exchanges_and_each_gets_the_result_of_its_one_call()
+    {
+        await using HttpTestServer server = await StartAsync();
+        List<(Socket Client, Call Call)> watches = [];
+        for (int i = 0; i < 200; i++) watches.Add((await SendAsync(server, Get($"key-{i}?index=1", Close)), await NextCallAsync()));
+        Assert.InRange(_runs.Distinct().Count(), 1, watches.Count / 2);
+
+        foreach ((_, Call call) in watches) call.Answer();
+
+        for (int i = 0; i < watches.Count; i++)
+        {
+            using Socket client = watches[i].Client;
+            Assert.Contains($"\"Key\":\"key-{i}\"", RawAnswer.Parse(await HttpTestServer.ReadToEndAsync(client)).Body, StringComparison.Ordinal);
+        }
+
+        Assert.Equal(0, _calls.Reader.Count);
+    }
+
+    [Fact]
+    public async Task Waits_of_the_agents_own_share_their_exchanges_and_begin_once()
+    {
+        var waits = Channel.CreateUnbounded<TaskCompletionSource<string>>();
+        await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add("/v1/kv/", "GET", async exchange =>
+        {
+            _runs.Enqueue(exchange);
+            exchange.Text(200, await exchange.WaitAsync(Begin, asleep: "dropped"));
+        }));
+        List<(Socket Client, TaskCompletionSource<string> Wait)> watches = [];
+        for (int i = 0; i < 200; i++)
+            watches.Add((await SendAsync(server, Get("a", Close)), await waits.Reader.ReadAsync().AsTask().WaitAsync(s_deadline)));
+        Assert.InRange(_runs.Distinct().Count(), 1, watches.Count / 2);
+
+        for (int i = 0; i < watches.Count; i++)
+        {
+            using Socket client = watches[i].Client;
+            watches[i].Wait.SetResult($"result {i}");
+            Assert.Equal($"result {i}", RawAnswer.Parse(await HttpTestServer.ReadToEndAsync(client)).Body);
+        }
+
+        Assert.Equal(0, waits.Reader.Count);
+
+        ValueTask<string> Begin()
+        {
+            var wait = new TaskCompletionSource<string>();
+            waits.Writer.TryWrite(wait);
+            return new ValueTask<string>(wait.Task);
+        }
+    }
+
+    [Theory]
+    [InlineData("a?index=1", null)]
+    [InlineData("a%20b?index=1&raw&max_stale=1m", null)]
+    [InlineData("a?index=1", "No cluster leader")]
+    [InlineData("a?index=1", "Permission denied")]
+    public async Task Answer_is_that_of_the_web_server(string target, string? error)
+    {
+        await using HttpTestServer server = await StartAsync();
+
+        Task<RawAnswer> bothWays = server.GetRawAsync("/v1/kv/" + target);
+        for (int way = 0; way < 2; way++) (await NextCallAsync()).Answer(error);
+
+        RawAnswer answer = await bothWays;
+        Assert.Equal(error ?? "7", error is null ? answer.Header("X-Consul-Index") : answer.Body);
+    }
+
+    [Theory]
+    [InlineData("", "same", 7ul, true)]
+    [InlineData("", "other", 7ul, false)]
+    [InlineData("", "same", 8ul, false)]
+    [InlineData("X-Consul-Token: another\r\n", "same", 7ul, false)]
+    public async Task Watch_gets_the_answer_of_the_one_before_only_with_the_same_request_and_result(
+        string header, string value, ulong index, bool isShared)
+    {
+        await using HttpTestServer server = await StartAsync();
+        (Socket first, Call firstCall) = await FallAsleepAsync(server, "");
+        (Socket second, Call secondCall) = await FallAsleepAsync(server, header);
+        DirEntry entry = Entry("same");
+        int runs = _runs.Count;
+
+        await Task.Run(() =>
+        {
+            using WorkBatch batch = WorkBatch.Begin();
+            firstCall.Result.SetResult(RpcResult<DirEntry?>.Ok(entry, new QueryMeta(7, TimeSpan.Zero, true)));
+            secondCall.Result.SetResult(RpcResult<DirEntry?>.Ok(value == "same" ? entry : Entry(value), new QueryMeta(index, TimeSpan.Zero, true)));
+        });
+
+        Assert.Equal("same", (await ReceiveAsync(first)).Body);
+        Assert.Equal(value, (await ReceiveAsync(second)).Body);
+        Assert.Equal(isShared ? 1 : 2, _runs.Count - runs);
+        await second.SendAsync(Encoding.ASCII.GetBytes(Get("next?raw")));
+        Assert.Equal("next", (await ReceiveAsync(second)).Body);
+        first.Dispose();
+        second.Dispose();
+    }
+
+    [Fact]
+    public async Task Each_run_of_like_watches_costs_one_handler_and_their_connections_go_on()
+    {
+        await using HttpTestServer server = await StartAsync();
+        DirEntry one = Entry("one");
+        DirEntry other = Entry("other");
+        DirEntry[] results = [one, one, one, other, other, one];
+        List<(Socket Client, Call Call)> watches = [];
+        for (int i = 0; i < results.Length; i++) watches.Add(await FallAsleepAsync(server, "", behind: Get($"next-{i}?raw", Close)));
+        int runs = _runs.Count;
+
+        await Task.Run(() =>
+        {
+            using WorkBatch batch = WorkBatch.Begin();
+            for (int i = 0; i < results.Length; i++)
+                watches[i].Call.Result.SetResult(RpcResult<DirEntry?>.Ok(results[i], new QueryMeta(7, TimeSpan.Zero, true)));
+        });
+
+        for (int i = 0; i < results.Length; i++)
+        {
+            using Socket client = watches[i].Client;
+            Assert.Matches(
+                $"(?s)^HTTP/1.1 200.*\r\n\r\n{Encoding.ASCII.GetString(results[i].Value!)}HTTP/1.1 200.*\r\n\r\nnext-{i}$",
+                Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client)));
+        }
+
+        Assert.Equal(3 + results.Length, _runs.Count - runs);
+    }
+
+    [Fact]
+    public async Task Requests_before_a_watch_are_answered_at_once_and_those_behind_it_after_it()
+    {
+        await using HttpTestServer server = await StartAsync();
+        using Socket client = await SendAsync(server, Get("before?raw") + Get("watch?raw&index=1") + Get("behind?raw", Close));
+        Assert.Equal("before", (await ReceiveAsync(client)).Body);
+
+        (await NextCallAsync()).Answer();
+
+        Assert.Matches("(?s)^HTTP/1.1 200.*\r\n\r\nwatchHTTP/1.1 200.*\r\n\r\nbehind$", Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client)));
+    }
+
+    [Fact]
+    public async Task Call_is_cancelled_when_its_client_goes()
+    {
+        await using HttpTestServer server = await StartAsync();
+        Socket client = await SendAsync(server, Get("a?index=1"));
+        Call call = await NextCallAsync();
+
+        client.Dispose();
+
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.Delay(s_deadline, call.Request.Cancellation));
+        call.Answer(RpcErrors.Canceled);
+    }
+
+    [Fact]
+    public async Task Call_that_throws_costs_its_connection_alone()
+    {
+        await using HttpTestServer server = await StartAsync();
+        using Socket client = await SendAsync(server, Get("a?index=1"));
+
+        (await NextCallAsync()).Result.SetException(new InvalidOperationException("defect"));
+
+        Assert.Empty(await HttpTestServer.ReadToEndAsync(client));
+        Assert.Equal("b", (await server.GetRawAsync("/v1/kv/b?raw")).Body);
+    }
+
+    private static DirEntry Entry(string value) => new() { Key = "a"u8.ToArray(), Value = Encoding.ASCII.GetBytes(value), ModifyIndex = 7 };
+
+    private static string Get(string target, string headers = "") => $"GET /v1/kv/{target} HTTP/1.1\r\nHost: a\r\n{headers}\r\n";
+
+    private static async Task<Socket> SendAsync(HttpTestServer server, string requests)
+    {
+        Socket client = await server.ConnectAsync();
+        await client.SendAsync(Encoding.ASCII.GetBytes(requests));
+        return client;
+    }
+
+    private static async Task<RawAnswer> ReceiveAsync(Socket client)
+    {
+        byte[] bytes = new byte[2000];
+        return RawAnswer.Parse(bytes[..await client.ReceiveAsync(bytes).WaitAsync(s_deadline)]);
+    }
+
+    /// <summary>Returns when the connection awaits its call, which then goes on where the call is completed.</summary>
+    private async Task<(Socket Client, Call Call)> FallAsleepAsync(HttpTestServer server, string header, string behind = "")
+    {
+        Socket client = await SendAsync(server, Get("a?raw&index=1", header) + behind);
+        Call call = await NextCallAsync();
+        await call.Result.Awaited.WaitAsync(s_deadline);
+        return (client, call);
+    }
+
+    private Task<Call> NextCallAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(s_deadline);
+
+    private Task<HttpTestServer> StartAsync() => HttpTestServer.StartAsync(routes =>
+    {
+        var keys = new RouteTable();
+        new KvEndpoint(new MethodTable().Serve(KvsMethods.Get, ReadAsync).AsServices()).Map(keys);
+        routes.Add("/v1/kv/", "GET", exchange =>
+        {
+            _runs.Enqueue(exchange);
+            return keys.Routes[0].Handler(exchange);
+        });
+    });
+
+    private ValueTask<RpcResult<DirEntry?>> ReadAsync(KeyRequest request)
+    {
+        var call = new Call(request, new Completion());
+        if (request.MinQueryIndex == 0) call.Answer();
+        else _calls.Writer.TryWrite(call);
+        return new ValueTask<RpcResult<DirEntry?>>(call.Result, 0);
+    }
+
+    /// <summary>Gives its result once, as the calls of the product do.</summary>
+    private sealed class Completion : IValueTaskSource<RpcResult<DirEntry?>>
+    {
+        private readonly TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private ManualResetValueTaskSourceCore<RpcResult<DirEntry?>> _core;
+
+        public Task Awaited => _awaited.Task;
+
+        public void SetResult(RpcResult<DirEntry?> result) => _core.SetResult(result);
+
+        public void SetException(Exception exception) => _core.SetException(exception);
+
+        public RpcResult<DirEntry?> GetResult(short token)
+        {
+            RpcResult<DirEntry?> result = _core.GetResult(token);
+            _core.Reset();
+            return result;
+        }
+
+        public ValueTaskSourceStatus GetStatus(short token) => _core.GetStatus(token);
+
+        public void OnCompleted(Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags)
+        {
+            _core.OnCompleted(continuation, state, token, flags);
+            _awaited.SetResult();
+        }
+    }
+
+    private sealed record Call(KeyRequest Request, Completion Result)
+    {
+        /// <summary>With the key as its value, as the request names it now.</summary>
+        public void Answer(string? error = null) => Result.SetResult(error is null
+            ? RpcResult<DirEntry?>.Ok(
+                new DirEntry { Key = Request.Key.ToArray(), Value = Request.Key.ToArray(), ModifyIndex = 7 }, new QueryMeta(7, TimeSpan.Zero, true))
+            : RpcResult<DirEntry?>.Fail(error));
+    }
+}

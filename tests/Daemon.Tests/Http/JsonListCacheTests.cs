@@ -1,0 +1,76 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Rpc.Messages;
+
+namespace Consul.Fast.Daemon.Tests.Http;
+
+public sealed class JsonListCacheTests
+{
+    private const int Readers = 8;
+
+    /// <summary>About two megabytes as JSON.</summary>
+    private static readonly string[] s_rows = [.. Enumerable.Range(0, 20_000).Select(static i => new string((char)('a' + (i % 26)), 100))];
+
+    private readonly TaskCompletionSource _allAsked = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _asked;
+    private int _written;
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("gzip")]
+    public async Task Readers_that_wait_for_the_same_large_answer_have_it_written_once(string encoding)
+    {
+        await using HttpTestServer server = await StartAsync(isAnsweredHere: true, new ResponseCacheBudget());
+        await ReadAllAsync(server, encoding);
+        Assert.Equal(1, _written);
+        await ReadAllAsync(server, encoding);
+        Assert.Equal(1, _written);
+    }
+
+    [Fact]
+    public async Task Rows_of_another_server_are_not_kept()
+    {
+        await using HttpTestServer server = await StartAsync(isAnsweredHere: false, new ResponseCacheBudget());
+        await ReadAllAsync(server, "");
+        Assert.Equal(Readers, _written);
+    }
+
+    [Fact]
+    public async Task Answer_above_the_bound_is_sent_and_forgotten()
+    {
+        await using HttpTestServer server = await StartAsync(isAnsweredHere: true, new ResponseCacheBudget(limit: 1_000_000));
+        await ReadAllAsync(server, "");
+        int before = _written;
+        await ReadAllAsync(server, "");
+        Assert.True(_written > before);
+    }
+
+    private async Task<HttpTestServer> StartAsync(bool isAnsweredHere, ResponseCacheBudget memory)
+    {
+        var cache = new JsonListCache<string>(memory, Write, ReferenceEquals);
+        return await HttpTestServer.StartAsync(routes => routes.Add("/v1/list", "GET", async exchange =>
+        {
+            if (Interlocked.Increment(ref _asked) == Readers) _allAsked.SetResult();
+            await _allAsked.Task;
+            await cache.SendAsync(exchange, new DcSpecificRequest { IsAnsweredHere = isAnsweredHere }, "key", [.. s_rows]);
+        }));
+    }
+
+    private static async Task ReadAllAsync(HttpTestServer server, string encoding)
+    {
+        using var client = new HttpClient(new SocketsHttpHandler { AutomaticDecompression = System.Net.DecompressionMethods.GZip });
+        client.BaseAddress = server.Client.BaseAddress;
+        HttpClient reader = encoding.Length == 0 ? server.Client : client;
+        string[] answers = await Task.WhenAll(Enumerable.Range(0, Readers).Select(_ => reader.GetStringAsync(new Uri("/v1/list", UriKind.Relative))));
+        string expected = $"[\"{string.Join("\",\"", s_rows)}\"]";
+        Assert.All(answers, answer => Assert.Equal(expected, answer));
+    }
+
+    private void Write(Utf8JsonWriter writer, IReadOnlyList<string> rows)
+    {
+        Interlocked.Increment(ref _written);
+        writer.WriteStartArray();
+        foreach (string row in rows) writer.WriteStringValue(row);
+        writer.WriteEndArray();
+    }
+}

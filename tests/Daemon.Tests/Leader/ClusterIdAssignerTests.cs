@@ -1,0 +1,143 @@
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Daemon.Tests.Server;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Storage.Commands;
+using Consul.Fast.Storage.Records;
+using Consul.Fast.Storage.Snapshots;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Tests.Leader;
+
+/// <summary>A cluster has one id for as long as its log lives.</summary>
+public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
+{
+    private const string Other = "22222222-0000-0000-0000-000000000000";
+
+    private readonly TimerWheel _timers = new();
+    private readonly StateStore _store;
+    private readonly FakeConsensus _raft;
+    private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-cluster-").FullName;
+    private readonly ClusterIdentity _identity;
+    private readonly ClusterIdAssigner _naming;
+    private volatile bool _isComplete = true;
+    private volatile int _looks;
+
+    public ClusterIdAssignerTests()
+    {
+        _store = new StateStore(new WatchHub(_timers), TimeProvider.System);
+        _raft = new FakeConsensus(_store, new MemorySnapshotStore(TimeProvider.System));
+        _identity = Open();
+        _naming = new ClusterIdAssigner(_store, new CommandProposer(_raft), _identity, IsComplete, NullLogger.Instance);
+    }
+
+    private string? Stored => _store.Current.SystemMetadata(SystemMetadataEntry.ClusterId, null);
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _naming.DisposeAsync();
+
+    public void Dispose()
+    {
+        _timers.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [Fact]
+    public async Task First_leader_names_the_cluster_and_later_ones_keep_the_name()
+    {
+        Assert.Null(await _naming.StartAsync(default));
+        string name = _identity.Id;
+        Assert.True(Guid.TryParseExact(name, "D", out _));
+        Assert.Equal((name, 1), (Stored, _raft.Proposals));
+        var next = new ClusterIdentity(null, NullLogger.Instance);
+        await using var later = new ClusterIdAssigner(_store, new CommandProposer(_raft), next, static () => true, NullLogger.Instance);
+        Assert.Null(await later.StartAsync(default));
+        Assert.Equal((name, name, 1), (next.Id, Stored, _raft.Proposals));
+    }
+
+    [Fact]
+    public async Task Follower_learns_the_name_from_the_log_and_knows_it_after_a_restart()
+    {
+        _naming.Start();
+        await StoreAsync(Other);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        while (_identity.Id.Length == 0) await Task.Delay(5, deadline.Token);
+        Assert.Equal((Other, Other), (_identity.Id, Open().Id));
+    }
+
+    /// <summary>A cluster that lost its majority goes on under another id; its log begins with the old one.</summary>
+    [Fact]
+    public async Task Server_that_joins_waits_for_the_end_of_the_log()
+    {
+        _isComplete = false;
+        _naming.Start();
+        await StoreAsync(Other);
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        int looks = _looks;
+        while (_looks < looks + 3) await Task.Delay(5, deadline.Token);
+        Assert.Equal("", _identity.Id);
+        string later = ClusterId.Create();
+        await StoreAsync(later);
+        _isComplete = true;
+        while (_identity.Id.Length == 0) await Task.Delay(5, deadline.Token);
+        Assert.Equal(later, _identity.Id);
+    }
+
+    [Fact]
+    public async Task Restored_snapshot_of_another_cluster_does_not_rename_this_one()
+    {
+        await StoreAsync(Other);
+        using var foreign = new MemoryStream();
+        _store.Capture().WriteTo(foreign, default);
+        _identity.Learn(ClusterId.Create());
+        foreach (bool adopted in (bool[])[true, false])
+        {
+            foreign.Position = 0;
+            _store.Restore(adopted ? _naming.Adopt(foreign) : foreign);
+            Assert.Equal(adopted ? _identity.Id : Other, Stored);
+            // A leader that knows no names may have restored it.
+            Assert.Null(await _naming.StartAsync(default));
+            Assert.Equal(_identity.Id, Stored);
+        }
+    }
+
+    [Fact]
+    public async Task Leader_that_cannot_write_does_not_begin()
+    {
+        _raft.Role = RaftRole.Follower;
+        Assert.Equal($"failed to store the id of the cluster: {RaftErrors.NotLeader}", await _naming.StartAsync(default));
+        Assert.Equal("", _identity.Id);
+    }
+
+    [Fact]
+    public void Name_is_forgotten_with_the_log_and_a_damaged_file_counts_as_none()
+    {
+        _identity.Learn(Other);
+        Open().Forget();
+        Assert.Equal("", Open().Id);
+        File.WriteAllText(Path.Combine(_folder, "id"), "nonsense");
+        ClusterIdentity identity = Open();
+        Assert.Equal("", identity.Id);
+        identity.Learn(Other);
+        Assert.Equal(Other, Open().Id);
+    }
+
+    private ClusterIdentity Open() => new(Path.Combine(_folder, "id"), NullLogger.Instance);
+
+    private async Task StoreAsync(string id) => await new CommandProposer(_raft).ProposeAsync(new SystemMetadataRequest
+    {
+        Op = SystemMetadataRequest.Upsert,
+        Entry = new SystemMetadataEntry(SystemMetadataEntry.ClusterId, id),
+    });
+
+    private bool IsComplete()
+    {
+        Interlocked.Increment(ref _looks);
+        return _isComplete;
+    }
+}

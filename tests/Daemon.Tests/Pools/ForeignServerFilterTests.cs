@@ -1,0 +1,132 @@
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Gossip.Node;
+using static Consul.Fast.Daemon.Tests.Pools.TestMembers;
+
+namespace Consul.Fast.Daemon.Tests.Pools;
+
+/// <summary>Servers of other clusters are no servers to this agent.</summary>
+public sealed class ForeignServerFilterTests
+{
+    private const string Ours = "11111111-0000-0000-0000-000000000000";
+    private const string Theirs = "22222222-0000-0000-0000-000000000000";
+
+    private readonly LogLines _log = new();
+    private readonly ClusterIdentity _own;
+    private readonly ForeignServerFilter _border;
+    private IReadOnlyList<Member> _pool = [];
+
+    public ForeignServerFilterTests()
+    {
+        _own = new ClusterIdentity(null, _log);
+        _border = new ForeignServerFilter(_own, () => _pool, _log);
+    }
+
+    [Fact]
+    public void Pool_of_another_cluster_is_refused_by_the_names_of_both()
+    {
+        _own.Learn(Ours);
+        Assert.Equal(
+            $"Member 's2' part of wrong cluster '{Theirs}' (expected '{Ours}')",
+            _border.MergeRefusal([ClientMember("c1"), Of("s1", Ours), Of("s2", Theirs)]));
+        Assert.Null(_border.MergeRefusal([ClientMember("c1"), Of("s1", Ours), ServerMember("new"), ServerMember("consul")]));
+    }
+
+    [Fact]
+    public void Dead_servers_of_another_cluster_do_not_keep_a_pool_away()
+    {
+        _own.Learn(Ours);
+        Assert.Null(_border.MergeRefusal([Of("s1", Theirs) with { Status = MemberStatus.Failed }]));
+    }
+
+    [Fact]
+    public void Agent_without_a_log_goes_with_the_servers_that_it_knows()
+    {
+        Assert.Null(_border.MergeRefusal([Of("s1", Theirs)]));
+        _pool = [ClientMember("me"), Of("s1", Ours)];
+        Assert.NotNull(_border.MergeRefusal([Of("x1", Theirs)]));
+        // Also when others come whose names are first.
+        _pool = [ClientMember("me"), Of("a1", Theirs), Of("s1", Ours)];
+        Assert.Equal(["me", "s1"], _border.Members.Select(static member => member.Name));
+        // Founded anew: of the old cluster nobody lives.
+        _pool = [ClientMember("me"), Of("s1", Ours) with { Status = MemberStatus.Failed }, Of("s2", Theirs)];
+        Assert.Equal(["me", "s2"], _border.Members.Select(static member => member.Name));
+    }
+
+    [Fact]
+    public void Members_are_the_same_list_while_nobody_is_foreign()
+    {
+        _own.Learn(Ours);
+        _pool = [ClientMember("me"), Of("s1", Ours), ServerMember("s2")];
+        Assert.Same(_pool, _border.Members);
+        Assert.Same(_border.Members, _border.Members);
+    }
+
+    [Fact]
+    public void Server_whose_place_a_foreign_one_takes_is_gone()
+    {
+        _own.Learn(Ours);
+        Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Ours)));
+        Assert.Equal(["Reap s1"], Tell(MemberEventKind.Update, Of("s1", Theirs)));
+        Assert.Equal([], Tell(MemberEventKind.Update, Of("s1", Theirs)));
+        Assert.Equal([], Tell(MemberEventKind.Join, Of("s9", Theirs)));
+        Assert.Equal(
+            [
+                $"Error: server of another cluster in the pool, it is ignored: server=s1 cluster={Theirs} expected={Ours}",
+                $"Error: server of another cluster in the pool, it is ignored: server=s9 cluster={Theirs} expected={Ours}",
+            ],
+            _log.Lines);
+        // Wiped, it is a new server; what happens to clients is nobody's business here.
+        Assert.Equal(["Join s1"], Tell(MemberEventKind.Update, ServerMember("s1")));
+        Assert.Equal(["Failed c1"], Tell(MemberEventKind.Failed, ClientMember("c1")));
+        Assert.Equal([], Tell(MemberEventKind.Reap, Of("s9", Theirs)));
+    }
+
+    [Fact]
+    public void Agent_that_changes_sides_is_told_of_all_that_change_with_it()
+    {
+        Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Theirs)));
+        Assert.Equal([], Tell(MemberEventKind.Join, Of("s2", Ours)));
+        _own.Learn(Ours);
+        Assert.Equal(["Reap s1", "Join s2", "Update me"], Tell(MemberEventKind.Update, Of("me", Ours)));
+    }
+
+    [Fact]
+    public void Client_leaves_abandoned_servers_for_the_recovered_cluster_and_never_returns()
+    {
+        string recovered = ClusterId.CreateSuccessor(Ours);
+        Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Ours)));
+        Assert.Null(_border.MergeRefusal([Of("s3", recovered)]));
+        Assert.Equal(["Reap s1", "Join s3"], Tell(MemberEventKind.Join, Of("s3", recovered)));
+        Assert.Equal(["Failed s3"], Tell(MemberEventKind.Failed, Of("s3", recovered) with { Status = MemberStatus.Failed }));
+        _pool = [];
+        Assert.Equal([], Tell(MemberEventKind.Join, Of("s2", Ours)));
+        Assert.Empty(_border.Members);
+    }
+
+    [Fact]
+    public void Two_recoveries_of_one_cluster_do_not_merge()
+    {
+        _own.Learn(ClusterId.CreateSuccessor(Ours));
+        Assert.Null(_border.MergeRefusal([Of("s1", Ours)]));
+        Assert.NotNull(_border.MergeRefusal([Of("s2", ClusterId.CreateSuccessor(Ours))]));
+    }
+
+    [Fact]
+    public void WAN_pool_hides_only_abandoned_servers()
+    {
+        _own.Learn(Ours);
+        _pool = [Of("me.dc1", Ours), Of("s1.dc2", Theirs), Of("s3.dc2", ClusterId.CreateSuccessor(Theirs)), ServerMember("consul.dc3")];
+        var wan = new ForeignServerFilter(_own, () => _pool, _log, isWan: true);
+        Assert.Equal(["me.dc1", "s3.dc2", "consul.dc3"], wan.Members.Select(static member => member.Name));
+    }
+
+    private static Member Of(string name, string cluster) => ServerMember(name, (ServerTags.ClusterTag, cluster));
+
+    /// <summary>The pool changes, and the agent is told.</summary>
+    private string[] Tell(MemberEventKind kind, Member member)
+    {
+        _pool = [.. _pool.Where(known => known.Name != member.Name), member];
+        return [.. _border.Pass(new MemberEvent(kind, member)).Select(static told => $"{told.Kind} {told.Member.Name}")];
+    }
+}

@@ -1,0 +1,61 @@
+using System.Text;
+using Consul.Fast.Net.MsgPack;
+
+namespace Consul.Fast.Daemon.Tests.Rpc;
+
+/// <summary>Encoded objects as text, in which only the maps that Go writes in random order are sorted.</summary>
+internal static class OrderedMaps
+{
+    private static readonly HashSet<string> FreeMaps =
+    [
+        "Meta", "NodeMeta", "NodeMetaFilters", "TaggedAddresses", "ServiceMeta", "ServiceTaggedAddresses", "Services", "Config",
+        "ProxyConfig", "nested", "Subsets", "Failover", "Nodes", "Targets",
+    ];
+
+    public static string Of(byte[] encoded)
+    {
+        var reader = new MsgPackReader(encoded);
+        // Configuration entries travel in byte strings.
+        string text = reader.Peek() == MsgPackKind.Raw ? Inside(reader.ReadBytesInPlace(out _)) : Next(ref reader, "");
+        Assert.False(reader.Failed);
+        Assert.True(reader.AtEnd);
+        return text;
+    }
+
+    /// <param name="name">The key that the object stands under.</param>
+    private static string Next(ref MsgPackReader reader, string name)
+    {
+        switch (reader.Peek())
+        {
+            case MsgPackKind.Array:
+                var items = new List<string>();
+                for (int i = reader.ReadArrayHeader(); i > 0; i--) items.Add(Next(ref reader, ""));
+                return $"[{string.Join(", ", items)}]";
+            case MsgPackKind.Map:
+                var pairs = new List<string>();
+                for (int i = reader.ReadMapHeader(); i > 0; i--)
+                {
+                    string key = Encoding.UTF8.GetString(reader.ReadKey());
+                    pairs.Add($"{key}: {Next(ref reader, key)}");
+                }
+
+                if (FreeMaps.Contains(name)) pairs.Sort(StringComparer.Ordinal);
+                return $"{{{string.Join(", ", pairs)}}}";
+            case MsgPackKind.Raw:
+                ReadOnlySpan<byte> content = reader.ReadBytesInPlace(out _);
+                // No text begins so.
+                return content is [>= 0x80 and < 0x90, ..] ? Inside(content) : Convert.ToHexStringLower(content);
+            default:
+                return Convert.ToHexStringLower(reader.ReadEncoded());
+        }
+    }
+
+    /// <summary>Several objects one after the other.</summary>
+    private static string Inside(ReadOnlySpan<byte> content)
+    {
+        var reader = new MsgPackReader(content);
+        var objects = new List<string>();
+        while (!reader.AtEnd && !reader.Failed) objects.Add(Next(ref reader, ""));
+        return $"<{string.Join("; ", objects)}>";
+    }
+}

@@ -1,0 +1,37 @@
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Tables;
+
+namespace Consul.Fast.Storage.Tests.Tables;
+
+public sealed class GenericTableTests
+{
+    private static readonly GenericTable<string> First = new();
+    private static readonly GenericTable<string> Second = new();
+
+    private readonly StateEdit _edit = new(StateTables.Empty);
+
+    [Fact]
+    public void Versions_are_the_same_object_until_a_table_changes()
+    {
+        _edit.Set(First, [1], "a");
+        RareTables version = _edit.Freeze().Rare;
+        Assert.Null(_edit.Get(Second, [1]));
+        Assert.False(_edit.Remove(First, [2]));
+        Assert.Same(version, _edit.Freeze().Rare);
+        _edit.Set(Second, [1], "b");
+        RareTables next = _edit.Freeze().Rare;
+        Assert.Equal((1, 0, 1), (version.Of(First).Count, version.Of(Second).Count, next.Of(Second).Count));
+        Assert.Same(version.Of(First), next.Of(First));
+    }
+
+    [Fact]
+    public void A_command_that_fails_takes_its_rows_back()
+    {
+        _edit.Set(First, [1], "a");
+        StateEdit.Savepoint before = _edit.Save();
+        _edit.Set(First, [1], "changed");
+        _edit.Set(Second, [7], "new");
+        _edit.Rollback(before);
+        Assert.Equal(("a", null, 1), (_edit.Get(First, [1]), _edit.Get(Second, [7]), _edit.Changes.Count));
+    }
+}
