@@ -59,7 +59,8 @@ internal static class HeavyRequests
             new("deep value, pretty", static _ => "/v1/catalog/service/deep?pretty", 200),
             // These bodies are decoded completely, and then fail validation.
             Register("32,000 empty checks", $$"""{"Checks":[{{Repeat("{},", 32_000)}}{}]}""", 500),
-            Register("260,000 unknown fields", "{" + Repeat("\"x\":1,", 260_000) + "\"x\":1}", 400),
+            Register("260,000 unknown fields", $$"""{"Checks":[{{Repeat("{" + Repeat("\"x\":1,", 1999) + "\"x\":1},", 130)}}{}]}""", 400),
+            Register("260,000 tags", $$"""{"Service":{"Tags":[{{Repeat("\"tag\",", 260_000)}}"tag"]} }""", 500),
             Register("10,000 levels", "{\"x\":" + Repeat("[", 9_999) + Repeat("1,", 6_000) + "1" + Repeat("]", 9_999) + "}", 400),
             new("1 MB target", static _ => "/v1/kv/" + Repeat("%61", 340_000), 404),
         ];

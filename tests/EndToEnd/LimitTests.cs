@@ -22,6 +22,7 @@ public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<Li
         ["body"] = static () => new(Register, Repeat(" ", 5_000_000), 413, "too large"),
         ["JSON objects"] = static () => new(Register, EmptyChecks(), 413, "too many JSON objects and arrays"),
         ["JSON values"] = static () => new("/v1/config", $"[{Repeat("1,", 2_000_000)}1]", 413, "too many JSON values,"),
+        ["JSON fields"] = static () => new("/v1/agent/service/register", $"{{{Repeat("\"x\":1,", 2048)}\"x\":1}}", 400, "too many fields"),
         ["deep JSON values"] = static () =>
             new(Register, Repeat("[", 9000) + Repeat("1,", 200_000) + "1" + Repeat("]", 9000), 413, "levels of nesting"),
         ["JSON nesting"] = static () => new(Register, Repeat("[", 4_000_000), 400, "exceeded max depth"),

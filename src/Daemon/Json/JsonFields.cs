@@ -14,6 +14,12 @@ namespace Consul.Fast.Daemon.Json;
 /// </summary>
 internal sealed class JsonFields
 {
+    /// <summary>
+    /// Far more fields than any record has. It keeps the list of properties off the large object heap, where dead lists would lengthen
+    /// every GC pause until the next full collection.
+    /// </summary>
+    private const int MaxFields = 2048;
+
     private readonly GoFieldPath _path;
     private readonly List<JsonProperty> _properties = [];
     private readonly bool[] _asked;
@@ -31,7 +37,11 @@ internal sealed class JsonFields
     private JsonFields(JsonElement value, GoFieldPath path)
     {
         _path = path;
-        if (value.ValueKind == JsonValueKind.Object)
+        if (value.ValueKind == JsonValueKind.Object && value.GetPropertyCount() > MaxFields)
+        {
+            Fail(-1, $"json: too many fields for {path.TypeName}: the limit is {MaxFields}");
+        }
+        else if (value.ValueKind == JsonValueKind.Object)
         {
             _properties.Capacity = value.GetPropertyCount();
             foreach (JsonProperty property in value.EnumerateObject()) _properties.Add(property);

@@ -33,6 +33,7 @@ public sealed partial class LimitsPageTests
     [InlineData("JSON objects and arrays", "JsonBodyLimits.MaxContainers")]
     [InlineData("JSON values in a body", "JsonBodyLimits.MaxValues")]
     [InlineData("JSON values in a body nested", "JsonBodyLimits.MaxValuesIfDeep")]
+    [InlineData("fields of one JSON object", "JsonFields.MaxFields")]
     [InlineData("JSON nesting", "JsonScanner.MaxDepth")]
     [InlineData("filter length", "FilterExpression.MaxLength")]
     [InlineData("filter terms", "FilterExpression.MaxTerms")]
