@@ -1,6 +1,5 @@
 using System.Text;
 using Consul.Fast.Daemon.Config;
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Tests.Config;

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Consul.Fast.Daemon.Rpc;
-using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net.MsgPack;
 

@@ -2,7 +2,6 @@ using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Rpc.Messages;
-using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Storage.Commands;

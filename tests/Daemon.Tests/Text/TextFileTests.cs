@@ -4,7 +4,6 @@ using Consul.Fast.Daemon.Acl.Rules;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Tests.Cli;
 using Consul.Fast.Daemon.Tests.Config;
-using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Tests.Text;

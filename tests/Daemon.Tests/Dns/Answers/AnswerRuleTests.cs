@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Cache;
-using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Dns;
