@@ -5,10 +5,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>How the commands print JSON.</summary>
+/// <summary>JSON formatting for command output.</summary>
 internal static class CliJson
 {
-    /// <summary>For what goes straight into a stream.</summary>
+    /// <summary>Returns writer options for indented JSON that is written directly to a stream.</summary>
     public static JsonWriterOptions Indented(char character, int size) => new()
     {
         Indented = true,
@@ -19,7 +19,7 @@ internal static class CliJson
         MaxDepth = JsonLayout.MaxDepth,
     };
 
-    /// <summary>What <paramref name="write"/> writes, one member a line; no newline at the end.</summary>
+    /// <summary>Returns the output of <paramref name="write"/> as indented JSON, without a trailing newline.</summary>
     public static string Text(Action<Utf8JsonWriter> write, char character = ' ', int size = 4)
     {
         using var text = new MemoryStream();
@@ -27,6 +27,6 @@ internal static class CliJson
         return Encoding.UTF8.GetString(text.GetBuffer(), 0, (int)text.Length);
     }
 
-    /// <summary>An agent's answer as it came, with tabs.</summary>
+    /// <summary>Formats an agent's response with tab indentation, leaving its content unchanged.</summary>
     public static string Tabbed(JsonElement value) => Text(value.WriteTo, '\t', 1);
 }

@@ -2,17 +2,17 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>A command that calls an agent.</summary>
+/// <summary>Base class for commands that use an agent's HTTP API.</summary>
 internal abstract class ClientCommand : FlagCommand
 {
     protected ClientCommand(ClientFlagSets sets) => Shared = new ClientFlags(Flags, sets);
 
     protected ClientFlags Shared { get; }
 
-    /// <summary>What stands before a fault in the address, the token or the certificates.</summary>
+    /// <summary>The prefix of error messages about the address, token or certificates.</summary>
     protected virtual string ConnectPrefix => "Error connecting to Consul agent: ";
 
-    /// <summary>A client from flags and environment; null after printing what is wrong with them.</summary>
+    /// <summary>Creates a client from the flags and environment. Prints the error and returns null if they are invalid.</summary>
     protected ConsulClient? Connect(CommandContext context)
     {
         if (ConsulClient.TryCreate(Shared.Resolve(context), out ConsulClient? client, out string error)) return client;
@@ -20,7 +20,7 @@ internal abstract class ClientCommand : FlagCommand
         return null;
     }
 
-    /// <summary>The text about positionals beyond <paramref name="expected"/>, or null.</summary>
+    /// <summary>Returns an error message if there are more than <paramref name="expected"/> positional arguments, otherwise null.</summary>
     protected static string? TooMany(string[] arguments, int expected) =>
         arguments.Length > expected ? $"Too many arguments (expected {expected}, got {arguments.Length})" : null;
 }

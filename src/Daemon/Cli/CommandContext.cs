@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>What a command may touch of the process around it; tests give their own.</summary>
+/// <summary>The standard streams and environment available to a command. Tests supply their own context.</summary>
 internal sealed class CommandContext
 {
     /// <summary>
@@ -29,7 +29,7 @@ internal sealed class CommandContext
 
     public required Stream In { get; init; }
 
-    /// <summary>Looks an environment variable up; null when it is not set.</summary>
+    /// <summary>Looks up an environment variable. Returns null if it is not set.</summary>
     public required Func<string, string?> Environment { get; init; }
 
     /// <summary>The names of all environment variables.</summary>
@@ -37,14 +37,14 @@ internal sealed class CommandContext
 
     public CancellationToken Cancellation { get; init; }
 
-    /// <summary>False once standard output is closed. Writing to it then does nothing.</summary>
+    /// <summary>Returns false once standard output is closed. Further writes are discarded.</summary>
     public Func<bool> IsOutputRead { get; init; } = static () => true;
 
     public bool IsOutputTerminal { get; init; }
 
     public bool IsErrorTerminal { get; init; }
 
-    /// <summary>The context of this process: its standard streams and its environment.</summary>
+    /// <summary>Creates a context from this process's standard streams and environment.</summary>
     public static CommandContext ForProcess()
     {
         Stream output = Console.OpenStandardOutput();
@@ -62,7 +62,7 @@ internal sealed class CommandContext
         };
     }
 
-    /// <summary>The environment variables whose names begin so.</summary>
+    /// <summary>Returns the environment variables whose names start with the prefix.</summary>
     public Dictionary<string, string> VariablesOf(string prefix)
     {
         var found = new Dictionary<string, string>(StringComparer.Ordinal);
@@ -75,7 +75,8 @@ internal sealed class CommandContext
     }
 
     /// <summary>
-    /// Shows half a character as U+FFFD: names and errors may hold one, and the writer's own encoding ends the process then.
+    /// Creates a writer that prints lone surrogates as U+FFFD. Names and errors may contain them, and the default encoding would throw and
+    /// crash the process.
     /// </summary>
     private static StreamWriter Text(Stream output) =>
         new(output, new UTF8Encoding(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: false))
@@ -84,7 +85,7 @@ internal sealed class CommandContext
             NewLine = "\n",
         };
 
-    /// <summary>Writes one line to standard error and gives the exit code of a failure.</summary>
+    /// <summary>Writes a line to standard error and returns the error exit code.</summary>
     public int Fail(string message)
     {
         Error.WriteLine(message);

@@ -3,8 +3,8 @@ using Consul.Fast.Daemon.Text;
 namespace Consul.Fast.Daemon.Cli;
 
 /// <summary>
-/// Finds the command that the first words select (the longest name wins) and runs it; answers help and version flags,
-/// unknown commands and flags in front of the command.
+/// Runs the command selected by the leading arguments (the longest name wins). Also handles the help and version flags, unknown commands,
+/// and flags placed before the command.
 /// </summary>
 internal sealed class CommandDispatcher
 {
@@ -15,7 +15,7 @@ internal sealed class CommandDispatcher
         foreach (ICommand command in commands) _commands.Add(command.Name, command);
     }
 
-    /// <summary>Runs <paramref name="args"/> of the process and gives its exit code. Whatever happens is a message and a code.</summary>
+    /// <summary>Runs the command line and returns the exit code. Any exception is converted to an error message and an exit code.</summary>
     public async Task<int> RunAsync(string[] args, CommandContext context)
     {
         try
@@ -24,7 +24,7 @@ internal sealed class CommandDispatcher
         }
         catch (Exception fault)
         {
-            // A bug, or an output that is closed: scripts get an exit code, and no dump of the process is written.
+            // Either a bug or a closed output stream. Return an exit code instead of crashing with a core dump.
             return Fail(context, fault);
         }
     }
@@ -37,7 +37,7 @@ internal sealed class CommandDispatcher
         }
         catch (IOException)
         {
-            // The message could not be read either.
+            // Standard error is not writable either.
             return ExitCode.Error;
         }
     }
@@ -81,8 +81,8 @@ internal sealed class CommandDispatcher
         return ExitCode.Error;
     }
 
-    /// <summary>The last line for an unknown command: the word, and the command that was probably meant.</summary>
-    /// <param name="group">The words before it, with a blank at the end; empty for none.</param>
+    /// <summary>Formats the error for an unknown command, suggesting the closest match.</summary>
+    /// <param name="group">The parent command name with a trailing space, or empty for a top-level command.</param>
     public static string Unknown(string group, string word, IEnumerable<string> commands)
     {
         string? near = Nearest.To(word, commands.Where(name => name.StartsWith(group, StringComparison.Ordinal))

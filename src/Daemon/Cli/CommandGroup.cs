@@ -1,6 +1,8 @@
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>A word that only gathers subcommands (<c>kv</c>, <c>operator raft</c>): called alone it prints its help and fails.</summary>
+/// <summary>
+/// A command that only groups subcommands (<c>kv</c>, <c>operator raft</c>). Running it directly prints its help and fails.
+/// </summary>
 internal sealed class CommandGroup(string name, string synopsis, string description, Func<IReadOnlyList<ICommand>> commands) : ICommand
 {
     public string Name => name;

@@ -4,7 +4,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>The flags that select the nodes of an event.</summary>
+/// <summary>The flags that filter which nodes receive an event.</summary>
 internal sealed class EventFilters(FlagSet flags)
 {
     private readonly Flag<string> _node = flags.String("node", "Regular expression that the names of the nodes must match.");
@@ -13,7 +13,7 @@ internal sealed class EventFilters(FlagSet flags)
     private readonly Flag<string> _tag =
         flags.String("tag", "Regular expression that a tag of such a service must match. Needs -service.");
 
-    /// <summary>What is wrong with them, or null.</summary>
+    /// <summary>Validates the filters. Returns an error message, or null if they are valid.</summary>
     public string? Fault()
     {
         if (Fault("node", _node.Value) is { } node) return node;

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>What people do with the commands most, shown in the help between its text and the flags.</summary>
+/// <summary>Common usage examples, shown in a command's help between the description and the flags.</summary>
 internal static class Examples
 {
-    /// <summary>By the name of the command, without the program. Commands whose text has examples are not here.</summary>
+    /// <summary>Keyed by command name, without the binary name. Omits commands whose usage text already has examples.</summary>
     private static readonly Dictionary<string, string[]> s_all = new(StringComparer.Ordinal)
     {
         ["acl auth-method create"] = ["acl auth-method create -name ci -type jwt -config @ci.json"],
@@ -65,7 +65,7 @@ internal static class Examples
         ["watch"] = ["watch -type=service -service=web ./reload.sh", "watch -type=keyprefix -prefix=app/ cat"],
     };
 
-    /// <summary>The lines for a command's help, with a blank line before them; empty when it has none here.</summary>
+    /// <summary>Returns a command's examples preceded by a blank line, or an empty string if it has none.</summary>
     public static string Of(string name) => !s_all.TryGetValue(name, out string[]? lines) ? ""
         : "\n\n" + string.Join('\n', lines.Select(static line => $"      $ consul {line}"));
 }

@@ -5,9 +5,9 @@ internal static class ExitCode
 {
     public const int Success = 0;
     public const int Error = 1;
-    /// <summary><c>members</c> without a match.</summary>
+    /// <summary><c>members</c> found no matching member.</summary>
     public const int NoMatch = 2;
-    /// <summary>The command worked and found a problem.</summary>
+    /// <summary>The command ran successfully and found a problem.</summary>
     public const int Findings = 2;
     public const int UnknownCommand = 127;
 }

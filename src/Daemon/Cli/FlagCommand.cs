@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>A command with flags: parses them, reports a wrong one the way users know, then runs.</summary>
+/// <summary>Base class for commands with flags. Parses the flags and reports invalid ones before running the command.</summary>
 internal abstract class FlagCommand : ICommand
 {
     public abstract string Name { get; }
@@ -13,7 +13,7 @@ internal abstract class FlagCommand : ICommand
 
     public IEnumerable<string> FlagNames => Flags.All.Select(static flag => flag.Name);
 
-    /// <summary>The head of the help: the <c>Usage:</c> line, a blank line, an indented text.</summary>
+    /// <summary>The start of the help text: the <c>Usage:</c> line, a blank line and an indented description.</summary>
     protected abstract string Usage { get; }
 
     protected FlagSet Flags { get; } = new();
@@ -24,7 +24,7 @@ internal abstract class FlagCommand : ICommand
         {
             context.Error.WriteLine(error);
             Flags.WriteUsage(context.Error);
-            // Once more, as the list has pushed it out of sight.
+            // Repeat the error, because the flag list may have scrolled it off the screen.
             return context.Fail(FlagErrorPrefix + error + Flags.Hint);
         }
 
@@ -33,16 +33,16 @@ internal abstract class FlagCommand : ICommand
             : await ExecuteAsync(Flags.Arguments, context);
     }
 
-    /// <summary>Runs with parsed flags; <paramref name="arguments"/> are the positionals.</summary>
+    /// <summary>Runs the command after flag parsing. <paramref name="arguments"/> are the positional arguments.</summary>
     protected abstract Task<int> ExecuteAsync(string[] arguments, CommandContext context);
 
-    /// <summary>What stands before a wrong flag where it is named for the second time.</summary>
+    /// <summary>The prefix of a flag error when it is repeated after the flag list.</summary>
     protected virtual string FlagErrorPrefix => "";
 
-    /// <summary>How many of the first positionals may look like a flag.</summary>
+    /// <summary>The number of leading positional arguments that are allowed to look like flags.</summary>
     protected virtual int FreeArguments => 0;
 
-    /// <summary>A message, a blank line and the help, on standard error.</summary>
+    /// <summary>Prints a message, a blank line and the help to standard error, and returns the error exit code.</summary>
     protected int FailWithHelp(CommandContext context, string message)
     {
         context.Error.WriteLine(message);

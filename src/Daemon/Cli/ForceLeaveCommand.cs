@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul force-leave</c>: the pool takes a failed member as one that left.</summary>
+/// <summary><c>consul force-leave</c>: moves a failed member to the "left" state.</summary>
 internal sealed class ForceLeaveCommand : ClientCommand
 {
     private readonly Flag<bool> _prune;

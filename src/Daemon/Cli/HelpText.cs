@@ -3,13 +3,13 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>The layout of help: of one command, of a group of commands, and of the whole program.</summary>
+/// <summary>Formats the help for a command, a command group and the binary itself.</summary>
 internal static class HelpText
 {
     private const int WrapColumn = 67;
     private const int FlagIndent = 5;
 
-    /// <summary>Usage and text, then the shared flags, then the command's own.</summary>
+    /// <summary>Formats a command's help: the usage text, the shared flags, then the command-specific flags.</summary>
     public static string ForCommand(string usage, FlagSet flags)
     {
         var text = new StringBuilder(usage.Trim());
@@ -18,7 +18,7 @@ internal static class HelpText
         return text.ToString();
     }
 
-    /// <summary>Usage and text, then the subcommands with their one-line descriptions.</summary>
+    /// <summary>Formats a group's help: the usage text, then the subcommands with their synopses.</summary>
     public static string ForGroup(string usage, IEnumerable<(string Name, string Synopsis)> subcommands)
     {
         var text = new StringBuilder(usage.Trim()).Append("\n\nSubcommands:\n");
@@ -26,7 +26,7 @@ internal static class HelpText
         return text.ToString().TrimEnd('\n');
     }
 
-    /// <summary>The list of first-level commands; it ends with a blank line.</summary>
+    /// <summary>Formats the list of top-level commands, with a trailing newline.</summary>
     public static string ForProgram(IEnumerable<(string Name, string Synopsis)> commands)
     {
         var text = new StringBuilder("Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n");

@@ -1,23 +1,23 @@
 namespace Consul.Fast.Daemon.Cli;
 
 /// <summary>
-/// One command of the command line. An instance serves one invocation; <see cref="CommandDispatcher"/> picks it by
-/// <see cref="Name"/> and answers the help flags itself.
+/// A CLI command. Each instance handles a single invocation. <see cref="CommandDispatcher"/> selects the command by <see cref="Name"/> and
+/// handles the help flags itself.
 /// </summary>
 internal interface ICommand
 {
-    /// <summary>The words that select the command, joined by one blank: <c>kv get</c>.</summary>
+    /// <summary>The space-separated words that select the command, e.g. <c>kv get</c>.</summary>
     string Name { get; }
 
-    /// <summary>One line for command lists.</summary>
+    /// <summary>A one-line description for command lists.</summary>
     string Synopsis { get; }
 
-    /// <summary>The whole help text, without a newline at the end.</summary>
+    /// <summary>The full help text, without a trailing newline.</summary>
     string Help { get; }
 
-    /// <summary>Names of its flags, for shells that complete them.</summary>
+    /// <summary>The command's flag names, for shell completion.</summary>
     IEnumerable<string> FlagNames => [];
 
-    /// <summary>Runs the command with what follows its name; the result is the exit code of the process.</summary>
+    /// <summary>Runs the command with the arguments that follow its name, and returns the process exit code.</summary>
     Task<int> RunAsync(string[] args, CommandContext context);
 }

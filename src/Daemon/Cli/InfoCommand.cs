@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul info</c>: the statistics of the agent, section by section.</summary>
+/// <summary><c>consul info</c>: prints the agent's statistics, grouped by section.</summary>
 internal sealed class InfoCommand() : ClientCommand(ClientFlagSets.Client)
 {
     public override string Name => "info";

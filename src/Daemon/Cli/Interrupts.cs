@@ -2,7 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>Cancels a command, on a signal or by its caller; signals are passed on to a child process, if there is one.</summary>
+/// <summary>
+/// Cancels a command on a signal or when the caller cancels. Signals are forwarded to the child process, if there is one.
+/// </summary>
 internal sealed class Interrupts : IAsyncDisposable
 {
     private readonly ProcessSignals _signals = ProcessSignals.OfEnd();
@@ -20,7 +22,7 @@ internal sealed class Interrupts : IAsyncDisposable
     /// <summary>Cancelled by the first signal.</summary>
     public CancellationToken Token { get; }
 
-    /// <summary>Gets every signal from now on, before the token is cancelled.</summary>
+    /// <summary>Sets a callback that receives each subsequent signal before the token is cancelled.</summary>
     public void ForwardTo(Action<PosixSignal>? child) => _child = child;
 
     public async ValueTask DisposeAsync()

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>The parsed command line: the command, its arguments, and options of the program itself.</summary>
+/// <summary>The parsed command line: the command, its arguments and the global options.</summary>
 internal readonly record struct Invocation(string? Command, string[] Arguments, bool Help, bool Version, bool FlagsBefore)
 {
     public static Invocation Read(string[] args, Func<string, bool> isCommand)

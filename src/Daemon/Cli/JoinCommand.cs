@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul join</c>: the agent joins a pool through the agents at some addresses.</summary>
+/// <summary><c>consul join</c>: tells the agent to join a gossip pool through the given addresses.</summary>
 internal sealed class JoinCommand : ClientCommand
 {
     private readonly Flag<bool> _wan;

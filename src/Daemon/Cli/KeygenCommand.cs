@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul keygen</c>: a fresh key for gossip encryption.</summary>
+/// <summary><c>consul keygen</c>: generates a gossip encryption key.</summary>
 internal sealed class KeygenCommand : FlagCommand
 {
     private const int KeyBytes = 32;

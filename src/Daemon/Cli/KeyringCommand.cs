@@ -9,7 +9,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul keyring</c>: lists and changes the keys that gossip is encrypted with.</summary>
+/// <summary><c>consul keyring</c>: lists and modifies the gossip encryption keys.</summary>
 internal sealed class KeyringCommand : ClientCommand
 {
     private const string Path = "/v1/operator/keyring";
@@ -108,7 +108,9 @@ internal sealed class KeyringCommand : ClientCommand
         return body.ToArray();
     }
 
-    /// <summary>A blank line, the name of the pool, the messages of its members, and how many of them have each key.</summary>
+    /// <summary>
+    /// Formats one pool: a blank line, the pool name, messages from members, and the number of members that have each key.
+    /// </summary>
     private static string Describe(JsonElement pool, string field)
     {
         string name = pool.Flag("WAN") ? "WAN" : pool.Text("Datacenter") + " (LAN)";

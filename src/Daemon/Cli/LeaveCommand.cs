@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul leave</c>: the agent leaves the cluster and ends.</summary>
+/// <summary><c>consul leave</c>: tells the agent to leave the cluster and shut down.</summary>
 internal sealed class LeaveCommand() : ClientCommand(ClientFlagSets.Client)
 {
     public override string Name => "leave";

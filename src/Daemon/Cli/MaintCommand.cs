@@ -6,7 +6,9 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul maint</c>: switches maintenance of the node or of a service, or shows what is in maintenance.</summary>
+/// <summary>
+/// <c>consul maint</c>: enables or disables maintenance mode for the node or a service, or lists what is in maintenance mode.
+/// </summary>
 internal sealed class MaintCommand : ClientCommand
 {
     private const string NodeCheck = "_node_maintenance";
@@ -79,7 +81,7 @@ internal sealed class MaintCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    /// <summary>A paragraph for the node and each service in maintenance.</summary>
+    /// <summary>Returns one paragraph for each node or service in maintenance mode.</summary>
     private static string[] ReadReasons(JsonElement checks, string node)
     {
         List<string> reasons = [];

@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul members</c>: the gossip pool as the agent sees it.</summary>
+/// <summary><c>consul members</c>: lists the members of the gossip pool as seen by the agent.</summary>
 internal sealed class MembersCommand : ClientCommand
 {
     private const string AllSegments = "_all";
@@ -66,7 +66,7 @@ internal sealed class MembersCommand : ClientCommand
 
     private sealed record Member(string Name, string Status, string Segment, string[] Columns, string[] Detailed)
     {
-        /// <param name="allSegments">Whether all segments were asked for; a server is in each of them.</param>
+        /// <param name="allSegments">Whether all segments were requested. Servers belong to every segment.</param>
         public static Member Read(JsonElement member, bool allSegments)
         {
             JsonElement tags = member.Field("Tags");
@@ -87,10 +87,10 @@ internal sealed class MembersCommand : ClientCommand
                 [name, address, status, AllTags(tags, segment)]);
         }
 
-        /// <summary>The version without the revision; only agents older than this tag have none.</summary>
+        /// <summary>Returns the version without the revision. The build tag is missing only on agents that predate it.</summary>
         private static string Build(string tag) => tag.Length == 0 ? "< 0.3" : tag.Split(':')[0];
 
-        /// <summary>The tags by name; the segment is there even when the member names none.</summary>
+        /// <summary>Formats the tags sorted by name. Always includes the segment, even if the member has no segment tag.</summary>
         private static string AllTags(JsonElement tags, string segment)
         {
             var all = new SortedDictionary<string, string>(StringComparer.Ordinal) { ["segment"] = segment };

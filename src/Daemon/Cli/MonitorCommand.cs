@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul monitor</c>: the log lines of an agent as they come.</summary>
+/// <summary><c>consul monitor</c>: streams an agent's logs.</summary>
 internal sealed class MonitorCommand : ClientCommand
 {
     private readonly Flag<string> _level;

@@ -4,8 +4,8 @@ using System.Threading.Channels;
 namespace Consul.Fast.Daemon.Cli;
 
 /// <summary>
-/// The signals sent to this process, one after the other. While it exists their default actions are off; that the parent
-/// ignored them does not count.
+/// Queues the signals sent to this process. Their default actions are suppressed until the instance is disposed. Signals are delivered even
+/// if the parent process ignored them.
 /// </summary>
 internal sealed class ProcessSignals : IDisposable
 {
@@ -14,17 +14,17 @@ internal sealed class ProcessSignals : IDisposable
 
     public ProcessSignals(params PosixSignal[] signals) => _registrations = [.. signals.Select(Register)];
 
-    /// <summary>SIGUSR1: its number on Linux. The framework takes raw numbers beside its own names.</summary>
+    /// <summary>SIGUSR1, by its Linux signal number. .NET accepts raw signal numbers in addition to the enum values.</summary>
     public static PosixSignal UserOne => (PosixSignal)10;
 
     public ChannelReader<PosixSignal> Caught => _caught.Reader;
 
-    /// <summary>What asks any command to end.</summary>
+    /// <summary>Listens for the signals that terminate any command: SIGINT and SIGTERM.</summary>
     public static ProcessSignals OfEnd() => new(PosixSignal.SIGINT, PosixSignal.SIGTERM);
 
     /// <summary>
-    /// Lets them end this process, until a handler is set. To be called before anything is printed: the framework's console fixes
-    /// the handling of an interrupt for good.
+    /// Lets SIGINT and SIGTERM terminate the process until a handler is registered. Must be called before any output, because initializing
+    /// the .NET console permanently determines how SIGINT is handled.
     /// </summary>
     public static void ExpectEnd()
     {
@@ -32,7 +32,7 @@ internal sealed class ProcessSignals : IDisposable
         SignalActions.StopIgnoring(Number(PosixSignal.SIGTERM));
     }
 
-    /// <summary>The name that log lines show.</summary>
+    /// <summary>Returns the signal name used in log lines.</summary>
     public static string Name(PosixSignal signal) => signal switch
     {
         PosixSignal.SIGINT => "interrupt",
@@ -41,7 +41,7 @@ internal sealed class ProcessSignals : IDisposable
         _ => "user defined signal 1",
     };
 
-    /// <summary>The system's number.</summary>
+    /// <summary>Returns the OS signal number.</summary>
     public static int Number(PosixSignal signal) => signal switch
     {
         PosixSignal.SIGINT => 2,

@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>Commands of newer Consul versions for what is not here, with what to use instead.</summary>
+/// <summary>Commands from newer Consul versions whose features are unsupported, with messages that suggest alternatives.</summary>
 internal static class RefusedCommands
 {
-    /// <summary>Why a command line is refused; null for all others.</summary>
+    /// <summary>Returns the error message for an unsupported command, or null for any other command.</summary>
     public static string? Reason(string[] arguments) => arguments switch
     {
         ["peering", ..] => Unsupported.PeeringCall,

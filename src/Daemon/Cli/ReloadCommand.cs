@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul reload</c>: the agent reads its configuration again.</summary>
+/// <summary><c>consul reload</c>: tells the agent to reload its configuration.</summary>
 internal sealed class ReloadCommand() : ClientCommand(ClientFlagSets.Client)
 {
     public override string Name => "reload";

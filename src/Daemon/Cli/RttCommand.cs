@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary><c>consul rtt</c>: the estimated round trip between two nodes.</summary>
+/// <summary><c>consul rtt</c>: estimates the round trip time between two nodes.</summary>
 internal sealed class RttCommand : ClientCommand
 {
     private const string LookupFailed = "Unable to look up agent info: ";
@@ -73,7 +73,7 @@ internal sealed class RttCommand : ClientCommand
     private Pair Find(JsonElement root, string first, string second) =>
         _wan.Value ? FindWan(root, first, second) : FindLan(root, first, second);
 
-    /// <summary>Both places are in one area, or none is found.</summary>
+    /// <summary>Finds the WAN coordinates of both nodes. Returns neither unless both are in the same area.</summary>
     private static Pair FindWan(JsonElement root, string first, string second)
     {
         foreach (IGrouping<string, JsonElement> area in root.Items().GroupBy(static map => map.Text("AreaID")))

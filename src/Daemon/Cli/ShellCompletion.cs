@@ -2,18 +2,18 @@ using System.Globalization;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>How a line may go on that somebody types in a shell.</summary>
+/// <summary>Computes shell completions for a partially typed command line.</summary>
 internal static class ShellCompletion
 {
-    /// <summary>Set by the shell: the line so far.</summary>
+    /// <summary>Set by the shell to the command line typed so far.</summary>
     public const string LineVariable = "COMP_LINE";
 
-    /// <summary>Set by the shell: where in the line the cursor stands.</summary>
+    /// <summary>Set by the shell to the cursor position within the line.</summary>
     public const string PointVariable = "COMP_POINT";
 
     private static readonly string[] s_ofProgram = ["-autocomplete-install", "-autocomplete-uninstall", "-help", "-version"];
 
-    /// <summary>Subcommands that fit the last word, or flags where it begins with a dash.</summary>
+    /// <summary>Returns the subcommands that complete the last word, or the matching flags if the word starts with a dash.</summary>
     public static IEnumerable<string> Candidates(string line, string? point, IReadOnlyCollection<ICommand> commands)
     {
         if (int.TryParse(point, CultureInfo.InvariantCulture, out int end) && end >= 0 && end < line.Length) line = line[..end];
@@ -25,7 +25,7 @@ internal static class ShellCompletion
         return possible.Where(word => word.StartsWith(last, StringComparison.Ordinal)).Order(StringComparer.Ordinal);
     }
 
-    /// <summary>The longest name of a command that the words begin with.</summary>
+    /// <summary>Returns the longest command name that is a prefix of the words.</summary>
     private static string CommandOf(IEnumerable<string> words, IReadOnlyCollection<ICommand> commands)
     {
         string found = "";

@@ -2,9 +2,9 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>Adds completion to the files that a user's shells read, and removes it. Packages bring files of their own.</summary>
+/// <summary>Installs and uninstalls completion in the user's shell startup files. Packages ship their own completion files.</summary>
 /// <param name="home">The user's home directory.</param>
-/// <param name="program">Path of the program; its file name is the command that is completed.</param>
+/// <param name="program">The path of the binary. Its file name is the command to complete.</param>
 internal sealed class ShellFiles(string home, string program)
 {
     public const string InstallFlag = "-autocomplete-install";
@@ -19,7 +19,7 @@ internal sealed class ShellFiles(string home, string program)
             ? Path.GetFullPath(typed)
             : Environment.ProcessPath ?? "consul-fast");
 
-    /// <summary>Changes every file that exists; a file where there is nothing to do is an error, as in Consul.</summary>
+    /// <summary>Updates the files of every shell found. As in Consul, a file that needs no change is an error.</summary>
     public int Run(string flag, CommandContext context)
     {
         (string File, string[] Lines)[] targets = [.. Targets()];

@@ -2,20 +2,20 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>What the system does with a signal before this process asks for it.</summary>
+/// <summary>Controls the OS-level disposition of signals that this process has not registered a handler for.</summary>
 internal static partial class SignalActions
 {
     private const nint Default = 0;
     private const nint Ignore = 1;
 
-    /// <summary>More than any system's description of an action; it begins with the handler.</summary>
+    /// <summary>Larger than <c>struct sigaction</c> on any platform. The handler is the struct's first field.</summary>
     private const int ActionSize = 512;
 
     /// <summary>
-    /// Undoes that the parent process ignores a signal, as <c>nohup</c> and shells do for background processes. The framework
-    /// respects that and would never report the signal, but an agent must reload and stop on signals, however it was started.
+    /// Restores the default action of a signal that was inherited as ignored, e.g. from <c>nohup</c> or as a shell background job. .NET
+    /// never delivers an ignored signal, but an agent must reload and stop on signals regardless of how it was started.
     /// </summary>
-    /// <param name="signal">Its number on this system.</param>
+    /// <param name="signal">The OS signal number.</param>
     public static unsafe void StopIgnoring(int signal)
     {
         byte* action = stackalloc byte[ActionSize];

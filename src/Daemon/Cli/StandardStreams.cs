@@ -2,30 +2,30 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>The three descriptors that a process expects to have.</summary>
+/// <summary>Helpers for the three standard file descriptors.</summary>
 internal static partial class StandardStreams
 {
     private const int Output = 1;
     private const int Last = 2;
     private const int ReadAndWrite = 2;
 
-    /// <summary>What the system answers about a pipe whose other end is closed.</summary>
+    /// <summary>POLLERR, which <c>poll</c> reports for a pipe whose read end is closed.</summary>
     private const short Broken = 8;
 
     /// <summary>
-    /// Puts the null device where the parent has closed one. To be called before anything else is opened, and by the system's own
-    /// calls: the library's open more than a file when they are first used.
+    /// Opens <c>/dev/null</c> on any standard descriptor that the parent closed. Must be called before anything else is opened. Uses libc
+    /// directly, because the .NET file APIs open additional descriptors on first use.
     /// </summary>
     public static void ReplaceClosed()
     {
         int descriptor;
-        // A new descriptor always has the lowest number that is free.
+        // open always returns the lowest unused descriptor.
         do descriptor = Open("/dev/null", ReadAndWrite);
         while (descriptor is >= 0 and <= Last);
         if (descriptor > Last) _ = Close(descriptor);
     }
 
-    /// <summary>False for a pipe that its reader has closed, as <c>head</c> does when it has enough.</summary>
+    /// <summary>Returns false if standard output is a pipe that its reader has closed, as <c>head</c> does.</summary>
     public static unsafe bool IsOutputRead()
     {
         var output = new PollDescriptor { Descriptor = Output };

@@ -3,10 +3,13 @@ using System.Globalization;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>How far long work is, in one line of a terminal that is gone when the work is. Scripts and files never see it.</summary>
+/// <summary>
+/// Shows the progress of a long operation on one terminal line, which is erased on completion. Shows nothing if standard error is
+/// redirected.
+/// </summary>
 internal static class StatusLine
 {
-    /// <summary>Between two updates, and before the first: quick work shows nothing.</summary>
+    /// <summary>The update interval. It is also the initial delay, so fast operations show nothing.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(400);
 
     /// <param name="work">Must not write to the terminal itself.</param>

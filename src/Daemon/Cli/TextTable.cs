@@ -3,10 +3,12 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>Columns of text, left-aligned.</summary>
+/// <summary>Formats text as left-aligned columns.</summary>
 internal static class TextTable
 {
-    /// <summary>Two blanks between columns, values trimmed and escaped, no trailing blanks; no newline at the end.</summary>
+    /// <summary>
+    /// Formats rows with two spaces between columns. Values are trimmed and escaped. The result has no trailing spaces or newline.
+    /// </summary>
     public static string Columns(IReadOnlyList<string[]> rows)
     {
         rows = [.. rows.Select(static row => Array.ConvertAll(row, static cell => TerminalText.Escape(cell.Trim())))];

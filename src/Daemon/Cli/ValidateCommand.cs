@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>Checks configuration files as an agent would, without starting one.</summary>
+/// <summary><c>consul validate</c>: validates configuration files as an agent would, without starting an agent.</summary>
 internal sealed class ValidateCommand : FlagCommand
 {
     private readonly Flag<string> _format;
@@ -37,7 +37,7 @@ internal sealed class ValidateCommand : FlagCommand
         if (_format.Value is not ("" or "hcl" or "json")) return context.Fail("-config-format must be either 'hcl' or 'json");
         try
         {
-            // Environment variables configure an agent; only files are validated here.
+            // Only files are validated here, not the environment variables that also configure an agent.
             ConfigEnvironment environment = ConfigEnvironment.ForHost();
             LoadedConfig loaded = ConfigLoader.Load(
                 new ConfigInput(new ConfigObject(), arguments, _format.Value, [], Dev: null), environment);

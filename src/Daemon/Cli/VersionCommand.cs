@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli;
 
-/// <summary>Prints the API level, in Consul's words, and below it what this program is.</summary>
+/// <summary><c>consul version</c>: prints the API level in Consul's format, followed by the Consul.Fast version.</summary>
 internal sealed class VersionCommand : FlagCommand
 {
     private readonly Flag<string> _format;

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl bootstrap</c>: the first token, which may do everything.</summary>
+/// <summary><c>consul acl bootstrap</c>: creates the initial management token.</summary>
 internal sealed class AclBootstrapCommand : AclCommand
 {
     public AclBootstrapCommand()

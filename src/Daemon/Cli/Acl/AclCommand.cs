@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>A command about one kind of objects of access control.</summary>
+/// <summary>Base class for commands that operate on one kind of ACL object.</summary>
 internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets sets = ClientFlagSets.Server | ClientFlagSets.Namespace)
     : ClientCommand(sets)
 {
@@ -22,17 +22,17 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
         if (hasMeta) _meta = Flags.Bool("meta", $"Show the content hash and the raft indices of each {kind.Word}, too");
     }
 
-    /// <summary>Runs with a client, unless the flags cannot be used.</summary>
+    /// <summary>Validates the flags, then runs the callback with a client.</summary>
     protected async Task<int> WithClientAsync(CommandContext context, Func<ConsulClient, Task<int>> run)
     {
-        // Before anything is changed.
+        // Validate the format before making any change.
         if (_format is { Value: not ("pretty" or "json") } format) return context.Fail($"Unknown format: {format.Value}");
         using ConsulClient? client = Connect(context);
         return client is null ? ExitCode.Error : await run(client);
     }
 
-    /// <summary>Prints the object in an answer.</summary>
-    /// <param name="prefix">What stands before an error.</param>
+    /// <summary>Prints the object in a response.</summary>
+    /// <param name="prefix">The prefix of error messages.</param>
     protected int Print(CommandContext context, Reply reply, string prefix, bool isList = false)
     {
         if (!reply.TryRead(root => Format(root, isList), out string? text, out string error)) return context.Fail(prefix + error);
@@ -48,7 +48,7 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
         return isList ? kind.DescribeAll(text, root) : kind.Describe(text, root);
     }
 
-    /// <summary>A body in JSON.</summary>
+    /// <summary>Creates a JSON request body.</summary>
     protected static ByteArrayContent Body<T>(T value, Action<Utf8JsonWriter, T> write)
     {
         using var output = new MemoryStream();

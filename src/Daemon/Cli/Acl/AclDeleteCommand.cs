@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl token delete</c> and its like.</summary>
+/// <summary><c>consul acl token delete</c>, <c>acl policy delete</c> and <c>acl role delete</c>.</summary>
 internal sealed class AclDeleteCommand : AclCommand
 {
     private readonly Flag<string> _id;

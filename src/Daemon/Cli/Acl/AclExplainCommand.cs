@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl explain</c>: why a token may or may not do a thing, and what would allow it.</summary>
+/// <summary><c>consul acl explain</c>: explains why a token is allowed or denied an operation, and which rule would allow it.</summary>
 internal sealed class AclExplainCommand : ClientCommand
 {
     private const string Example = "such as key:write";
@@ -67,7 +67,7 @@ internal sealed class AclExplainCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    /// <returns>Null, or what is wrong with the question.</returns>
+    /// <returns>An error message if the arguments are invalid, otherwise null.</returns>
     private static string? TryRead(string[] arguments, out AclQuestion question, out AccessResource resource, out AccessLevel level)
     {
         question = new AclQuestion("", "", "");
@@ -96,7 +96,7 @@ internal sealed class AclExplainCommand : ClientCommand
         return error is null ? (await client.GetAsync($"/v1/acl/token/{id}"), null) : (null, error);
     }
 
-    /// <summary>Policies may be good in some datacenters only, so it counts where the question is asked.</summary>
+    /// <summary>Determines the datacenter to evaluate in, because policies can be restricted to specific datacenters.</summary>
     private async Task<(string? Datacenter, string? Error)> FindDatacenterAsync(ConsulClient client)
     {
         if (Shared.Datacenter.Length > 0) return (Shared.Datacenter, null);

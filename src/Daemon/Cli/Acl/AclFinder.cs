@@ -3,12 +3,12 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>Finds objects by what people type: an id, the beginning of one, or a name.</summary>
+/// <summary>Resolves ACL objects by ID, ID prefix or name.</summary>
 internal sealed class AclFinder(ConsulClient client)
 {
     private const int IdLength = 36;
 
-    /// <summary>The whole id, or the error.</summary>
+    /// <summary>Resolves an ID or ID prefix. Returns the full ID or an error.</summary>
     public async Task<(string Id, string? Error)> FindAsync(AclKind kind, string given)
     {
         if (given.Length > 0 && given == kind.BuiltIn.Name) return (kind.BuiltIn.Id, null);

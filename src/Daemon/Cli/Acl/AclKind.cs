@@ -2,12 +2,12 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>What the commands for tokens, for policies and for roles differ in.</summary>
-/// <param name="Word">How texts call one.</param>
-/// <param name="Path">Of one object in the API, its id behind a slash.</param>
-/// <param name="ListPath">Of all of them.</param>
-/// <param name="IdField">The field with the id.</param>
-/// <param name="BuiltIn">A name that is accepted as an id, and what it stands for.</param>
+/// <summary>The differences between the token, policy and role commands.</summary>
+/// <param name="Word">The noun used in messages and help.</param>
+/// <param name="Path">The API path of a single object, to which a slash and the ID are appended.</param>
+/// <param name="ListPath">The API path that lists all objects.</param>
+/// <param name="IdField">The name of the JSON field that holds the ID.</param>
+/// <param name="BuiltIn">A built-in object's name, which is accepted in place of an ID, and that object's ID.</param>
 internal sealed record AclKind(string Word, string Path, string ListPath, string IdField, (string Name, string Id) BuiltIn)
 {
     public static readonly AclKind Token = new(
@@ -36,7 +36,7 @@ internal sealed record AclKind(string Word, string Path, string ListPath, string
         DescribeAll = static (text, list) => text.Roles(list),
     };
 
-    /// <summary>The word at the beginning of a sentence.</summary>
+    /// <summary>The capitalized noun, for the start of a sentence.</summary>
     public string Title => char.ToUpperInvariant(Word[0]) + Word[1..];
 
     public string Plural => ListPath[(ListPath.LastIndexOf('/') + 1)..];

@@ -4,7 +4,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>The flags that name what a token or a role is made of, and how they change what it has.</summary>
+/// <summary>
+/// The flags that specify the policies, roles and identities of a token or role, and the logic that merges them with the existing ones.
+/// </summary>
 internal sealed class AclLinkFlags
 {
     private readonly Flag<List<string>> _policyIds;
@@ -14,8 +16,8 @@ internal sealed class AclLinkFlags
     private readonly Flag<List<string>> _services;
     private readonly Flag<List<string>> _nodes;
 
-    /// <param name="kind">What has the links.</param>
-    /// <param name="prefix">Stands before the names of the flags.</param>
+    /// <param name="kind">The kind of object that owns the links.</param>
+    /// <param name="prefix">The prefix of the flag names.</param>
     public AclLinkFlags(FlagSet flags, AclKind kind, string prefix = "")
     {
         string use = $"to use for this {kind.Word}. May be specified multiple times";
@@ -43,7 +45,7 @@ internal sealed class AclLinkFlags
 
     public bool HasAny => HasPolicies || HasRoles || HasServices || HasNodes;
 
-    /// <summary>The links given, behind those that stay.</summary>
+    /// <summary>Returns the retained links followed by the links given in the flags.</summary>
     public Task<(IReadOnlyList<AclLink> Links, string? Error)> PoliciesAsync(AclFinder finder, IReadOnlyList<AclLink>? kept) =>
         LinksAsync(finder, AclKind.Policy, _policyNames.Value, _policyIds.Value, kept);
 
@@ -51,8 +53,10 @@ internal sealed class AclLinkFlags
     public Task<(IReadOnlyList<AclLink> Links, string? Error)> RolesAsync(AclFinder finder, IReadOnlyList<AclLink>? kept) =>
         LinksAsync(finder, AclKind.Role, _roleNames?.Value ?? [], _roleIds?.Value ?? [], kept);
 
-    /// <summary>The identities given, behind those that stay; one for a service that has one already takes its place.</summary>
-    /// <returns>Null, or what cannot be read.</returns>
+    /// <summary>
+    /// Appends the identities given in the flags to the retained ones. A new identity replaces a retained one for the same service.
+    /// </summary>
+    /// <returns>An error message if a flag value is malformed, otherwise null.</returns>
     public string? Services(IReadOnlyList<AclServiceIdentity>? kept, out IReadOnlyList<AclServiceIdentity> services)
     {
         List<AclServiceIdentity> all = [.. kept ?? []];
@@ -86,7 +90,7 @@ internal sealed class AclLinkFlags
         return null;
     }
 
-    /// <summary>Names are left to the agent, beginnings of ids are not.</summary>
+    /// <summary>Builds the links. The agent resolves names, but ID prefixes must be resolved here.</summary>
     private static async Task<(IReadOnlyList<AclLink> Links, string? Error)> LinksAsync(
         AclFinder finder, AclKind kind, List<string> names, List<string> ids, IReadOnlyList<AclLink>? kept)
     {

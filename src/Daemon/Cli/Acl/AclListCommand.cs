@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl token list</c> and its like.</summary>
+/// <summary><c>consul acl token list</c>, <c>acl policy list</c> and <c>acl role list</c>.</summary>
 internal sealed class AclListCommand : AclCommand
 {
     public AclListCommand(AclKind kind)

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl set-agent-token</c>: the tokens that an agent uses itself.</summary>
+/// <summary><c>consul acl set-agent-token</c>: sets one of the tokens that the agent itself uses.</summary>
 internal sealed class AclSetAgentTokenCommand : ClientCommand
 {
     public AclSetAgentTokenCommand()

@@ -8,13 +8,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>Objects of access control as people read them.</summary>
-/// <param name="meta">With hashes and indexes.</param>
+/// <summary>Formats ACL objects as human-readable text.</summary>
+/// <param name="meta">Whether to include hashes and Raft indexes.</param>
 internal sealed class AclText(bool meta)
 {
     private readonly StringBuilder _text = new();
 
-    /// <summary>Takes an object out of an agent's answer, only inside <see cref="Reply.TryRead"/>.</summary>
+    /// <summary>Decodes an object from an agent's response. Must be called from within <see cref="Reply.TryRead"/>.</summary>
     public static T Read<T>(JsonElement element, Func<JsonFields, T> decode)
     {
         JsonFields fields = new JsonFields(element, typeof(T).Name).Lenient();
@@ -145,7 +145,7 @@ internal sealed class AclText(bool meta)
 
     private void Line(string label, string value) => _text.Append(label).Append(TerminalText.Escape(value)).Append('\n');
 
-    /// <summary>As Go prints a time: <c>2026-11-23 03:06:48.242606965 +0000 UTC</c>.</summary>
+    /// <summary>Formats a time as Go does: <c>2026-11-23 03:06:48.242606965 +0000 UTC</c>.</summary>
     private static string Time(GoTime time)
     {
         string text = time.ToString().Replace('T', ' ');

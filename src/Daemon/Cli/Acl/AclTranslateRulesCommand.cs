@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl translate-rules</c>: rules of the old system in today's words.</summary>
+/// <summary><c>consul acl translate-rules</c>: translates legacy ACL rules to the current syntax.</summary>
 internal sealed class AclTranslateRulesCommand : ClientCommand
 {
     private readonly Flag<bool> _accessor;
@@ -31,7 +31,7 @@ internal sealed class AclTranslateRulesCommand : ClientCommand
               $ consul acl translate-rules -token-accessor 429cd746-03d5
         """;
 
-    /// <summary>Rules may look like anything.</summary>
+    /// <summary>The rules argument is arbitrary text and may look like a flag.</summary>
     protected override int FreeArguments => 1;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

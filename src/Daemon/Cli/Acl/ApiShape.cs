@@ -4,9 +4,9 @@ using Consul.Fast.Daemon.Cli.Client;
 namespace Consul.Fast.Daemon.Cli.Acl;
 
 /// <summary>
-/// The fields of an object as Consul's own command prints it in JSON: another order than in the API, and other fields left out.
+/// The JSON fields that Consul's CLI prints for an object. Their order, and which ones are omitted, differ from the HTTP API.
 /// </summary>
-/// <param name="fields">Each with what stands for a missing value; null for a field that is left out when it is empty.</param>
+/// <param name="fields">Each field's name and the JSON to print if the field is missing, or null to omit a missing field.</param>
 internal sealed class ApiShape(params (string Name, string? Missing)[] fields)
 {
     private const string Text = "\"\"";
@@ -41,7 +41,7 @@ internal sealed class ApiShape(params (string Name, string? Missing)[] fields)
         ("ID", Text), ("Name", Text), ("Description", Text), ("Policies", null), ("ServiceIdentities", null), ("NodeIdentities", null),
         ("Hash", Null), ("CreateIndex", Number), ("ModifyIndex", Number));
 
-    /// <summary>One object, or a list of them.</summary>
+    /// <summary>Formats an object or an array of objects.</summary>
     public string Print(JsonElement value) => CliJson.Text(writer =>
     {
         if (value.ValueKind != JsonValueKind.Array)

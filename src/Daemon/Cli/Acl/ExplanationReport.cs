@@ -8,8 +8,8 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>An explanation for people and for programs.</summary>
-/// <param name="Ignored">What is linked to the token but has no say here.</param>
+/// <summary>Formats the result of <c>acl explain</c> as text or JSON.</summary>
+/// <param name="Ignored">The token's policies and identities that do not apply in this datacenter.</param>
 internal sealed record ExplanationReport(
     AclToken Token, AclQuestion Question, string Datacenter, string DefaultPolicy, AccessExplanation Explained,
     IReadOnlyList<string> Ignored)

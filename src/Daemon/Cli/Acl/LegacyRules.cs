@@ -4,11 +4,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>The rules inside a token of the old system.</summary>
-/// <param name="settings">Those of <paramref name="client"/>.</param>
+/// <summary>Reads the rules embedded in a legacy token.</summary>
+/// <param name="settings">The settings that <paramref name="client"/> was created with.</param>
 internal sealed class LegacyRules(ConsulClient client, ClientSettings settings)
 {
-    /// <param name="isSecret">The token is given by its secret, not by its accessor.</param>
+    /// <param name="isSecret">Whether the token is identified by its secret ID rather than its accessor ID.</param>
     public async Task<(string Rules, string? Error)> ReadAsync(string token, bool isSecret)
     {
         (Reply? reply, string? error) = isSecret ? await ReadSelfAsync(settings, token) : await ReadAccessorAsync(token);
@@ -18,7 +18,7 @@ internal sealed class LegacyRules(ConsulClient client, ClientSettings settings)
         return found.Rules.Length == 0 ? ("", "Token is not a legacy token with rules") : (found.Rules, null);
     }
 
-    /// <summary>Reads the token that a secret belongs to, by that secret alone.</summary>
+    /// <summary>Reads the token for a secret ID, authenticating with that secret only.</summary>
     public static async Task<(Reply? Reply, string? Error)> ReadSelfAsync(ClientSettings settings, string secret)
     {
         if (!ConsulClient.TryCreate(settings with { Token = secret, TokenFile = "" }, out ConsulClient? bearer, out string error))

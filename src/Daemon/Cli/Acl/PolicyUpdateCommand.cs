@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl policy update</c>: changes what is given and keeps the rest.</summary>
+/// <summary><c>consul acl policy update</c>: updates the specified fields and leaves the others unchanged.</summary>
 internal sealed class PolicyUpdateCommand : AclCommand
 {
     private readonly PolicyFlags _policy;

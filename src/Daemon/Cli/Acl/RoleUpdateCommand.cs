@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl role update</c>: adds what is given to what the role has.</summary>
+/// <summary><c>consul acl role update</c>: merges the specified values into the existing role.</summary>
 internal sealed class RoleUpdateCommand : AclCommand
 {
     private readonly Flag<string> _id;
@@ -44,7 +44,7 @@ internal sealed class RoleUpdateCommand : AclCommand
             var finder = new AclFinder(client);
             (string id, string? error) = await finder.FindAsync(Kind, _id.Value);
             if (error is not null) return context.Fail($"Error determining role ID: {error}");
-            // Also read when nothing of it is kept, for a better error.
+            // Read the role even with -no-merge, to give a better error if it does not exist.
             Reply present = await client.GetAsync($"{Kind.Path}/{id}");
             if (present.Status == 404) return context.Fail($"Role not found with ID \"{id}\"");
             if (!present.TryRead(static root => AclText.Read(root, RecordInput.AclRole), out AclRole? role, out string unread))

@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary>Gathers the rules of everything that a token is linked to, as the servers do when they decide.</summary>
-/// <param name="datacenter">Where the decision is made; policies may be good elsewhere only.</param>
+/// <summary>Collects the rules of a token's policies, roles and identities, as the servers do when they resolve the token.</summary>
+/// <param name="datacenter">The datacenter to evaluate in. Policies can be restricted to other datacenters.</param>
 internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
 {
     private readonly List<RuleSource> _found = [];
@@ -14,10 +14,10 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
 
     public IReadOnlyList<RuleSource> Found => _found;
 
-    /// <summary>What is linked to the token but has no say in this datacenter.</summary>
+    /// <summary>The token's policies and identities that do not apply in this datacenter.</summary>
     public List<string> Ignored { get; } = [];
 
-    /// <returns>Null, or why not everything could be read.</returns>
+    /// <returns>An error message if a policy or role could not be read, otherwise null.</returns>
     public async Task<string?> AddAsync(AclToken token)
     {
         AddIdentities(token.ServiceIdentities, token.NodeIdentities, "");

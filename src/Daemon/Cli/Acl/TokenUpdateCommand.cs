@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Acl;
 
-/// <summary><c>consul acl token update</c>: what is not merged or appended is replaced.</summary>
+/// <summary><c>consul acl token update</c>: replaces the token's links, unless the merge or append flags are used.</summary>
 internal sealed class TokenUpdateCommand : AclCommand
 {
     private readonly Flag<string> _id;

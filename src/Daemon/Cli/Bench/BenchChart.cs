@@ -5,8 +5,8 @@ using System.Text;
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>
-/// Latencies as a picture: to the right the rarer requests, upwards the time, both in powers of ten. A line that bends up late is the
-/// sign of a steady server.
+/// Plots latency by percentile as SVG, with both axes logarithmic. A curve that stays flat into the high percentiles indicates consistent
+/// latency.
 /// </summary>
 internal static class BenchChart
 {
@@ -17,7 +17,7 @@ internal static class BenchChart
     private const double Top = 50;
     private const double Bottom = 50;
 
-    /// <summary>From the half of all requests to one in 100,000.</summary>
+    /// <summary>The width of the X axis in powers of ten: up to the slowest 1 in 100,000 requests.</summary>
     private const double DecadesMax = 5;
 
     public static string Draw(BenchResult result)
@@ -63,7 +63,7 @@ internal static class BenchChart
         double Y(double power) => Height - Bottom - ((Height - Top - Bottom) * (power - low) / (high - low));
     }
 
-    /// <param name="power">Of ten, in nanoseconds.</param>
+    /// <param name="power">The base-10 logarithm of a duration in nanoseconds.</param>
     private static string TimeOf(double power) => power switch
     {
         < 6 => string.Create(CultureInfo.InvariantCulture, $"{Math.Pow(10, power - 3):0.###} us"),

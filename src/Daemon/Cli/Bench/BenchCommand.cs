@@ -7,10 +7,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
-/// <summary><c>consul bench</c>: how fast an agent answers, ours or another with this API.</summary>
+/// <summary><c>consul bench</c>: measures the throughput and latency of any agent that implements the Consul HTTP API.</summary>
 internal sealed class BenchCommand : ClientCommand
 {
-    /// <summary>Each write changes its key: what changes nothing may be answered without the log.</summary>
+    /// <summary>
+    /// The number of distinct writes that a connection cycles through. Each must change its key, because a no-op write may bypass the Raft
+    /// log.
+    /// </summary>
     private const int WritesInTurn = 200;
 
     private const int KeysPerConnection = 100;
@@ -115,7 +118,7 @@ internal sealed class BenchCommand : ClientCommand
             ?? OutOfRange("value-size", _valueSize.Value, 0, 512 * 1024);
     }
 
-    /// <summary>-1 for what is no number.</summary>
+    /// <summary>Parses the process IDs. Non-numeric values become -1.</summary>
     private long[] ProcessIds() => [.. Processes.Split(',', StringSplitOptions.RemoveEmptyEntries)
         .Select(static text => long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out long id) ? id : -1).Distinct()];
 
@@ -147,7 +150,7 @@ internal sealed class BenchCommand : ClientCommand
         };
     }
 
-    /// <summary>The parameters of the path go with those of the flags.</summary>
+    /// <summary>Builds the request for -path, merging its query parameters with those from the flags.</summary>
     private byte[] PathRequest(ConsulClient client, QueryText query)
     {
         string[] parts = _path.Value.Split('?', 2);
@@ -160,7 +163,7 @@ internal sealed class BenchCommand : ClientCommand
         return client.RequestBytes(HttpMethod.Get, parts[0], query);
     }
 
-    /// <summary>The key that is read; also shows whether writing is allowed.</summary>
+    /// <summary>Writes the key that the read workload uses. This also verifies that writes are permitted.</summary>
     private async Task<string?> WriteFirstAsync(ConsulClient client, string folder)
     {
         var value = new ByteArrayContent(new byte[_valueSize.Value]);
@@ -168,7 +171,7 @@ internal sealed class BenchCommand : ClientCommand
         return reply.TryRead(static root => root.ToString(), out _, out string error) ? null : $"Error writing the first key: {error}";
     }
 
-    /// <returns>The figures, and why those of the server's processes are missing.</returns>
+    /// <returns>The result, and an error message if the server process statistics are unavailable.</returns>
     private async Task<(BenchResult, string?)> MeasureAsync(BenchRun run, CommandContext context, CancellationToken cancellation)
     {
         long[] processes = ProcessIds();

@@ -4,8 +4,8 @@ using System.Text;
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>
-/// A connection that sends prepared requests and reads the answers without making anything of them, so that the measuring takes little
-/// of the machine that is measured.
+/// A minimal HTTP connection that sends pre-encoded requests and discards response bodies, to keep the client's overhead low on the machine
+/// under test.
 /// </summary>
 internal sealed class BenchConnection(Stream stream) : IDisposable
 {
@@ -15,8 +15,8 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
 
     public ValueTask SendAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation) => stream.WriteAsync(request, cancellation);
 
-    /// <summary>Reads one answer to its end.</summary>
-    /// <exception cref="IOException">The server closed the connection, or speaks no HTTP.</exception>
+    /// <summary>Reads one complete response.</summary>
+    /// <exception cref="IOException">The server closed the connection or sent invalid HTTP.</exception>
     public async ValueTask<BenchAnswer> ReceiveAsync(CancellationToken cancellation)
     {
         int headEnd;
@@ -30,7 +30,7 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
 
     public void Dispose() => stream.Dispose();
 
-    /// <param name="length">Null for a body in pieces.</param>
+    /// <param name="length">The body length, or null for a chunked body.</param>
     private static BenchAnswer ReadHead(ReadOnlySpan<byte> head, out long? length)
     {
         if (!head.StartsWith("HTTP/1.1 "u8)) throw new IOException("the server does not speak HTTP/1.1");
@@ -97,8 +97,8 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
     }
 }
 
-/// <param name="Index">Of the header <c>X-Consul-Index</c>; 0 without one.</param>
-/// <param name="Closes">The next request needs another connection.</param>
+/// <param name="Index">The value of the <c>X-Consul-Index</c> header, or 0 if it is absent.</param>
+/// <param name="Closes">Whether the server closes the connection after this response.</param>
 internal readonly record struct BenchAnswer(int Status, ulong Index, bool Closes)
 {
     public bool IsGood => Status == 200;

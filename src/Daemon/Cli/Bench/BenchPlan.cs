@@ -1,22 +1,24 @@
 namespace Consul.Fast.Daemon.Cli.Bench;
 
-/// <summary>What is done, how often and for how long.</summary>
+/// <summary>A benchmark's workload, rate and duration.</summary>
 internal sealed record BenchPlan
 {
-    /// <summary>The work in words, for the report.</summary>
+    /// <summary>A description of the workload, for the report.</summary>
     public required string Title { get; init; }
 
     public required int Connections { get; init; }
 
     public required TimeSpan Duration { get; init; }
 
-    /// <summary>For answers that are due at the end: a write that is not waited for may land after its key was deleted.</summary>
+    /// <summary>
+    /// How long to wait for in-flight requests at the end. An abandoned write could be applied after its key has been deleted.
+    /// </summary>
     public TimeSpan Grace { get; init; } = TimeSpan.FromSeconds(2);
 
-    /// <summary>Requests a second on all connections together; 0 for as many as the server answers.</summary>
+    /// <summary>The total requests per second across all connections, or 0 for no limit.</summary>
     public long Rate { get; init; }
 
-    /// <summary>The requests that a connection sends in turn, by its number.</summary>
+    /// <summary>Returns the requests that the connection with the given index cycles through.</summary>
     public required Func<int, byte[][]> Requests { get; init; }
 
     /// <summary>Opens one connection.</summary>

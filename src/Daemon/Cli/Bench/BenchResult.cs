@@ -4,18 +4,18 @@ using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
-/// <param name="Failures">How often what went wrong.</param>
-/// <param name="OwnCpu">CPU time of this program.</param>
+/// <param name="Failures">The number of failures for each reason.</param>
+/// <param name="OwnCpu">The CPU time used by the benchmark client.</param>
 internal sealed record BenchResult(
     BenchPlan Plan, TimeSpan Elapsed, LatencyHistogram Latencies, SortedDictionary<string, long> Failures, TimeSpan OwnCpu)
 {
-    /// <summary>The parts of all requests whose longest time is told.</summary>
+    /// <summary>The latency quantiles to report.</summary>
     public static readonly double[] Shares = [0.5, 0.9, 0.99, 0.999, 0.9999];
 
-    /// <summary>CPU time of the server meanwhile; null when its process is not known.</summary>
+    /// <summary>The CPU time used by the server during the run, or null if its process is unknown.</summary>
     public TimeSpan? ServerCpu { get; init; }
 
-    /// <summary>Resident memory of the server at the end, in bytes.</summary>
+    /// <summary>The server's resident memory at the end of the run, in bytes.</summary>
     public long? ServerMemory { get; init; }
 
     private double PerSecond => Latencies.Count / Elapsed.TotalSeconds;

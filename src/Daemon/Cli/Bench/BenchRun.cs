@@ -4,14 +4,14 @@ using System.Net.Sockets;
 namespace Consul.Fast.Daemon.Cli.Bench;
 
 /// <summary>
-/// Runs a plan. At a fixed rate a request that has to wait for the one before it counts from when it was due: a server that stops for a
-/// second has made all of that second's requests wait, not only one for each connection.
+/// Runs a benchmark plan. At a fixed rate, latency is measured from each request's scheduled time to avoid coordinated omission: a
+/// one-second server stall delays every request due in that second, not just one per connection.
 /// </summary>
 internal sealed class BenchRun
 {
     private const string Unanswered = "still no answer after the end";
 
-    /// <summary>After a connection broke.</summary>
+    /// <summary>The delay before reconnecting after a connection fails.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);
 
     private readonly BenchPlan _plan;
@@ -24,11 +24,11 @@ internal sealed class BenchRun
         _lanes = [.. Enumerable.Range(0, plan.Connections).Select(static _ => new Lane())];
     }
 
-    /// <summary>Answers so far, good and bad.</summary>
+    /// <summary>The number of responses so far, including errors.</summary>
     public long Answered => _lanes.Sum(static lane => Volatile.Read(ref lane.Answered));
 
     /// <summary>
-    /// Opens all connections, so that a wrong address shows before anything is measured, then works until the time is over.
+    /// Opens all connections first, so that a wrong address fails before measurement starts, then sends requests for the plan's duration.
     /// </summary>
     /// <param name="begun">Called when all connections are open.</param>
     public async Task<BenchResult> ExecuteAsync(Action begun, CancellationToken cancellation)
@@ -58,7 +58,7 @@ internal sealed class BenchRun
     {
         Lane lane = _lanes[number];
         byte[][] requests = _plan.Requests(number);
-        // On a busy machine a short run may be over before this begins.
+        // Always send at least one request: on a busy machine, a short run may end before this task starts.
         for (long turn = 0; turn == 0 || !end.IsCancellationRequested; turn++)
         {
             bool isAsking = false;
@@ -87,7 +87,7 @@ internal sealed class BenchRun
         }
     }
 
-    /// <returns>From when the request counts.</returns>
+    /// <returns>The timestamp from which the request's latency is measured.</returns>
     private async ValueTask<long> WaitForTurnAsync(long turn, int number, CancellationToken end)
     {
         if (_plan.Rate == 0) return Stopwatch.GetTimestamp();
@@ -96,7 +96,7 @@ internal sealed class BenchRun
         TimeSpan early = Stopwatch.GetElapsedTime(Stopwatch.GetTimestamp(), due);
         if (early <= TimeSpan.Zero) return due;
         await Task.Delay(early, end);
-        // That the timer is late is no fault of the server.
+        // Don't attribute timer delay to the server.
         return Stopwatch.GetTimestamp();
     }
 
@@ -119,7 +119,7 @@ internal sealed class BenchRun
             }
             catch (Exception away) when (away is IOException or SocketException or OperationCanceledException)
             {
-                // It is tried again until the time is over.
+                // Retry until the run ends.
             }
         }
     }
@@ -137,7 +137,7 @@ internal sealed class BenchRun
         return new BenchResult(_plan, elapsed, latencies, failures, ownCpu);
     }
 
-    /// <summary>What one connection notes; no other touches it before the end.</summary>
+    /// <summary>Per-connection statistics. Only the owning connection modifies them.</summary>
     private sealed class Lane
     {
         public long Answered;

@@ -2,7 +2,7 @@ using System.Numerics;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
-/// <summary>Counts times in steps of at most 1.6 per cent. One user at a time.</summary>
+/// <summary>A latency histogram with a relative error of at most 1.6%. Not thread safe.</summary>
 internal sealed class LatencyHistogram
 {
     private const int StepBits = 6;
@@ -17,7 +17,7 @@ internal sealed class LatencyHistogram
 
     public double Mean => Count == 0 ? 0 : (double)_sum / Count;
 
-    /// <param name="nanoseconds">Not negative.</param>
+    /// <param name="nanoseconds">Must not be negative.</param>
     public void Add(long nanoseconds)
     {
         Count++;
@@ -26,7 +26,7 @@ internal sealed class LatencyHistogram
         _counts[StepOf((ulong)nanoseconds)]++;
     }
 
-    /// <summary>Takes over what another one has counted.</summary>
+    /// <summary>Merges another histogram into this one.</summary>
     public void Add(LatencyHistogram other)
     {
         Count += other.Count;
@@ -35,7 +35,7 @@ internal sealed class LatencyHistogram
         for (int step = 0; step < _counts.Length; step++) _counts[step] += other._counts[step];
     }
 
-    /// <summary>The time in nanoseconds that this share of all took at most; 0 when there is none.</summary>
+    /// <summary>Returns the latency at the given quantile in nanoseconds, or 0 if the histogram is empty.</summary>
     public long At(double share)
     {
         long left = Math.Max(1, (long)Math.Ceiling(Count * share));
@@ -48,7 +48,9 @@ internal sealed class LatencyHistogram
         return Max;
     }
 
-    /// <summary>Below 64 each number has a step of its own; from there on each doubling has 64.</summary>
+    /// <summary>
+    /// Returns the bucket index. Values below 64 each have their own bucket; above that, each power of two has 64 buckets.
+    /// </summary>
     private static int StepOf(ulong value)
     {
         if (value < Steps) return (int)value;

@@ -3,12 +3,12 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Daemon.Cli.Bench;
 
-/// <summary>What processes of this machine use, as the kernel tells it.</summary>
-/// <param name="Cpu">User and system time since their start.</param>
-/// <param name="Memory">Resident bytes.</param>
+/// <summary>The resource usage of local processes, as reported by the kernel.</summary>
+/// <param name="Cpu">User and system CPU time since the processes started.</param>
+/// <param name="Memory">Resident memory in bytes.</param>
 internal readonly partial record struct ServerUse(TimeSpan Cpu, long Memory)
 {
-    /// <exception cref="IOException">There is no such process.</exception>
+    /// <exception cref="IOException">A process does not exist.</exception>
     public static ServerUse Of(IEnumerable<long> processes)
     {
         var sum = new ServerUse(TimeSpan.Zero, 0);
@@ -16,7 +16,7 @@ internal readonly partial record struct ServerUse(TimeSpan Cpu, long Memory)
         foreach (long process in processes)
         {
             string file = string.Create(CultureInfo.InvariantCulture, $"/proc/{process}/statm");
-            // By the clock of the process: its files count in steps of 10 ms.
+            // Use the process's CPU clock, because the times in /proc have only 10 ms resolution.
             if (!File.Exists(file) || FindClock((int)process, out int clock) != 0 || ReadClock(clock, time) != 0)
                 throw new IOException($"there is no process {process} on this machine");
             TimeSpan cpu = TimeSpan.FromSeconds(time[0]) + TimeSpan.FromTicks(time[1] / TimeSpan.NanosecondsPerTick);

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Catalog;
 
-/// <summary><c>consul catalog datacenters</c>: the known datacenters, nearest first.</summary>
+/// <summary><c>consul catalog datacenters</c>: lists the known datacenters, nearest first.</summary>
 internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagSets.Server)
 {
     public override string Name => "catalog datacenters";

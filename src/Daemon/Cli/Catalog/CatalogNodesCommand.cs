@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Catalog;
 
-/// <summary><c>consul catalog nodes</c>: the nodes, all of them or those with a service.</summary>
+/// <summary><c>consul catalog nodes</c>: lists all nodes, or the nodes that provide a service.</summary>
 internal sealed class CatalogNodesCommand : ClientCommand
 {
     private readonly Flag<bool> _detailed;
@@ -61,7 +61,7 @@ internal sealed class CatalogNodesCommand : ClientCommand
         return query;
     }
 
-    /// <summary>The head, and a row for each node.</summary>
+    /// <summary>Returns a header row and one row per node.</summary>
     private List<string[]> Rows(JsonElement nodes, string metaField)
     {
         List<string[]> rows = [["Node", "ID", "Address", "DC"]];

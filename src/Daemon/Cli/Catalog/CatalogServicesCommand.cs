@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Catalog;
 
-/// <summary><c>consul catalog services</c>: the names of the services, of all nodes or of one.</summary>
+/// <summary><c>consul catalog services</c>: lists the service names in the datacenter or on one node.</summary>
 internal sealed class CatalogServicesCommand : ClientCommand
 {
     private const int NamePadding = 6;

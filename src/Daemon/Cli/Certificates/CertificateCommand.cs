@@ -3,10 +3,10 @@ using Consul.Fast.Daemon.Mesh;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary>A command that makes certificates. It talks to no agent.</summary>
+/// <summary>Base class for commands that create certificates. They do not contact an agent.</summary>
 internal abstract class CertificateCommand : FlagCommand
 {
-    /// <summary>Stands for the domain in the default names of the authority's files.</summary>
+    /// <summary>The placeholder for the domain in the default CA file names.</summary>
     private const string DomainMark = "#DOMAIN#";
 
     protected override string FlagErrorPrefix => "Failed to parse args: ";
@@ -24,7 +24,7 @@ internal abstract class CertificateCommand : FlagCommand
         }
     }
 
-    /// <exception cref="CertificateException">It cannot be done; the message is for the user.</exception>
+    /// <exception cref="CertificateException">The command failed. The message is shown to the user.</exception>
     protected abstract void Make(string[] arguments, CommandContext context);
 
     protected Flag<string> AuthorityFlag() => Flags.String(
@@ -33,8 +33,8 @@ internal abstract class CertificateCommand : FlagCommand
     protected Flag<string> AuthorityKeyFlag() => Flags.String(
         "key", $"The file of the authority's key; {DomainMark} stands for the domain.", $"{DomainMark}-agent-ca-key.pem");
 
-    /// <summary>Reads the authority and names its files.</summary>
-    /// <param name="warning">What the user should know first; null for nothing.</param>
+    /// <summary>Loads the CA and prints the names of its files.</summary>
+    /// <param name="warning">A warning to print first, or null.</param>
     protected static SigningAuthority Open(
         string certificate, string key, string domain, CommandContext context, string? warning = null)
     {
@@ -50,7 +50,7 @@ internal abstract class CertificateCommand : FlagCommand
         return authority;
     }
 
-    /// <summary>A certificate does not outlive its authority.</summary>
+    /// <summary>Warns if the CA expires before the new certificate, which becomes unusable at that point.</summary>
     protected static void WarnOfEnd(SigningAuthority authority, long days, CommandContext context)
     {
         if (authority.NotAfter >= DateTime.UtcNow.AddDays(days)) return;

@@ -4,20 +4,20 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary>What a certificate says about its owner.</summary>
+/// <summary>The subject, alternative names and key usages of a certificate.</summary>
 /// <param name="Subject">The distinguished name.</param>
-/// <param name="Extensions">Its names and what it may be used for.</param>
-/// <param name="DnsNames">The names once more, to be checked.</param>
+/// <param name="Extensions">The extensions that hold the alternative names and key usages.</param>
+/// <param name="DnsNames">The DNS names from the extensions, for checking name constraints.</param>
 internal sealed record CertificateNaming(
     X500DistinguishedName Subject, IReadOnlyList<X509Extension> Extensions, IReadOnlyList<string> DnsNames)
 {
     public const string ServerUse = "1.3.6.1.5.5.7.3.1";
     public const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>What a renewed certificate takes over; the rest is about the key or the authority.</summary>
+    /// <summary>The extensions that a renewed certificate inherits. The others are specific to the key or the CA.</summary>
     private static readonly HashSet<string> s_kept = new(StringComparer.Ordinal) { "2.5.29.15", "2.5.29.17", "2.5.29.19", "2.5.29.37" };
 
-    /// <param name="uses">Object identifiers of extended uses; none for any.</param>
+    /// <param name="uses">The extended key usage OIDs. Empty allows any usage.</param>
     public static CertificateNaming Of(
         string commonName, IReadOnlyList<string> dnsNames, IReadOnlyList<IPAddress> addresses, IReadOnlyList<string> uses)
     {
@@ -40,7 +40,7 @@ internal sealed record CertificateNaming(
         return new CertificateNaming(Common(commonName), extensions, dnsNames);
     }
 
-    /// <summary>The names and uses of a certificate that there is.</summary>
+    /// <summary>Extracts the names and key usages of an existing certificate.</summary>
     public static CertificateNaming Of(X509Certificate2 certificate) => new(
         certificate.SubjectName,
         [.. certificate.Extensions.Where(static one => s_kept.Contains(one.Oid?.Value ?? ""))],

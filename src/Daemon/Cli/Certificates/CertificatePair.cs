@@ -7,15 +7,15 @@ using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary>The files of a certificate and its key, which never replace others.</summary>
-/// <param name="CertificatePath"><c>dc1-server-consul-0.pem</c></param>
-/// <param name="KeyPath"><c>dc1-server-consul-0-key.pem</c>; only its owner may read it.</param>
+/// <summary>The paths of a certificate and its key. Existing files are never overwritten.</summary>
+/// <param name="CertificatePath">For example, <c>dc1-server-consul-0.pem</c>.</param>
+/// <param name="KeyPath">For example, <c>dc1-server-consul-0-key.pem</c>. The file is readable only by its owner.</param>
 internal sealed record CertificatePair(string CertificatePath, string KeyPath)
 {
     private const int NumberMax = 10_000;
 
-    /// <summary>The first names with a number at their end that are free.</summary>
-    /// <exception cref="CertificateException">There are too many.</exception>
+    /// <summary>Returns the pair of file names with the lowest unused numeric suffix.</summary>
+    /// <exception cref="CertificateException">All suffixes are in use.</exception>
     public static CertificatePair Free(string prefix)
     {
         for (int number = 0; number <= NumberMax; number++)
@@ -28,8 +28,8 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
         throw new CertificateException("Could not find a filename that doesn't already exist");
     }
 
-    /// <summary>Writes both files or none, and says so.</summary>
-    /// <exception cref="CertificateException">A file is there already, or cannot be written.</exception>
+    /// <summary>Writes both files or neither, and prints their names.</summary>
+    /// <exception cref="CertificateException">A file already exists or cannot be written.</exception>
     public void Save(IssuedCertificate issued, CommandContext context)
     {
         const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -49,7 +49,7 @@ internal sealed record CertificatePair(string CertificatePath, string KeyPath)
         context.Out.WriteLine($"==> Saved {KeyPath}");
     }
 
-    /// <exception cref="CertificateException">It cannot be read.</exception>
+    /// <exception cref="CertificateException">The file cannot be read.</exception>
     public static string Read(string path, string what)
     {
         try

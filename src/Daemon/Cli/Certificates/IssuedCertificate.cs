@@ -1,4 +1,4 @@
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary>A new certificate and its private key, both in PEM.</summary>
+/// <summary>A new certificate and its private key, both PEM-encoded.</summary>
 internal sealed record IssuedCertificate(string Certificate, string Key);

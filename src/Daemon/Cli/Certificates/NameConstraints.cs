@@ -4,7 +4,9 @@ using Consul.Fast.Daemon.Mesh;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary>The names that an authority may sign for: an extension of its certificate that the framework does not know.</summary>
+/// <summary>
+/// Encodes and checks the X.509 name constraints extension, which limits the names a CA may sign. .NET has no API for it.
+/// </summary>
 internal static class NameConstraints
 {
     private const string Id = "2.5.29.30";
@@ -12,7 +14,7 @@ internal static class NameConstraints
     private static readonly Asn1Tag s_permitted = new(TagClass.ContextSpecific, 0, isConstructed: true);
     private static readonly Asn1Tag s_dnsName = new(TagClass.ContextSpecific, 2);
 
-    /// <summary>These domains and all below them.</summary>
+    /// <summary>Creates an extension that permits the given domains and their subdomains.</summary>
     public static X509Extension Permit(IEnumerable<string> domains)
     {
         var writer = new AsnWriter(AsnEncodingRules.DER);
@@ -28,7 +30,7 @@ internal static class NameConstraints
         return new X509Extension(Id, writer.Encode(), critical: true);
     }
 
-    /// <summary>The first of the names that the authority may not sign for; null when it may sign for all.</summary>
+    /// <summary>Returns the first name that the CA is not permitted to sign, or null if all are permitted.</summary>
     public static string? Refused(X509Certificate2 authority, IEnumerable<string> names)
     {
         X509Extension? extension = authority.Extensions.FirstOrDefault(static one => one.Oid?.Value == Id);

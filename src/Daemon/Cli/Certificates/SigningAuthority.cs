@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Mesh;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary>A certificate authority for the agents of a cluster: its certificate and its key.</summary>
+/// <summary>The certificate and private key of a CA that signs agent certificates.</summary>
 internal sealed class SigningAuthority : IDisposable
 {
     private const int SerialBytes = 16;
@@ -20,10 +20,10 @@ internal sealed class SigningAuthority : IDisposable
 
     public DateTime NotAfter => _certificate.NotAfter.ToUniversalTime();
 
-    /// <summary>Makes a new authority.</summary>
-    /// <param name="name">Its common name; empty for Consul's, which has the serial number.</param>
-    /// <param name="permitted">The domains it may sign for; none for all.</param>
-    /// <param name="identity">Its SPIFFE identity; empty for none.</param>
+    /// <summary>Creates a new CA.</summary>
+    /// <param name="name">The common name. If empty, Consul's default is used, which includes the serial number.</param>
+    /// <param name="permitted">The domains that the CA may sign for. Empty means unrestricted.</param>
+    /// <param name="identity">The CA's SPIFFE ID, or empty for none.</param>
     public static IssuedCertificate Create(string name, long days, IReadOnlyList<string> permitted, string identity)
     {
         using SigningKey key = SigningKey.Create();
@@ -41,7 +41,7 @@ internal sealed class SigningAuthority : IDisposable
         return new IssuedCertificate(Sign(request, request.SubjectName, key, days, serial), key.Export());
     }
 
-    /// <exception cref="CertificateException">The texts are no authority and its key.</exception>
+    /// <exception cref="CertificateException">The input is not a CA certificate and its matching key.</exception>
     public static SigningAuthority Read(string certificatePem, string keyPem)
     {
         SigningKey key = SigningKey.Read(keyPem);
@@ -67,7 +67,7 @@ internal sealed class SigningAuthority : IDisposable
         }
     }
 
-    /// <exception cref="CertificateException">The text has no certificate.</exception>
+    /// <exception cref="CertificateException">The PEM text contains no valid certificate.</exception>
     public static X509Certificate2 ReadCertificate(string pem, string prefix)
     {
         if (!PemEncoding.TryFind(pem, out _)) throw new CertificateException($"{prefix}no PEM-encoded data found");
@@ -81,8 +81,8 @@ internal sealed class SigningAuthority : IDisposable
         }
     }
 
-    /// <summary>Signs a certificate for a key.</summary>
-    /// <exception cref="CertificateException">The authority may not, or no longer.</exception>
+    /// <summary>Issues a certificate for a key.</summary>
+    /// <exception cref="CertificateException">The CA has expired, or its name constraints forbid one of the names.</exception>
     public IssuedCertificate Issue(CertificateNaming naming, SigningKey key, long days)
     {
         if (NotAfter <= DateTime.UtcNow)
@@ -125,12 +125,12 @@ internal sealed class SigningAuthority : IDisposable
     private static byte[] NewSerial()
     {
         byte[] serial = RandomNumberGenerator.GetBytes(SerialBytes);
-        // Positive, and never shorter than it looks.
+        // Keep the serial number positive and free of leading zero bytes.
         serial[0] = (byte)((serial[0] & 0x7f) | 0x40);
         return serial;
     }
 
-    /// <summary>Consul's way to name a key.</summary>
+    /// <summary>Derives the subject key ID in the same way as Consul.</summary>
     private static X509SubjectKeyIdentifierExtension IdentifierOf(PublicKey key) =>
         new(SHA256.HashData(key.ExportSubjectPublicKeyInfo()), critical: false);
 }

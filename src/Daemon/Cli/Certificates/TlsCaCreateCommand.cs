@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Mesh;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary><c>consul tls ca create</c>: an authority for the certificates of agents.</summary>
+/// <summary><c>consul tls ca create</c>: creates a CA for agent certificates.</summary>
 internal sealed class TlsCaCreateCommand : CertificateCommand
 {
     private const long DefaultDays = 365;

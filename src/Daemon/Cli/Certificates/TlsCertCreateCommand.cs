@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Mesh;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary><c>consul tls cert create</c>: a certificate for a server, a client agent or the command line.</summary>
+/// <summary><c>consul tls cert create</c>: creates a certificate for a server, a client agent or the CLI.</summary>
 internal sealed class TlsCertCreateCommand : CertificateCommand
 {
     private const string ServerWarning = """
@@ -59,7 +59,7 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
 
     protected override void Make(string[] arguments, CommandContext context)
     {
-        // In this order, as Consul reports them.
+        // Validate in the same order as Consul, so that the same error is reported.
         if (_ca.Value.Length == 0) throw new CertificateException("Please provide the ca");
         if (_key.Value.Length == 0) throw new CertificateException("Please provide the key");
         string[] kinds = [.. ((Flag<bool>[])[_server, _client, _cli]).Where(static flag => flag.Value).Select(static flag => flag.Name)];

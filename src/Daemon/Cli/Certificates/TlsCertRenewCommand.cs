@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Mesh;
 
 namespace Consul.Fast.Daemon.Cli.Certificates;
 
-/// <summary><c>consul tls cert renew</c>: the same certificate for a new time. Consul has no such command.</summary>
+/// <summary><c>consul tls cert renew</c>: reissues a certificate with a new validity period. Consul has no such command.</summary>
 internal sealed class TlsCertRenewCommand : CertificateCommand
 {
     private const string Extension = ".pem";

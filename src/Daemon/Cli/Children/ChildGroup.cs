@@ -66,7 +66,9 @@ internal sealed partial class ChildGroup : IAsyncDisposable
 
     public void Kill() => Send(SignalNumber.Kill);
 
-    /// <summary>Waits for every member of the group to exit; false if one is left after <see cref="GracePeriod"/>.</summary>
+    /// <summary>
+    /// Waits for every member of the group to exit. Returns false if any is still running after <see cref="GracePeriod"/>.
+    /// </summary>
     public async Task<bool> WaitUntilEmptyAsync()
     {
         long start = Stopwatch.GetTimestamp();

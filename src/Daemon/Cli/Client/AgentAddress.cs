@@ -4,31 +4,35 @@ using System.Text;
 namespace Consul.Fast.Daemon.Cli.Client;
 
 /// <summary>
-/// Where the agent is, as the user wrote it: a host and a port, or a Unix socket. Nothing is refused before it is dialled.
+/// The agent address as the user entered it: a host and port, or a Unix socket. An invalid address is not rejected until it is dialed.
 /// </summary>
 /// <param name="Scheme"><c>http</c> or <c>https</c>.</param>
 /// <param name="SocketPath">Null for TCP.</param>
 internal sealed record AgentAddress(string Scheme, string Authority, string? SocketPath)
 {
-    /// <summary>Stands for an authority that no URI can have.</summary>
+    /// <summary>Substitutes for a host and port that are not valid in a URI.</summary>
     private const string Placeholder = "consul.invalid";
 
-    /// <summary>What may stand unescaped in a host.</summary>
+    /// <summary>The punctuation that may appear unescaped in a host.</summary>
     private const string HostCharacters = "-_.~!$&'()*+,;=:[]<>\"";
 
-    /// <summary>The scheme for the HTTP client: <c>http</c> also inside TLS that it does not make itself.</summary>
+    /// <summary>
+    /// The scheme passed to the HTTP client. It is <c>http</c> if the TLS handshake is performed outside the HTTP client.
+    /// </summary>
     public string InnerScheme { get; init; } = Scheme;
 
-    /// <summary>The path before <c>/v1/</c>, for an agent behind a reverse proxy. Only an address with a scheme has one.</summary>
+    /// <summary>
+    /// The path prefix before <c>/v1/</c>, for an agent behind a reverse proxy. Only recognized in an address with a scheme.
+    /// </summary>
     public string Prefix { get; private init; } = "";
 
-    /// <summary>False with the text of the fault for an unknown scheme.</summary>
+    /// <summary>Parses the address. Returns false and an error message if the scheme is unknown.</summary>
     public static bool TryRead(ClientSettings settings, out AgentAddress address, out string error)
     {
         string[] parts = settings.Address.Split("://", 2);
         string scheme = parts.Length == 2 ? parts[0] : "http";
         error = scheme is "http" or "https" or "unix" ? "" : $"Unknown protocol scheme: {scheme}";
-        // An address with http does not undo an explicit setting for TLS.
+        // An http:// address does not override an explicit TLS setting.
         string used = scheme == "https" || (settings.Ssl && scheme == "http") ? "https" : "http";
         address = scheme == "unix"
             ? new AgentAddress(used, "unix.sock", parts[^1])
@@ -38,28 +42,28 @@ internal sealed record AgentAddress(string Scheme, string Authority, string? Soc
         return error.Length == 0;
     }
 
-    /// <summary>The URI as errors show it.</summary>
+    /// <summary>Formats the URI for error messages.</summary>
     public string Show(string target) => $"{Scheme}://{Escaped()}{target}";
 
-    /// <summary>The URI to send to. Paths may hold dot segments and doubled slashes and stay as they are written.</summary>
+    /// <summary>Builds the request URI. The path is not normalized, so dot segments and double slashes are preserved.</summary>
     public Uri UriOf(string target)
     {
         target = Prefix + target;
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
-        // These would end the authority, and the rest of it be taken for something else.
+        // These characters would terminate the URI authority, and the remainder would be misinterpreted.
         bool whole = Authority.AsSpan().IndexOfAny("/?#@\\") < 0;
         if (!whole || !Uri.TryCreate($"{Scheme}://{Authority}{target}", options, out Uri? uri) || uri.Host.Length == 0)
         {
             return new Uri($"{InnerScheme}://{Placeholder}{target}", options);
         }
 
-        // The port of the outer scheme stays.
+        // Keep the port that the outer scheme implies.
         return InnerScheme == Scheme ? uri : new Uri($"{InnerScheme}://{uri.Host}:{uri.Port}{target}", options);
     }
 
     /// <summary>
-    /// The host and port behind a URI made here: that of a proxy stays, a placeholder becomes what the user wrote. The port is a
-    /// text because it may be none.
+    /// Returns the host and port to dial. The placeholder is mapped back to the user's input; other hosts, such as a proxy, are unchanged.
+    /// The port is a string because it may be invalid.
     /// </summary>
     public (string Host, string Port) Dialled(string host, int port)
     {

@@ -1,7 +1,7 @@
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>A call to the agent failed in the middle of several that belong together. The message is for the user.</summary>
-/// <param name="isRetryable">Whether the servers may answer again soon.</param>
+/// <summary>Thrown when a request to the agent fails during a multi-request operation. The message is shown to the user.</summary>
+/// <param name="isRetryable">Whether the failure may be transient.</param>
 internal sealed class CallFailedException(string message, bool isRetryable = false) : Exception(message)
 {
     public bool IsRetryable { get; } = isRetryable;

@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>Which of the shared flags a command takes beside those for the agent's address.</summary>
+/// <summary>The optional shared flags that a command accepts in addition to the connection flags.</summary>
 [Flags]
 internal enum ClientFlagSets
 {
@@ -12,7 +12,7 @@ internal enum ClientFlagSets
     Namespace = 2,
 }
 
-/// <summary>The flags common to all commands that call an agent by HTTP. A flag overrides its environment variable.</summary>
+/// <summary>The flags common to all commands that use the HTTP API. A flag overrides its environment variable.</summary>
 internal sealed class ClientFlags
 {
     private readonly Flag<string> _address;
@@ -54,10 +54,10 @@ internal sealed class ClientFlags
 
     public bool Stale => _stale?.Value ?? false;
 
-    /// <summary>Empty for the agent's own.</summary>
+    /// <summary>The datacenter to query, or empty for the agent's datacenter.</summary>
     public string Datacenter => _datacenter?.Value ?? "";
 
-    /// <summary>What was given by flags and environment, merged.</summary>
+    /// <summary>Merges the flags and environment variables into client settings.</summary>
     public ClientSettings Resolve(CommandContext context) => new()
     {
         Address = Pick(_address, "CONSUL_HTTP_ADDR", context) is { Length: > 0 } address ? address : "127.0.0.1:8500",
@@ -76,7 +76,10 @@ internal sealed class ClientFlags
         Namespace = _namespace is null ? "" : Pick(_namespace, "CONSUL_NAMESPACE", context),
     };
 
-    /// <summary>An empty flag is one that a script had no value for.</summary>
+    /// <summary>
+    /// Returns the flag value, falling back to the environment. An empty flag counts as unset, since scripts pass one when they have no
+    /// value.
+    /// </summary>
     private static string Pick(Flag<string> flag, string variable, CommandContext context) =>
         flag.Value.Length > 0 ? flag.Value : context.Environment(variable) ?? "";
 

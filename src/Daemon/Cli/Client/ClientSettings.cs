@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>How to reach the agent; empty texts mean "not given".</summary>
+/// <summary>The settings for connecting to the agent. An empty string means unset.</summary>
 internal sealed record ClientSettings
 {
     /// <summary><c>host:port</c>, or with a scheme: <c>http://</c>, <c>https://</c>, <c>unix://</c>.</summary>
@@ -16,11 +16,11 @@ internal sealed record ClientSettings
     public string ClientCert { get; init; } = "";
     public string ClientKey { get; init; } = "";
     public string TlsServerName { get; init; } = "";
-    /// <summary>Whether the variables <c>HTTP_PROXY</c> and the like count.</summary>
+    /// <summary>Whether to honor <c>HTTP_PROXY</c> and related environment variables.</summary>
     public bool UseProxy { get; init; } = true;
     public string Datacenter { get; init; } = "";
     public string Partition { get; init; } = "";
     public string Namespace { get; init; } = "";
-    /// <summary>For a connection and its TLS handshake together: ten seconds more than dialling may take.</summary>
+    /// <summary>The combined timeout for connecting and the TLS handshake: the dial timeout plus ten seconds.</summary>
     public TimeSpan SecureConnectTimeout { get; init; } = TimeSpan.FromSeconds(40);
 }

@@ -8,7 +8,7 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>TLS of the client, with settings from files in PEM.</summary>
+/// <summary>The client's TLS configuration, loaded from PEM files.</summary>
 internal sealed class ClientTls
 {
     private readonly string _serverName;
@@ -23,14 +23,17 @@ internal sealed class ClientTls
 
     public SslClientAuthenticationOptions Options { get; }
 
-    /// <summary>Why the agent's certificate was not accepted, in the words of Consul's TLS library; null when it was.</summary>
+    /// <summary>The reason the agent's certificate was rejected, worded as in Go's TLS library, or null if it was accepted.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>The HTTP client verifies the host that it dials; for another name the handshake is made here.</summary>
+    /// <summary>
+    /// Whether a server name is configured. The HTTP client verifies only the dialed host, so this class must then perform the handshake.
+    /// </summary>
     public bool HasOwnName => _serverName.Length > 0;
 
     /// <summary>
-    /// Reads the settings; false with the text of the fault. Files are read even for plain HTTP, so a wrong path shows at once.
+    /// Loads the TLS files. Returns false and an error message on failure. The files are read even for plain HTTP, so a wrong path is
+    /// reported immediately.
     /// </summary>
     public static bool TryLoad(ClientSettings settings, out ClientTls tls, out string error)
     {
@@ -38,7 +41,7 @@ internal sealed class ClientTls
         return TryLoadRoots(settings, tls.Options, out error) && TryLoadClientCertificate(settings, tls.Options, out error);
     }
 
-    /// <summary>TLS with the configured name on a connection; the inner stream goes with the outer one.</summary>
+    /// <summary>Performs the TLS handshake using the configured server name. The returned stream owns the inner stream.</summary>
     public async Task<Stream> HandshakeAsync(Stream inner, CancellationToken cancellation)
     {
         var stream = new SslStream(inner);
@@ -166,7 +169,7 @@ internal sealed class ClientTls
         if (OldRules.AreNeededFor(certificate.TargetCertificate)) OldRules.Apply(options);
     }
 
-    /// <summary>The certificate as the agent gets to see it, with those that stand behind it in its file.</summary>
+    /// <summary>Builds the client certificate chain, including any issuers that follow the leaf in its file.</summary>
     private static SslStreamCertificateContext WithIssuers(string certificate, string key)
     {
         var issuers = new X509Certificate2Collection();

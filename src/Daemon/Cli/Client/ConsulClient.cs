@@ -12,14 +12,14 @@ using Consul.Fast.Net.Text;
 namespace Consul.Fast.Daemon.Cli.Client;
 
 /// <summary>
-/// HTTP to one agent, over TCP, TLS or a Unix socket. Faults come back in the <see cref="Reply"/>, in the words of
-/// Consul's own client; nothing is retried.
+/// An HTTP client for one agent, over TCP, TLS or a Unix socket. Errors are returned in the <see cref="Reply"/>, worded as in Consul's Go
+/// client. Requests are never retried.
 /// </summary>
 internal sealed class ConsulClient : IDisposable
 {
     private const string HandshakeTimeout = "net/http: TLS handshake timeout";
 
-    /// <summary>Longer than an agent holds a call while a leader is elected.</summary>
+    /// <summary>Longer than an agent waits for a leader election before it fails an RPC.</summary>
     private static readonly TimeSpan PatienceWhenInterrupted = TimeSpan.FromSeconds(10);
 
     private readonly HttpClient _http;
@@ -38,12 +38,12 @@ internal sealed class ConsulClient : IDisposable
     }
 
     /// <summary>
-    /// For commands that catch signals in order to tidy up. Once this fires, calls that their callers cannot cancel fail after a while:
-    /// an agent that hangs must not keep the command from ending.
+    /// Set by commands that catch signals to clean up. Once this token is cancelled, requests without their own cancellation token time
+    /// out, so that a hung agent cannot prevent the command from exiting.
     /// </summary>
     public CancellationToken Interrupted { get; set; }
 
-    /// <summary>Prepares a client; no connection is made yet. False with the text of the fault in the settings.</summary>
+    /// <summary>Creates a client without connecting. Returns false and an error message if the settings are invalid.</summary>
     public static bool TryCreate(ClientSettings settings, out ConsulClient? client, out string error)
     {
         client = null;
@@ -68,7 +68,7 @@ internal sealed class ConsulClient : IDisposable
             ResponseHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
             SslOptions = tls.Options,
             ConnectTimeout = address.Scheme == "https" ? settings.SecureConnectTimeout : Timeout.InfiniteTimeSpan,
-            // A handshake made here reaches no further than the proxy, and a proxy knows nothing of a socket in the file system.
+            // Bypass the proxy for a custom TLS handshake, which would terminate at the proxy, and for Unix sockets.
             UseProxy = settings.UseProxy && !ownHandshake && address.SocketPath is null,
             Proxy = new ProxyForOthers(),
             ConnectCallback = async (call, cancellation) =>
@@ -84,7 +84,7 @@ internal sealed class ConsulClient : IDisposable
     }
 
     /// <param name="path">An escaped path: <c>/v1/…</c>.</param>
-    /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
+    /// <exception cref="OperationCanceledException">The request was cancelled.</exception>
     public Task<Reply> GetAsync(string path, QueryText? query = null, CancellationToken cancellation = default) =>
         SendAsync(HttpMethod.Get, path, query, cancellation: cancellation);
 
@@ -121,8 +121,8 @@ internal sealed class ConsulClient : IDisposable
     }
 
     /// <summary>
-    /// Streams an answer of status 200 to <paramref name="consume"/>; other answers become the reply's error. What
-    /// <paramref name="consume"/> throws passes through.
+    /// Streams a 200 response to <paramref name="consume"/>. Any other status is returned as an error. Exceptions from
+    /// <paramref name="consume"/> propagate to the caller.
     /// </summary>
     public async Task<Reply> StreamAsync(
         string path, QueryText query, Func<HttpResponseMessage, Task> consume, CancellationToken cancellation = default)
@@ -142,8 +142,8 @@ internal sealed class ConsulClient : IDisposable
         }
     }
 
-    /// <summary>A connection of the caller's own, ready for <see cref="RequestBytes"/>. Proxies are not used.</summary>
-    /// <exception cref="IOException">With the reason for people.</exception>
+    /// <summary>Opens a raw connection, owned by the caller, for sending <see cref="RequestBytes"/>. Proxies are not used.</summary>
+    /// <exception cref="IOException">The connection failed. The message is suitable for the user.</exception>
     public async Task<Stream> OpenAsync(CancellationToken cancellation)
     {
         Uri uri = _address.UriOf("/");
@@ -169,7 +169,7 @@ internal sealed class ConsulClient : IDisposable
         }
     }
 
-    /// <summary>A request as it goes over the wire.</summary>
+    /// <summary>Encodes a request in HTTP/1.1 wire format.</summary>
     public byte[] RequestBytes(HttpMethod method, string path, QueryText query, byte[]? body = null)
     {
         using HttpRequestMessage request = Request(method, path, query, null);
@@ -219,7 +219,7 @@ internal sealed class ConsulClient : IDisposable
 
     private string Reason(HttpRequestException fault) => (fault.HttpRequestError, fault.InnerException, fault.GetBaseException()) switch
     {
-        // So ends TLS 1.3 for a client that the other side does not accept.
+        // With TLS 1.3, a rejected client certificate shows up as a closed connection.
         (HttpRequestError.ResponseEnded, _, _) when _address.Scheme == "https" =>
             "EOF (the agent may demand a client certificate, or not accept this one)",
         (HttpRequestError.ResponseEnded, _, _) => "EOF",
@@ -251,7 +251,7 @@ internal sealed class ConsulClient : IDisposable
             }
         }
 
-        // No header could carry it, and no token has such a character.
+        // Such a character is not valid in an HTTP header or in a token.
         int wrong = token.AsSpan().IndexOfAnyExceptInRange(' ', '~');
         if (wrong >= 0) error = $"{source} has {GoText.QuoteRune(token[wrong])} at position {wrong + 1}, which no token can have";
         return wrong < 0;
@@ -278,7 +278,7 @@ internal sealed class ConsulClient : IDisposable
         }
     }
 
-    /// <summary>A refusal comes with the right that is missing, where the agent names it.</summary>
+    /// <summary>Reads the response body. For an ACL denial, appends the missing permission if the agent reports it.</summary>
     private static async Task<byte[]> BodyOfAsync(HttpResponseMessage response, CancellationToken cancellation)
     {
         byte[] body = await response.Content.ReadAsByteArrayAsync(cancellation);

@@ -4,10 +4,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>A session of this command's own: kept alive until it is disposed, which ends it and what depends on it.</summary>
+/// <summary>
+/// A session owned by this command and renewed in the background. Disposing destroys the session, which releases or deletes the keys it
+/// holds.
+/// </summary>
 internal sealed class HeldSession : IAsyncDisposable
 {
-    /// <summary>The minimum time for which the servers keep a session without a renewal.</summary>
+    /// <summary>The session TTL: the minimum time that the session survives without a renewal.</summary>
     public static readonly TimeSpan Ttl = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
@@ -35,14 +38,14 @@ internal sealed class HeldSession : IAsyncDisposable
     /// <summary>Whether a renewal found that the session no longer exists.</summary>
     public bool IsInvalidated => _isInvalidated;
 
-    /// <summary>The time until the session may expire; zero once it may have, or is known to be gone.</summary>
+    /// <summary>The time until the session may expire. Zero if it may already have expired or is known to be invalidated.</summary>
     public TimeSpan TimeLeft =>
         !_isInvalidated && Ttl - Stopwatch.GetElapsedTime(Volatile.Read(ref _renewedAt)) is { Ticks: > 0 } left ? left : TimeSpan.Zero;
 
-    /// <param name="definition">Writes the members of the session, without its time to live.</param>
-    /// <param name="renewal">Time between two renewals.</param>
-    /// <param name="failed">Gets the error of a failed renewal, which is tried again.</param>
-    /// <exception cref="CallFailedException">With <paramref name="doing"/> in front.</exception>
+    /// <param name="definition">Writes the session's JSON fields, except the TTL.</param>
+    /// <param name="renewal">The interval between renewals.</param>
+    /// <param name="failed">Called with the error when a renewal fails. The renewal is retried.</param>
+    /// <exception cref="CallFailedException">The request failed. The message is prefixed with <paramref name="doing"/>.</exception>
     public static async Task<HeldSession> CreateAsync(
         ConsulClient client, Action<Utf8JsonWriter> definition, TimeSpan renewal, Action<string> failed, string doing)
     {
@@ -61,7 +64,7 @@ internal sealed class HeldSession : IAsyncDisposable
             ? new HeldSession(client, id, sentAt, renewal, failed) : throw new CallFailedException(doing + error);
     }
 
-    /// <summary>Ends the session; if the agent does not answer, the servers do it once the time to live is over.</summary>
+    /// <summary>Destroys the session. If the agent does not respond, the session expires after its TTL.</summary>
     public async ValueTask DisposeAsync()
     {
         if (_disposed) return;
@@ -76,7 +79,7 @@ internal sealed class HeldSession : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // Its time to live ends it.
+            // The session will expire after its TTL.
         }
     }
 
@@ -107,7 +110,7 @@ internal sealed class HeldSession : IAsyncDisposable
         }
     }
 
-    /// <summary>Times out, so that one dead connection does not use up the whole TTL.</summary>
+    /// <summary>Sends one renewal with a timeout, so that a dead connection cannot consume the whole TTL.</summary>
     private async Task<Reply> SendRenewalAsync()
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);

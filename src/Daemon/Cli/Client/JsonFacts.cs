@@ -3,16 +3,16 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>An agent's answer is JSON of another shape than the command expects. The message is for the user.</summary>
+/// <summary>Thrown when the JSON in an agent's response does not have the expected structure. The message is shown to the user.</summary>
 internal sealed class UnexpectedShapeException(string message) : Exception(message);
 
 /// <summary>
-/// Reading of an agent's answers, only inside <see cref="Reply.TryRead"/>: what is missing, or null, is the zero value; what
-/// is of another type raises <see cref="UnexpectedShapeException"/>.
+/// Accessors for JSON responses, for use only within <see cref="Reply.TryRead"/>. Missing or null values read as the zero value. A type
+/// mismatch throws <see cref="UnexpectedShapeException"/>.
 /// </summary>
 internal static class JsonFacts
 {
-    /// <summary>A field, or an undefined element, which all others here take as missing.</summary>
+    /// <summary>Returns a field, or an undefined element that the other accessors treat as missing.</summary>
     public static JsonElement Field(this JsonElement element, string name)
     {
         if (IsMissing(element)) return default;
@@ -55,7 +55,7 @@ internal static class JsonFacts
 
     public static bool Flag(this JsonElement element, string name) => element.Field(name).Flag();
 
-    /// <summary>The items of an array.</summary>
+    /// <summary>Returns the elements of an array.</summary>
     public static IEnumerable<JsonElement> Items(this JsonElement element)
     {
         if (IsMissing(element)) return [];
@@ -64,7 +64,7 @@ internal static class JsonFacts
 
     public static IEnumerable<JsonElement> Items(this JsonElement element, string name) => element.Field(name).Items();
 
-    /// <summary>The members of an object in the order of their names.</summary>
+    /// <summary>Returns the properties of an object, sorted by name.</summary>
     public static IEnumerable<JsonProperty> Members(this JsonElement element)
     {
         if (IsMissing(element)) return [];
@@ -74,7 +74,7 @@ internal static class JsonFacts
 
     public static IEnumerable<JsonProperty> Members(this JsonElement element, string name) => element.Field(name).Members();
 
-    /// <summary><c>k=v, k=v</c>, sorted by key.</summary>
+    /// <summary>Formats an object as <c>k=v, k=v</c>, sorted by key.</summary>
     public static string Pairs(this JsonElement element, string name, string separator = ", ") =>
         string.Join(separator, element.Members(name).Select(static member => $"{member.Name}={member.Value.Text()}"));
 

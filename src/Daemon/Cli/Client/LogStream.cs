@@ -1,13 +1,13 @@
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>The log of an agent, from the moment of the call on.</summary>
+/// <summary>Streams an agent's log, starting at the time of the request.</summary>
 internal static class LogStream
 {
     private const int ChunkSize = 16 * 1024;
 
-    /// <summary>Passes the log on as it arrives, in pieces that may end inside a line, until the agent ends it.</summary>
-    /// <param name="level">Lowest level of the lines; empty for the agent's choice.</param>
-    /// <param name="take">False when no more is wanted.</param>
+    /// <summary>Delivers log data as it arrives, until the agent closes the stream. A chunk may end in the middle of a line.</summary>
+    /// <param name="level">The minimum log level, or empty for the agent's default.</param>
+    /// <param name="take">Receives each chunk. Returns false to stop streaming.</param>
     /// <exception cref="OperationCanceledException">The caller cancelled.</exception>
     public static Task<Reply> MonitorAsync(
         this ConsulClient client, string level, bool json, Func<ReadOnlyMemory<byte>, bool> take, CancellationToken cancellation)
@@ -26,7 +26,9 @@ internal static class LogStream
         }
     }
 
-    /// <summary>An agent that crashes does not end its answer properly; for the reader it is the end all the same.</summary>
+    /// <summary>
+    /// Reads a chunk. Treats an I/O error as the end of the stream, because a crashed agent does not finish its response.
+    /// </summary>
     private static async Task<int> ReadAsync(Stream lines, byte[] chunk, CancellationToken cancellation)
     {
         try

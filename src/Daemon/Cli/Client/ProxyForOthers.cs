@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>The proxy that the environment names, as Consul uses it: never for this host itself.</summary>
+/// <summary>The HTTP proxy configured in the environment. As in Consul, it is bypassed for loopback addresses.</summary>
 internal sealed class ProxyForOthers : IWebProxy
 {
     public ICredentials? Credentials

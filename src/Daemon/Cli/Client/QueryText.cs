@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>Query parameters, written sorted and escaped as Go writes them, and the escaping of paths.</summary>
+/// <summary>Builds a query string, sorted and escaped as in Go. Also escapes URL paths.</summary>
 internal sealed class QueryText
 {
     private readonly SortedDictionary<string, List<string>> _values = new(StringComparer.Ordinal);
@@ -16,7 +16,7 @@ internal sealed class QueryText
 
     public QueryText AddIf(bool condition, string name, string value = "") => condition ? Add(name, value) : this;
 
-    /// <summary>The text after the question mark, with the question mark; empty without parameters.</summary>
+    /// <summary>Returns the query string including the leading question mark, or an empty string if there are no parameters.</summary>
     public override string ToString()
     {
         var text = new StringBuilder();
@@ -31,7 +31,7 @@ internal sealed class QueryText
         return text.ToString();
     }
 
-    /// <summary>A path with everything escaped that a path cannot carry; slashes stay.</summary>
+    /// <summary>Percent-encodes the characters that are not valid in a URL path. Slashes are preserved.</summary>
     public static string EscapePath(string path) => Escape(path, "/$&+,:;=@");
 
     private static string Escape(string text, string alsoKept)

@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Client;
 
-/// <summary>An agent's answer, or the error.</summary>
+/// <summary>An agent's HTTP response, or the error that prevented one.</summary>
 internal sealed class Reply
 {
     private Reply(int status, byte[] body, string? error)
@@ -15,27 +15,29 @@ internal sealed class Reply
         Error = error;
     }
 
-    /// <summary>The HTTP status; 0 when the agent was not reached.</summary>
+    /// <summary>The HTTP status code, or 0 if the agent was unreachable.</summary>
     public int Status { get; }
 
     public byte[] Body { get; }
 
-    /// <summary>The state that the answer shows, for waiting until it changes; 0 when the agent named none.</summary>
+    /// <summary>The <c>X-Consul-Index</c> header, for blocking queries, or 0 if it is absent.</summary>
     public ulong Index { get; private init; }
 
-    /// <summary>The same for what only the agent itself knows, which has no index; empty for all else.</summary>
+    /// <summary>
+    /// The <c>X-Consul-ContentHash</c> header, for hash-based blocking queries on agent-local state. Empty for other endpoints.
+    /// </summary>
     public string ContentHash { get; private init; } = "";
 
-    /// <summary>What the agent allows where no rule of access control matches.</summary>
+    /// <summary>The agent's default ACL policy, which applies when no rule matches.</summary>
     public string DefaultPolicy { get; init; } = "";
 
     /// <summary>The agent's warnings about the ACL rules that the request wrote.</summary>
     public IReadOnlyList<string> RulesWarnings { get; private init; } = [];
 
-    /// <summary>Null after status 200; else the text to print after the command's own prefix.</summary>
+    /// <summary>Null for status 200. Otherwise, the error message to print after the command's prefix.</summary>
     public string? Error { get; }
 
-    /// <summary>The body of a boolean answer.</summary>
+    /// <summary>The value of a boolean response.</summary>
     public bool IsTrue => Encoding.UTF8.GetString(Body).Contains("true", StringComparison.Ordinal);
 
     public static Reply Answer(
@@ -55,10 +57,10 @@ internal sealed class Reply
         $"Unexpected response code: {status} ({Encoding.UTF8.GetString(body)})";
 
     /// <summary>
-    /// Reads the body as JSON. False when the agent answered an error, no JSON, or JSON of another shape than
-    /// <paramref name="read"/> expects; then <paramref name="error"/> is the text to print after the command's own prefix.
+    /// Parses the body as JSON. Returns false if the request failed, the body is not JSON, or its structure is not what
+    /// <paramref name="read"/> expects. <paramref name="error"/> is then the message to print after the command's prefix.
     /// </summary>
-    /// <param name="read">Takes everything the command needs out of the answer, by <see cref="JsonFacts"/>.</param>
+    /// <param name="read">Extracts everything the command needs from the response, using <see cref="JsonFacts"/>.</param>
     public bool TryRead<T>(Func<JsonElement, T> read, [NotNullWhen(true)] out T? value, out string error)
         where T : class
     {

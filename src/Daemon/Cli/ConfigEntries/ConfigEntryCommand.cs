@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.ConfigEntries;
 
-/// <summary>A command about a configuration entry that is there already.</summary>
+/// <summary>Base class for commands that operate on existing config entries.</summary>
 internal abstract class ConfigEntryCommand : ClientCommand
 {
     protected const string Path = "/v1/config";
@@ -11,8 +11,8 @@ internal abstract class ConfigEntryCommand : ClientCommand
     private readonly Flag<string> _kind;
     private readonly Flag<string>? _name;
 
-    /// <param name="verb">What is done with the entry: <c>read</c>.</param>
-    /// <param name="needsName">It is about one entry, not all of a kind.</param>
+    /// <param name="verb">The operation, for flag descriptions, e.g. <c>read</c>.</param>
+    /// <param name="needsName">Whether the command targets one entry rather than all entries of a kind.</param>
     protected ConfigEntryCommand(string verb, bool needsName = true)
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
@@ -26,7 +26,7 @@ internal abstract class ConfigEntryCommand : ClientCommand
 
     protected string EntryName => _name!.Value;
 
-    /// <summary>The entry as errors name it.</summary>
+    /// <summary>The entry's kind and name, for error messages.</summary>
     protected string Entry => $"{Kind}/{EntryName}";
 
     protected string EntryPath => $"{Path}/{QueryText.EscapePath(Kind)}/{QueryText.EscapePath(EntryName)}";

@@ -38,7 +38,7 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
         return ExitCode.Success;
     }
 
-    /// <summary>The settings of the mesh have no name in them.</summary>
+    /// <summary>Returns the entry's name. The mesh config entry has no Name field, so its kind is used.</summary>
     private static string NameOf(JsonElement entry) =>
         entry.Text("Kind") == ConfigEntryKinds.Mesh ? ConfigEntryKinds.Mesh : entry.Text("Name");
 }

@@ -31,7 +31,10 @@ internal sealed class ConfigReadCommand() : ConfigEntryCommand("read")
         return ExitCode.Success;
     }
 
-    /// <summary>One member a line. Scripts compare the text: the settings of proxies stand where Consul's command has them.</summary>
+    /// <summary>
+    /// Formats the entry as indented JSON. Moves the proxy <c>Config</c> field to where Consul's CLI prints it, because scripts compare the
+    /// output.
+    /// </summary>
     private static string Shown(JsonElement entry)
     {
         List<JsonProperty> members = entry.Members().Any() ? [.. entry.EnumerateObject()] : [];

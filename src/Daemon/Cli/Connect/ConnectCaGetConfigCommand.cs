@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Connect;
 
-/// <summary><c>consul connect ca get-config</c>: the settings of the mesh's certificate authority.</summary>
+/// <summary><c>consul connect ca get-config</c>: prints the Connect CA configuration.</summary>
 internal sealed class ConnectCaGetConfigCommand() : ClientCommand(ClientFlagSets.Server)
 {
     public override string Name => "connect ca get-config";

@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Connect;
 
-/// <summary><c>consul connect ca set-config</c>: changes the settings of the mesh's certificate authority.</summary>
+/// <summary><c>consul connect ca set-config</c>: updates the Connect CA configuration.</summary>
 internal sealed class ConnectCaSetConfigCommand : ClientCommand
 {
     private readonly Flag<string> _configFile;

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Cli.Connect;
 
-/// <summary><c>consul connect envoy</c>: says what there is instead, whatever it is called with.</summary>
+/// <summary><c>consul connect envoy</c>: always fails, with a message that points to the built-in proxy.</summary>
 internal sealed class ConnectEnvoyCommand : ICommand
 {
     public string Name => "connect envoy";

@@ -10,7 +10,10 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Cli.Connect;
 
-/// <summary><c>consul connect expose</c>: puts a service on a listener of an ingress gateway, and allows the gateway to call it.</summary>
+/// <summary>
+/// <c>consul connect expose</c>: adds a service to an ingress gateway listener and creates an intention that allows the gateway to connect
+/// to the service.
+/// </summary>
 internal sealed class ConnectExposeCommand : ClientCommand
 {
     private const int NotFound = 404;
@@ -108,7 +111,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
         QueryText Between() => new QueryText().Add("source", gateway).Add("destination", service);
     }
 
-    /// <summary>The stored entry, or a new one; null with the text of the fault.</summary>
+    /// <summary>Returns the stored entry, or a new one if none exists. Returns null and an error message on failure.</summary>
     private static IngressGatewayConfigEntry? EntryOf(Reply stored, string gateway, out string error)
     {
         error = stored.Error ?? "";
@@ -120,11 +123,11 @@ internal sealed class ConnectExposeCommand : ClientCommand
         return read as IngressGatewayConfigEntry;
     }
 
-    /// <summary>The list with an item in the place of the old one, or at its end when there is none.</summary>
+    /// <summary>Returns a copy of the list with the old item replaced, or with the new item appended if there is no old one.</summary>
     private static T[] Put<T>(IReadOnlyList<T>? list, T? old, T next)
         where T : class => old is null ? [.. list ?? [], next] : [.. list!.Select(one => ReferenceEquals(one, old) ? next : one)];
 
-    /// <summary>Null when it names another namespace than the only one.</summary>
+    /// <summary>Parses <c>[namespace/]name</c>. Returns null if the namespace is not the default namespace.</summary>
     private static string? NameOf(string target) => target.Split('/') switch
     {
         [var name] => name,

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect;
 
-/// <summary><c>consul connect proxy</c>: brings a program into the service mesh that knows nothing of it.</summary>
+/// <summary><c>consul connect proxy</c>: runs the built-in proxy, which connects a mesh-unaware application to the service mesh.</summary>
 internal sealed class ConnectProxyCommand : ClientCommand
 {
     private readonly Flag<string> _proxyId;

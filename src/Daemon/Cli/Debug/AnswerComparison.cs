@@ -4,12 +4,12 @@ using Consul.Fast.Daemon.Cli.Client;
 namespace Consul.Fast.Daemon.Cli.Debug;
 
 /// <summary>
-/// Finds where two answers differ, as a client would see it: rows are matched by what names them, whatever their order, and members
-/// that are missing on one side count as much as other values.
+/// Diffs two API responses from a client's perspective. Rows are matched by their identifying fields regardless of order, and a field
+/// missing on one side is reported as a difference.
 /// </summary>
 internal static class AnswerComparison
 {
-    /// <summary>What names a row, in the order of how much it says.</summary>
+    /// <summary>The fields that identify a row, most specific first.</summary>
     private static readonly string[] s_names =
         ["AccessorID", "Key", "CheckID", "ServiceID", "ID", "Kind", "Name", "Node", "Service", "Datacenter"];
 
@@ -66,7 +66,7 @@ internal static class AnswerComparison
         }
     }
 
-    /// <summary>By name. Plain values are named by their place, since their order counts.</summary>
+    /// <summary>Indexes rows by identity. Scalars are keyed by position, because their order is significant.</summary>
     private static Dictionary<string, JsonElement> Rows(JsonElement list, AnswerRules rules)
     {
         var rows = new Dictionary<string, JsonElement>(StringComparer.Ordinal);
@@ -78,7 +78,7 @@ internal static class AnswerComparison
             {
                 if (!rules.CountsNode(NodeOf(row))) continue;
                 name = NameOf(row);
-                // Rows that nothing tells apart keep their order.
+                // Rows with the same identity are matched in order.
                 for (int more = 2; rows.ContainsKey(name); more++) name = $"{NameOf(row)} #{more}";
             }
 
@@ -90,7 +90,7 @@ internal static class AnswerComparison
 
     private static string NameOf(JsonElement row)
     {
-        // Health answers hold their parts one level deeper.
+        // Health responses nest the node and service in separate objects.
         if (row.TryGetProperty("Service", out JsonElement service) && service.ValueKind == JsonValueKind.Object)
             return $"{NodeOf(row)}/{service.Text("ID")}";
         string name = s_names.Select(member => Plain(row, member)).FirstOrDefault(static text => text.Length > 0, "");

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary><c>consul debug answer-diff</c>: asks two clusters the same and names where their answers differ.</summary>
+/// <summary><c>consul debug answer-diff</c>: sends the same queries to two clusters and reports differences in the responses.</summary>
 internal sealed class AnswerDiffCommand : ClientCommand
 {
     private readonly Flag<long> _limit;
@@ -91,7 +91,10 @@ internal sealed class AnswerDiffCommand : ClientCommand
         return ExitCode.Success;
     }
 
-    /// <summary>The health of each service that both have; one that only one of them has is a difference already.</summary>
+    /// <summary>
+    /// Returns the health endpoint path of each service in both clusters. A service in only one cluster is already reported as a
+    /// difference.
+    /// </summary>
     private static async Task<IEnumerable<string>> ServicePathsAsync(AnswerReader first, AnswerReader second) =>
         (await first.ServicesAsync()).Intersect(await second.ServicesAsync(), StringComparer.Ordinal)
             .Where(static name => name != "consul").Order(StringComparer.Ordinal)

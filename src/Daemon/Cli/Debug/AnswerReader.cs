@@ -3,10 +3,10 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary>One of the clusters whose answers are compared.</summary>
+/// <summary>Reads API responses from one of the two clusters being compared.</summary>
 internal sealed class AnswerReader(ConsulClient client)
 {
-    /// <summary>Everything that clients can ask for and that moves with a cluster.</summary>
+    /// <summary>The endpoints that expose all client-visible state that is migrated with a cluster.</summary>
     public static readonly string[] Paths =
     [
         "/v1/kv/?recurse", "/v1/catalog/nodes", "/v1/catalog/services", "/v1/health/state/any", "/v1/session/list", "/v1/query",
@@ -15,7 +15,7 @@ internal sealed class AnswerReader(ConsulClient client)
         "/v1/config/mesh", "/v1/acl/policies", "/v1/acl/roles", "/v1/acl/tokens", "/v1/acl/auth-methods", "/v1/acl/binding-rules",
     ];
 
-    /// <summary>Notes the nodes that run the servers. Null, or why nothing can be read.</summary>
+    /// <summary>Excludes the server nodes from the comparison. Returns an error message, or null on success.</summary>
     public async Task<string?> FindServersAsync(AnswerRules rules)
     {
         Reply reply = await client.GetAsync("/v1/catalog/service/consul");
@@ -34,7 +34,7 @@ internal sealed class AnswerReader(ConsulClient client)
         int question = path.IndexOf('?', StringComparison.Ordinal);
         var query = new QueryText().AddIf(question >= 0, "recurse");
         Reply reply = await client.GetAsync(question < 0 ? path : path[..question], query);
-        // No key at all is a 404; what is switched off, or not there in this version, has nothing to compare.
+        // An empty KV store returns 404. Disabled features and endpoints missing from this version have nothing to compare.
         if (question >= 0 && reply.Status == 404) return new Answer(Empty(), null, IsUnknown: false);
         if (reply.Status is 401 or 404 or 405 || (reply.Status == 400 && path.StartsWith("/v1/config/", StringComparison.Ordinal)))
             return new Answer(Empty(), null, IsUnknown: true);
@@ -48,7 +48,7 @@ internal sealed class AnswerReader(ConsulClient client)
         return document.RootElement.Clone();
     }
 
-    /// <param name="Error">Why there is no body.</param>
-    /// <param name="IsUnknown">The cluster does not know the question, or has the part switched off.</param>
+    /// <param name="Error">The error message if the request failed.</param>
+    /// <param name="IsUnknown">Whether the endpoint is unsupported or disabled in this cluster.</param>
     internal readonly record struct Answer(JsonElement Body, string? Error, bool IsUnknown);
 }

@@ -1,11 +1,11 @@
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary>What may differ between two clusters that hold the same.</summary>
+/// <summary>Defines which differences to ignore between two clusters with the same data.</summary>
 internal sealed class AnswerRules(IEnumerable<string> nodes, bool indexes, bool outputs)
 {
     private static readonly HashSet<string> s_indexes = new(StringComparer.Ordinal) { "CreateIndex", "ModifyIndex", "LockIndex" };
 
-    /// <summary>Shown by their names only.</summary>
+    /// <summary>Fields whose values are never printed.</summary>
     private static readonly HashSet<string> s_secrets = new(StringComparer.Ordinal) { "Value", "SecretID", "Config", "Hash" };
 
     private readonly HashSet<string> _nodes = new(nodes, StringComparer.Ordinal);

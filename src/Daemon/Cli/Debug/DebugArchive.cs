@@ -4,14 +4,14 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary>Packs the folder of a collection.</summary>
+/// <summary>Archives the directory of a debug capture.</summary>
 internal static class DebugArchive
 {
     public const string Extension = ".tar.gz";
 
-    /// <summary>Replaces the folder by an archive beside it. When that fails, the folder stays.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">It may not be written.</exception>
+    /// <summary>Replaces the directory with an archive next to it. On failure, the directory is left in place.</summary>
+    /// <exception cref="IOException">The archive cannot be written.</exception>
+    /// <exception cref="UnauthorizedAccessException">Permission to write the archive was denied.</exception>
     public static async Task ReplaceFolderAsync(string folder)
     {
         string archive = folder + Extension;

@@ -6,19 +6,19 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Cli.Debug;
 
 /// <summary>
-/// Collects diagnostics of an agent in a folder. What the agent refuses is reported once and left out from then on; the rest goes
-/// on.
+/// Collects an agent's diagnostics into a directory. A source that fails is reported once and then skipped, while the other sources
+/// continue.
 /// </summary>
 /// <param name="say">Prints progress to the user.</param>
-/// <param name="end">Cancelled by the user; what was collected stays.</param>
+/// <param name="end">Cancelled when the user interrupts. Data collected so far is retained.</param>
 internal sealed class DebugCollector(ConsulClient client, string folder, Action<string> say, CancellationToken end)
 {
-    /// <summary>What an agent may take longer than it was asked to.</summary>
+    /// <summary>The time allowed for a request in addition to the requested capture duration.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentQueue<string> _faults = new();
 
-    /// <summary>Gives the faults.</summary>
+    /// <summary>Captures the static sources and returns the errors.</summary>
     public async Task<IReadOnlyCollection<string>> CaptureStaticAsync(List<DebugSource> sources)
     {
         using var limit = Limit(RequestTimeout);
@@ -28,7 +28,7 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         return faults;
     }
 
-    /// <summary>Captures until the duration is over, or nothing is left to capture; gives the faults.</summary>
+    /// <summary>Captures until the duration elapses or no sources remain, and returns the errors.</summary>
     public async Task<IReadOnlyCollection<string>> CaptureDynamicAsync(IReadOnlyList<string> targets, TimeSpan duration, TimeSpan interval)
     {
         using var over = Limit(duration);
@@ -70,11 +70,11 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         }
         catch (OperationCanceledException)
         {
-            // The time is over.
+            // The capture duration has elapsed.
         }
     }
 
-    /// <summary>Captures all at once and takes away what failed.</summary>
+    /// <summary>Captures all sources concurrently and removes the failed ones from the list.</summary>
     private async Task CaptureAsync(List<DebugSource> sources, string target, CancellationToken limit)
     {
         bool[] done = await Task.WhenAll(sources.Select(source => TryCaptureAsync(source, target, limit)));
@@ -119,7 +119,7 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         }
         catch (OperationCanceledException)
         {
-            // The time is over.
+            // The capture duration has elapsed.
         }
         catch (Exception fault) when (GoErrors.IsFileFault(fault))
         {
@@ -127,11 +127,11 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         }
     }
 
-    /// <summary>The folder of the files that are captured now.</summary>
+    /// <summary>Creates the timestamped directory for the current interval.</summary>
     private string NewFolder() =>
         Directory.CreateDirectory($"{folder}/{DateTimeOffset.UtcNow.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)}").FullName;
 
-    /// <summary>Now, as Consul prints times: <c>2026-11-23 03:07:57.7974923 +0000 UTC</c>.</summary>
+    /// <summary>Formats the current time as Consul does: <c>2026-11-23 03:07:57.7974923 +0000 UTC</c>.</summary>
     private static string TimeText()
     {
         DateTimeOffset now = DateTimeOffset.Now;

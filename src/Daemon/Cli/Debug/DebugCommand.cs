@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary><c>consul debug</c>: records diagnostics of an agent for a while.</summary>
+/// <summary><c>consul debug</c>: captures an agent's diagnostics over a period of time.</summary>
 internal sealed class DebugCommand : ClientCommand
 {
     private const string Mark = "==> ";
@@ -17,7 +17,7 @@ internal sealed class DebugCommand : ClientCommand
     private readonly Flag<bool> _archive;
     private readonly Flag<string> _output;
 
-    /// <param name="times">Null for those of users.</param>
+    /// <param name="times">The timing limits, or null for the defaults.</param>
     public DebugCommand(DebugTimes? times = null)
         : base(ClientFlagSets.Client)
     {
@@ -92,7 +92,7 @@ internal sealed class DebugCommand : ClientCommand
             : $"duration ({GoDuration.Format(duration)}) must be longer than interval ({GoDuration.Format(interval)})";
     }
 
-    /// <summary>Makes the folder. Gives the version of the agent, or a fault.</summary>
+    /// <summary>Validates the targets and creates the output directory. Returns the agent's version or an error.</summary>
     private static async Task<(string Version, string? Fault)> PrepareAsync(
         ConsulClient client, string[] targets, string folder, CancellationToken cancellation)
     {

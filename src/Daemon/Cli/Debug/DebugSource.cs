@@ -6,23 +6,23 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary>How the answer of the agent goes into its file.</summary>
+/// <summary>The format in which a response is written to its file.</summary>
 internal enum DebugForm
 {
     AsSent,
     Json,
 
-    /// <summary>With the members of all objects in the order of their names.</summary>
+    /// <summary>JSON with the properties of every object sorted by name.</summary>
     SortedJson,
 }
 
-/// <summary>One file of a collection and where its content comes from.</summary>
-/// <param name="Parameter">Of the query; empty for none.</param>
-/// <param name="Prefix">What stands before the error when there is no content.</param>
+/// <summary>One file of a debug capture and the endpoint that provides its content.</summary>
+/// <param name="Parameter">A query parameter. An empty name means none.</param>
+/// <param name="Prefix">The prefix of error messages.</param>
 internal sealed record DebugSource(string File, string Path, DebugForm Form, (string Name, string Value) Parameter, string Prefix = "")
 {
-    /// <summary>Asks the agent and writes the file. Null on success, otherwise the error.</summary>
-    /// <exception cref="OperationCanceledException">The call was cancelled.</exception>
+    /// <summary>Queries the agent and writes the file. Returns an error message, or null on success.</summary>
+    /// <exception cref="OperationCanceledException">The request was cancelled.</exception>
     public async Task<string?> CaptureAsync(ConsulClient client, string folder, CancellationToken cancellation)
     {
         QueryText query = new QueryText().AddIf(Parameter.Name.Length > 0, Parameter.Name, Parameter.Value);
@@ -47,7 +47,7 @@ internal sealed record DebugSource(string File, string Path, DebugForm Form, (st
         }
     }
 
-    /// <summary>The content of a file in JSON.</summary>
+    /// <summary>Encodes JSON file content, indented with tabs.</summary>
     public static byte[] Json(Action<Utf8JsonWriter> write) => Encoding.UTF8.GetBytes(CliJson.Text(write, '\t', 1));
 
     private static void WriteSorted(Utf8JsonWriter writer, JsonElement value)

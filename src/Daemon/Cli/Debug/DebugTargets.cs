@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary>What can be collected, by the names that <c>-capture</c> takes.</summary>
+/// <summary>The capture targets that <c>-capture</c> accepts.</summary>
 internal static class DebugTargets
 {
     public const string Logs = "logs";
@@ -9,27 +9,27 @@ internal static class DebugTargets
 
     public static readonly string[] All = ["metrics", Logs, "pprof", "host", "agent", "cluster"];
 
-    /// <summary>What does not change.</summary>
+    /// <summary>Returns the sources that are captured once.</summary>
     public static List<DebugSource> Static(IReadOnlyList<string> targets) => Of(
         targets,
         ("host", new DebugSource("host.json", "/v1/agent/host", DebugForm.SortedJson, s_none)),
         ("agent", new DebugSource("agent.json", "/v1/agent/self", DebugForm.SortedJson, s_none)),
         ("cluster", new DebugSource("cluster.json", "/v1/agent/members", DebugForm.Json, ("wan", "1"))));
 
-    /// <summary>What is captured again in every interval.</summary>
+    /// <summary>Returns the sources that are captured in every interval.</summary>
     public static List<DebugSource> PerInterval(IReadOnlyList<string> targets) => Of(
         targets,
         ("pprof", Profile("heap.prof", "heap", "heap profile", null)),
         ("pprof", Profile("goroutine.prof", "goroutine", "goroutine profile", null)),
         ("metrics", new DebugSource("metrics.json", "/v1/agent/metrics", DebugForm.Json, s_none)));
 
-    /// <summary>What the agent measures over a time.</summary>
+    /// <summary>Returns the sources that the agent records over a period of time.</summary>
     public static List<DebugSource> Lasting(IReadOnlyList<string> targets, TimeSpan duration, TimeSpan interval) => Of(
         targets,
         ("pprof", Profile("profile.prof", "profile", "cpu profile", duration)),
         ("pprof", Profile("trace.out", "trace", "trace", interval)));
 
-    /// <param name="time">How long the agent records; null when it answers at once.</param>
+    /// <param name="time">How long the agent records, or null if it responds immediately.</param>
     private static DebugSource Profile(string file, string name, string what, TimeSpan? time) => new(
         file, "/debug/pprof/" + name, DebugForm.AsSent, time is { } look ? ("seconds", $"{(int)look.TotalSeconds}") : s_none,
         $"failed to collect {what}: ");

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary>The limits of a collection.</summary>
-/// <param name="ShortestDuration">In less there is nothing to see.</param>
-/// <param name="ShortestInterval">More often would burden the agent.</param>
+/// <summary>The timing limits of a debug capture.</summary>
+/// <param name="ShortestDuration">The minimum duration. A shorter capture would not be useful.</param>
+/// <param name="ShortestInterval">The minimum interval, which limits the load on the agent.</param>
 /// <param name="Grace">Added to the duration, so that the last interval is captured as well.</param>
 internal sealed record DebugTimes(TimeSpan ShortestDuration, TimeSpan ShortestInterval, TimeSpan Grace)
 {

@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Debug;
 
-/// <summary><c>consul debug state-diff</c>: names the records that are not the same in two saved states.</summary>
+/// <summary><c>consul debug state-diff</c>: reports the records that differ between two snapshots.</summary>
 internal sealed class StateDiffCommand : FlagCommand
 {
     private readonly Flag<long> _limit;

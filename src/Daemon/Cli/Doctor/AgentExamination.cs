@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>The agent that was asked: its settings, what the catalog does not take from it, and its own certificates.</summary>
+/// <summary>Checks the queried agent: its settings, the registrations that the catalog rejects, and its TLS certificate.</summary>
 internal static class AgentExamination
 {
     public static async Task RunAsync(ConsulClient client, Diagnosis diagnosis)

@@ -5,20 +5,22 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>What the examinations found, and what they could not look at.</summary>
+/// <summary>Collects the findings of all checks, and the areas that could not be checked.</summary>
 internal sealed class Diagnosis
 {
-    /// <summary>Findings of one area that are shown: of a thousand services that fail for one reason the first few tell it.</summary>
+    /// <summary>
+    /// The maximum number of findings printed per area. When many services fail for the same reason, the first few are enough.
+    /// </summary>
     private const int ShownInArea = 10;
 
     private readonly List<Finding> _findings = [];
     private readonly List<(string Area, string Reason)> _unseen = [];
     private readonly SortedSet<string> _seen = new(StringComparer.Ordinal);
 
-    /// <summary>2 with findings, 1 when something could not be looked at, 0 when all is well.</summary>
+    /// <summary>The exit code: 2 if there are findings, otherwise 1 if an area could not be checked, otherwise 0.</summary>
     public int Exit => _findings.Count > 0 ? ExitCode.Findings : _unseen.Count > 0 ? ExitCode.Error : ExitCode.Success;
 
-    /// <summary>An area that was looked at.</summary>
+    /// <summary>Records that an area was checked.</summary>
     public void Look(string area) => _seen.Add(area);
 
     public void Critical(string area, string message, string remedy = "") => _findings.Add(new Finding(area, true, message, remedy));
@@ -27,7 +29,7 @@ internal sealed class Diagnosis
 
     public void CannotSee(string area, string reason) => _unseen.Add((area, reason));
 
-    /// <param name="rights">What a token needs for it; named only when the token was the reason.</param>
+    /// <param name="rights">The required ACL permissions. Mentioned only if the error is an ACL denial.</param>
     public void CannotSee(string area, string error, string rights) =>
         CannotSee(area, AccessErrors.IsRefusal(error) || error.Contains("denied by ACLs", StringComparison.Ordinal)
             ? $"{error} (it takes {rights})" : error);

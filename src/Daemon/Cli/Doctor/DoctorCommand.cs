@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary><c>consul doctor</c>: what is wrong with a cluster, and the command that mends it.</summary>
+/// <summary><c>consul doctor</c>: diagnoses cluster problems and suggests commands to fix them.</summary>
 internal sealed class DoctorCommand : ClientCommand
 {
     private readonly Flag<string> _format;

@@ -1,9 +1,11 @@
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Something that is wrong, or will be.</summary>
-/// <param name="Area">What was looked at: <c>quorum</c>, <c>disk</c>.</param>
-/// <param name="IsCritical">It harms now; else it will, or may.</param>
-/// <param name="Remedy">A command that fixes it, or empty. Names in it are quoted by <see cref="Text.ShellText"/>.</param>
+/// <summary>A current or impending problem.</summary>
+/// <param name="Area">The area that was checked, e.g. <c>quorum</c> or <c>disks</c>.</param>
+/// <param name="IsCritical">True if the problem already has an impact; false if it may have one later.</param>
+/// <param name="Remedy">
+/// A command that fixes the problem, or empty. Names in the command are quoted by <see cref="Text.ShellText"/>.
+/// </param>
 internal sealed record Finding(string Area, bool IsCritical, string Message, string Remedy)
 {
     public string Severity => IsCritical ? "critical" : "warning";

@@ -3,7 +3,10 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Gossip keys: a member that lacks one is cut off as soon as the others encrypt with it. Keys are counted, never shown.</summary>
+/// <summary>
+/// Checks the gossip keyring. A member that lacks a key is cut off as soon as the others encrypt with that key. Reports only counts, never
+/// the keys.
+/// </summary>
 internal static class KeyringExamination
 {
     private const string Area = "gossip keys";
@@ -14,7 +17,7 @@ internal static class KeyringExamination
         if (self.TryRead(static root => root.Field("Stats").Field("serf_lan").Text("encrypted"), out string? encrypted, out _)
             && encrypted == "false")
         {
-            // There are no keys that could differ.
+            // Gossip encryption is disabled, so there are no keys to compare.
             diagnosis.Look(Area);
             return;
         }

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>Servers that do not report about themselves, such as Consul's: what their autopilot says of them.</summary>
+/// <summary>Checks servers that lack the server report endpoint, such as Consul's, using the autopilot state instead.</summary>
 internal static class OtherServers
 {
     public static async Task ExamineAsync(ConsulClient client, Diagnosis diagnosis)

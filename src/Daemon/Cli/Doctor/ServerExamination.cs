@@ -6,15 +6,15 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>The servers: whether they can write, and what will keep them from it.</summary>
+/// <summary>Checks whether the servers can commit writes, and looks for conditions that will prevent writes later.</summary>
 internal static class ServerExamination
 {
     private const long Gigabyte = 1L << 30;
 
-    /// <summary>As the autopilot judges it by default.</summary>
+    /// <summary>Matches autopilot's default for <c>max_trailing_logs</c>.</summary>
     private const ulong TrailingEntries = 250;
 
-    /// <summary>Tokens and certificates are judged by the clock of whoever looks at them.</summary>
+    /// <summary>Clock skew matters because each node checks token and certificate expiry against its own clock.</summary>
     private static readonly TimeSpan s_clockTolerance = TimeSpan.FromSeconds(1);
 
     private static readonly TimeSpan s_certificateTime = TimeSpan.FromDays(28);
@@ -104,8 +104,8 @@ internal static class ServerExamination
         foreach (Server server in servers) LookAtMember(server, isLost, isTight: present == quorum, diagnosis);
     }
 
-    /// <param name="isLost">Too few servers answer.</param>
-    /// <param name="isTight">Just enough do.</param>
+    /// <param name="isLost">Whether quorum is lost.</param>
+    /// <param name="isTight">Whether exactly a quorum of voters is reachable.</param>
     private static void LookAtMember(Server server, bool isLost, bool isTight, Diagnosis diagnosis)
     {
         string name = server.Node.Length > 0 ? server.Node : server.Id;
@@ -171,7 +171,7 @@ internal static class ServerExamination
         if (server.CertificateEnd > 0) LookAtCertificate(server.Node, DateTimeOffset.FromUnixTimeSeconds(server.CertificateEnd), diagnosis);
     }
 
-    /// <summary>Shared with the certificates of the agent that was asked.</summary>
+    /// <summary>Reports an expired or soon-to-expire certificate. Used for both the servers and the queried agent.</summary>
     public static void LookAtCertificate(string node, DateTimeOffset end, Diagnosis diagnosis)
     {
         TimeSpan left = end - DateTimeOffset.UtcNow;

@@ -5,9 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
-/// <summary>
-/// Services that are registered although nothing serves them: their agent is dead, their check fails, or no agent looks after them.
-/// </summary>
+/// <summary>Finds stale service registrations: the agent has failed, a health check is critical, or no agent manages the node.</summary>
 internal static class ServiceExamination
 {
     private const string Area = "services";

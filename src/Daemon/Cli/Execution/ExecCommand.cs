@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Execution;
 
-/// <summary><c>consul exec</c>: runs a command at many agents and shows what comes of it.</summary>
+/// <summary><c>consul exec</c>: runs a command on remote agents and prints the results.</summary>
 internal sealed class ExecCommand : ClientCommand
 {
     private readonly EventFilters _filters;
@@ -82,7 +82,7 @@ internal sealed class ExecCommand : ClientCommand
         }
     }
 
-    /// <summary>At most what a timer can wait, twice.</summary>
+    /// <summary>Clamps a duration so that it still fits in a timer when doubled.</summary>
     private static TimeSpan Waitable(Flag<long> duration) => GoDuration.ToTimeSpan(Math.Clamp(duration.Value, 0, 480 * GoDuration.Hour));
 
     private static async Task<byte[]> ReadAllAsync(Stream input)

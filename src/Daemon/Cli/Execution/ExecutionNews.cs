@@ -3,15 +3,15 @@ namespace Consul.Fast.Daemon.Cli.Execution;
 internal enum ExecutionStep
 {
     Acknowledged,
-    /// <summary>It goes on, without output.</summary>
+    /// <summary>A heartbeat: the command is still running but has no new output.</summary>
     Running,
     Output,
     Ended,
 }
 
-/// <summary>The progress of an execution on one agent.</summary>
-/// <param name="Output">Of this step only.</param>
-/// <param name="ExitCode">Once it has ended.</param>
+/// <summary>A progress update from one agent running a remote execution.</summary>
+/// <param name="Output">The output produced in this step only.</param>
+/// <param name="ExitCode">The command's exit code. Valid only once the command has finished.</param>
 internal readonly record struct ExecutionNews(string Node, ExecutionStep Step, byte[] Output, int ExitCode)
 {
     public ExecutionNews(string node, ExecutionStep step)

@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Execution;
 
-/// <summary>Shows what the agents tell, and finds out when there will be no more.</summary>
+/// <summary>Prints the agents' progress updates and detects when the execution is over.</summary>
 internal sealed class ExecutionReport(CommandContext context, Progress progress)
 {
     private static readonly char[] s_blanks = [' ', '\t', '\n', '\v', '\f', '\r'];
@@ -15,7 +15,7 @@ internal sealed class ExecutionReport(CommandContext context, Progress progress)
     private int _ended;
     private bool _failed;
 
-    /// <summary>Returns after <paramref name="quiet"/> without a message: whether all nodes ended with success.</summary>
+    /// <summary>Prints updates until none arrives for <paramref name="quiet"/>. Returns true if all nodes finished successfully.</summary>
     public async Task<bool> FollowAsync(SentExecution execution, TimeSpan quiet, CancellationToken stop)
     {
         long start = Stopwatch.GetTimestamp();
@@ -35,7 +35,7 @@ internal sealed class ExecutionReport(CommandContext context, Progress progress)
         return !_failed && _ended >= _acknowledged;
     }
 
-    /// <summary>False when there were none for so long. Throws what has ended the reading.</summary>
+    /// <summary>Waits for an update and returns false on timeout. Rethrows any exception that stopped the reader.</summary>
     private static async Task<bool> HasNewsAsync(ChannelReader<ExecutionNews> news, TimeSpan quiet, CancellationToken stop)
     {
         Task<bool> more = news.WaitToReadAsync(CancellationToken.None).AsTask();
@@ -67,7 +67,7 @@ internal sealed class ExecutionReport(CommandContext context, Progress progress)
         }
     }
 
-    /// <summary>Every line with the name of its node in front. Output need not be text, so its bytes stay.</summary>
+    /// <summary>Prefixes each line with the node name. The output may be binary, so its bytes are preserved.</summary>
     private static byte[] Marked(string node, byte[] output)
     {
         string mark = $"    {Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(node))}: ";

@@ -3,18 +3,20 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Execution;
 
-/// <summary>The agent by which a remote execution is ordered.</summary>
+/// <summary>The agent through which a remote execution is submitted.</summary>
 internal sealed record ExecutionSender(string Node, string Datacenter)
 {
     private static readonly TimeSpan Renewal = TimeSpan.FromSeconds(5);
 
-    /// <summary>Reads the agent's own name and datacenter.</summary>
+    /// <summary>Reads the agent's node name and datacenter.</summary>
     public static ExecutionSender Read(JsonElement self) =>
         new(self.Field("Config").Text("NodeName"), self.Field("Config").Text("Datacenter"));
 
-    /// <summary>A session for the keys of the execution. In another datacenter it needs a node of that one.</summary>
-    /// <param name="datacenter">Where to execute; empty for the agent's own.</param>
-    /// <param name="failed">Gets the error of a failed renewal.</param>
+    /// <summary>
+    /// Creates the session that holds the execution's keys. In a remote datacenter, the session must be bound to a node of that datacenter.
+    /// </summary>
+    /// <param name="datacenter">The target datacenter, or empty for the agent's datacenter.</param>
+    /// <param name="failed">Called with the error when a session renewal fails.</param>
     public async Task<HeldSession> CreateSessionAsync(ConsulClient client, string datacenter, Progress progress, Action<string> failed)
     {
         const string doing = "Failed to create session: ";

@@ -8,7 +8,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Execution;
 
-/// <summary>One remote execution as its sender sees it: the keys below its session.</summary>
+/// <summary>The sender's side of a remote execution: the KV entries under its session's prefix.</summary>
 internal sealed class SentExecution(
     ConsulClient client, HeldSession session, string prefix, CommandContext context, Progress progress) : IAsyncDisposable
 {
@@ -36,8 +36,8 @@ internal sealed class SentExecution(
         progress.Tell($"Fired remote execution event: {id}");
     }
 
-    /// <summary>Passes on what the agents tell, until it is stopped or fails, which ends the channel.</summary>
-    /// <param name="wait">How long one question may take.</param>
+    /// <summary>Writes the agents' updates to the channel. Completes the channel on cancellation or error.</summary>
+    /// <param name="wait">The wait time of each blocking query.</param>
     public async Task ReadAsync(TimeSpan wait, ChannelWriter<ExecutionNews> news, CancellationToken stop)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
@@ -48,7 +48,7 @@ internal sealed class SentExecution(
             while (true)
             {
                 (string[] keys, index) = await _keys.KeysAsync(folder, new KeyWait(index, wait), "Failed to read results: ", stop);
-                // An exit code comes after all output, but its name does not.
+                // Process exit codes last. They are written after all output, but their keys sort before it.
                 foreach (string key in keys.Where(seen.Add).OrderBy(static key => NodeOf(key, ExitSuffix) is not null))
                 {
                     if (await TryReadAsync(key, key[folder.Length..], stop) is { } found) news.TryWrite(found);
@@ -61,10 +61,10 @@ internal sealed class SentExecution(
         }
     }
 
-    /// <summary>Ends the session, so that agents write no more output, and removes the keys.</summary>
+    /// <summary>Destroys the session, so that agents write no more output, and deletes the keys.</summary>
     public async ValueTask DisposeAsync()
     {
-        // First, so that nothing is written any more.
+        // Destroy the session first to prevent further writes.
         await session.DisposeAsync();
         try
         {
@@ -72,7 +72,7 @@ internal sealed class SentExecution(
         }
         catch (CallFailedException)
         {
-            // All that lies there goes with the session.
+            // The keys are deleted along with the session anyway.
         }
     }
 

@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
 
-/// <summary><c>consul intention check</c>: its exit code tells the answer to scripts.</summary>
+/// <summary><c>consul intention check</c>: checks whether a connection is allowed, and reports the result in the exit code.</summary>
 internal sealed class IntentionCheckCommand() : IntentionCommand("check")
 {
-    /// <summary>There is no answer, which is neither yes nor no.</summary>
+    /// <summary>The exit code for an error, distinct from both allowed and denied.</summary>
     private const int Unanswered = 2;
 
     public override string Synopsis => "Check whether a connection between two services is allowed.";

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>The proxy as a whole. Upstreams may be added while it runs; what it began with stays.</summary>
+/// <summary>The built-in proxy. Upstreams can be added at runtime, but existing listeners are never changed or removed.</summary>
 internal sealed class BuiltInProxy(ConsulClient client, ILogger logger)
 {
     private readonly HashSet<string> _upstreams = new(StringComparer.Ordinal);
@@ -13,7 +13,7 @@ internal sealed class BuiltInProxy(ConsulClient client, ILogger logger)
     private Task _following = Task.CompletedTask;
     private Task _serving = Task.CompletedTask;
 
-    /// <summary>Runs plan after plan until it is cancelled. Null, or why it cannot go on.</summary>
+    /// <summary>Applies each configuration as it arrives, until cancelled. Returns a fatal error, or null on cancellation.</summary>
     public async Task<string?> RunAsync(IAsyncEnumerable<ProxyPlan> plans, CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -45,7 +45,7 @@ internal sealed class BuiltInProxy(ConsulClient client, ILogger logger)
 
     private async Task<string?> OpenAsync(string service, ProxyInbound inbound, CancellationToken cancellation)
     {
-        // Nobody is let in who could not be verified.
+        // Don't listen until the certificates needed to verify clients are available.
         await _identity!.Ready.WaitAsync(cancellation);
         ProxyLog.Ready(logger);
         var listener = new ProxyListener("public listener", logger);

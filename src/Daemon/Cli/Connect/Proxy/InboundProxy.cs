@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Lets other services in: those with a certificate of the mesh that an intention does not keep out.</summary>
+/// <summary>Proxies inbound connections from services that present a valid mesh certificate and are allowed by intentions.</summary>
 internal sealed class InboundProxy(ConsulClient client, MeshIdentity identity, string service, ProxyInbound inbound, ILogger logger)
 {
     public async Task ServeAsync(Socket socket, CancellationToken cancellation)
@@ -23,7 +23,7 @@ internal sealed class InboundProxy(ConsulClient client, MeshIdentity identity, s
             {
                 using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
                 limit.CancelAfter(inbound.HandshakeTimeout);
-                // Checks connect and go.
+                // TCP health checks connect and close without sending data.
                 if (await socket.ReceiveAsync(new byte[1], SocketFlags.Peek, limit.Token) == 0) return;
                 await secure.AuthenticateAsServerAsync(identity.ForServer(peer), limit.Token);
                 if (!await IsAllowedAsync(peer, limit.Token)) return;

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Log messages of the built-in proxy. Ids 6400 to 6419.</summary>
+/// <summary>Log messages of the built-in proxy. Event IDs 6400 to 6419.</summary>
 internal static partial class ProxyLog
 {
     [LoggerMessage(6400, LogLevel.Information, "Proxy loaded config and ready to serve")]

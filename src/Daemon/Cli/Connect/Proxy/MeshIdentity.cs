@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>The certificate of the proxied service and the roots of the mesh, followed at the agent. Thread safe.</summary>
+/// <summary>The proxied service's leaf certificate and the CA roots, kept current by blocking queries to the agent. Thread safe.</summary>
 internal sealed class MeshIdentity(ConsulClient client, string service, ILogger logger)
 {
     private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(1);
@@ -18,15 +18,15 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
     private volatile SslStreamCertificateContext? _certificate;
     private volatile X509Certificate2Collection? _roots;
 
-    /// <summary>Ends when there are both.</summary>
+    /// <summary>Completes once both the leaf certificate and the roots are available.</summary>
     public Task Ready => _ready.Task;
 
-    /// <summary>Follows both until it is cancelled.</summary>
+    /// <summary>Watches the leaf certificate and the roots until cancelled.</summary>
     public Task RunAsync(CancellationToken cancellation) => Task.WhenAll(
         FollowAsync($"/v1/agent/connect/ca/leaf/{QueryText.EscapePath(service)}", TakeLeaf, cancellation),
         FollowAsync("/v1/agent/connect/ca/roots", TakeRoots, cancellation));
 
-    /// <summary>For connections that come in.</summary>
+    /// <summary>Returns the TLS options for an inbound connection.</summary>
     public SslServerAuthenticationOptions ForServer(MeshPeer peer) => new()
     {
         ServerCertificateContext = _certificate,
@@ -38,7 +38,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
         AllowRenegotiation = false,
     };
 
-    /// <summary>For connections to others.</summary>
+    /// <summary>Returns the TLS options for an outbound connection.</summary>
     public SslClientAuthenticationOptions ForClient(MeshPeer peer) => new()
     {
         TargetHost = "",

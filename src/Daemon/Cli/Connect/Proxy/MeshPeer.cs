@@ -4,19 +4,19 @@ using Consul.Fast.Daemon.Mesh;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Verifies the other end of one connection of the mesh, and keeps who it is.</summary>
-/// <param name="expected">The service that it has to be; null for any.</param>
+/// <summary>Verifies the peer of one mesh connection and records its identity.</summary>
+/// <param name="expected">The service identity that the peer must have, or null to accept any.</param>
 internal sealed class MeshPeer(SpiffeService? expected)
 {
-    /// <summary>Why it was not accepted, in Consul's words; null when it was.</summary>
+    /// <summary>The reason the peer was rejected, worded as in Consul, or null if it was accepted.</summary>
     public string? Failure { get; private set; }
 
-    /// <summary>Its name.</summary>
+    /// <summary>The URI SAN (SPIFFE ID) from the peer's certificate.</summary>
     public string Uri { get; private set; } = "";
 
     public string SerialNumber { get; private set; } = "";
 
-    /// <summary>The callback of the TLS stream. Names of hosts do not count.</summary>
+    /// <summary>The certificate validation callback for the TLS stream. Host names are not verified.</summary>
     public bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         Failure = Judge(certificate as X509Certificate2, chain, errors);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Leads the own service to another: each connection to a healthy instance, picked at random.</summary>
+/// <summary>Proxies the local service's connections to an upstream. Each connection goes to a randomly chosen healthy instance.</summary>
 internal sealed class OutboundProxy(ConsulClient client, MeshIdentity identity, UpstreamPlan upstream, ILogger logger)
 {
     public async Task ServeAsync(Socket socket, CancellationToken cancellation)

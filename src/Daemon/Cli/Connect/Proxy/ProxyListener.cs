@@ -5,15 +5,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Accepts connections and has each of them led to its end, until it is cancelled.</summary>
+/// <summary>Accepts connections and passes each to a handler, until cancelled.</summary>
 internal sealed class ProxyListener(string name, ILogger logger) : IDisposable
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 
     private Socket? _socket;
 
-    /// <summary>Begins to listen. Null, or why that is not possible.</summary>
-    /// <param name="otherwise">Where to listen when no host is named.</param>
+    /// <summary>Starts listening. Returns an error message, or null on success.</summary>
+    /// <param name="otherwise">The address to bind to if no host is specified.</param>
     public string? Listen(ProxyAddress bind, IPAddress otherwise)
     {
         IPAddress? address = otherwise;
@@ -38,7 +38,7 @@ internal sealed class ProxyListener(string name, ILogger logger) : IDisposable
         return null;
     }
 
-    /// <param name="serve">Leads a connection to its end, and throws nothing.</param>
+    /// <param name="serve">Handles a connection until it closes. Must not throw.</param>
     public async Task RunAsync(Func<Socket, CancellationToken, Task> serve, CancellationToken cancellation)
     {
         while (!cancellation.IsCancellationRequested)
@@ -51,7 +51,7 @@ internal sealed class ProxyListener(string name, ILogger logger) : IDisposable
             }
             catch (SocketException fault)
             {
-                // Too many open files, mostly: others end soon.
+                // Usually too many open files. Back off while other connections close.
                 ProxyLog.NotAccepted(logger, name, GoErrors.SystemText(fault.NativeErrorCode));
                 await Task.Delay(s_pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }

@@ -3,15 +3,15 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>What the built-in proxy does: for whom it speaks, what it lets in, and where it leads.</summary>
-/// <param name="Service">The service that it stands for.</param>
-/// <param name="Inbound">Null when nobody can reach the service through it.</param>
+/// <summary>The built-in proxy's configuration: the proxied service, the public listener and the upstreams.</summary>
+/// <param name="Service">The name of the proxied service.</param>
+/// <param name="Inbound">The public listener, or null if it is disabled.</param>
 internal sealed record ProxyPlan(string Service, ProxyInbound? Inbound, IReadOnlyList<UpstreamPlan> Upstreams)
 {
     private static readonly TimeSpan s_localConnect = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_handshake = TimeSpan.FromSeconds(10);
 
-    /// <summary>Reads the registration of a proxy, as the agent shows it. Null when it is none.</summary>
+    /// <summary>Parses a service registration returned by the agent. Returns null if the service is not a Connect proxy.</summary>
     public static ProxyPlan? Of(JsonElement registration)
     {
         if (registration.Text("Kind") != "connect-proxy") return null;
@@ -43,9 +43,9 @@ internal sealed record ProxyPlan(string Service, ProxyInbound? Inbound, IReadOnl
         config.Field(name).Real() is > 0 and var milliseconds ? TimeSpan.FromMilliseconds(milliseconds) : otherwise;
 }
 
-/// <summary>The way to the service.</summary>
-/// <param name="Bind">Where others connect to.</param>
-/// <param name="Target">Where the service listens.</param>
+/// <summary>The configuration of the public listener.</summary>
+/// <param name="Bind">The address that other services connect to.</param>
+/// <param name="Target">The address of the local service.</param>
 internal sealed record ProxyInbound(ProxyAddress Bind, ProxyAddress Target)
 {
     public TimeSpan ConnectTimeout { get; init; } = TimeSpan.FromSeconds(1);
@@ -53,10 +53,10 @@ internal sealed record ProxyInbound(ProxyAddress Bind, ProxyAddress Target)
     public TimeSpan HandshakeTimeout { get; init; } = TimeSpan.FromSeconds(10);
 }
 
-/// <summary>The way to another service.</summary>
-/// <param name="Name">Of the service, or of the prepared query that finds it.</param>
-/// <param name="Datacenter">Empty for the agent's own.</param>
-/// <param name="Bind">Where the own service connects to.</param>
+/// <summary>The configuration of one upstream.</summary>
+/// <param name="Name">The name of the destination service or prepared query.</param>
+/// <param name="Datacenter">The destination datacenter, or empty for the agent's datacenter.</param>
+/// <param name="Bind">The address that the local service connects to.</param>
 internal sealed record UpstreamPlan(string Name, bool IsQuery, string Datacenter, ProxyAddress Bind)
 {
     public string SocketPath { get; init; } = "";
@@ -67,7 +67,7 @@ internal sealed record UpstreamPlan(string Name, bool IsQuery, string Datacenter
         $"{(SocketPath.Length > 0 ? SocketPath : Bind)}->{(IsQuery ? "prepared_query" : "service")}:default/{Name}";
 }
 
-/// <param name="Host">An IP address, or empty for the usual one.</param>
+/// <param name="Host">An IP address, or empty for the default.</param>
 internal readonly record struct ProxyAddress(string Host, int Port)
 {
     public override string ToString() => Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]:{Port}" : $"{Host}:{Port}";

@@ -5,19 +5,19 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Where the built-in proxy finds out what to do.</summary>
+/// <summary>The configuration sources for the built-in proxy.</summary>
 internal static class ProxyPlans
 {
     private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(1);
 
-    /// <summary>What stands on the command line.</summary>
+    /// <summary>Yields the static configuration from the command line flags.</summary>
     public static async IAsyncEnumerable<ProxyPlan> OfFlags(ProxyPlan plan)
     {
         await Task.CompletedTask;
         yield return plan;
     }
 
-    /// <summary>The registration of the proxy, each time it changes.</summary>
+    /// <summary>Watches the proxy's service registration and yields a configuration on each change.</summary>
     public static async IAsyncEnumerable<ProxyPlan> OfAgent(
         ConsulClient client, string proxyId, ILogger logger, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
@@ -44,7 +44,7 @@ internal static class ProxyPlans
         }
     }
 
-    /// <summary>The id of the only proxy that is registered for a service instance, or why there is none.</summary>
+    /// <summary>Returns the ID of the sidecar proxy registered for a service instance, or an error unless there is exactly one.</summary>
     public static async Task<(string Id, string? Error)> FindSidecarAsync(ConsulClient client, string instance)
     {
         Reply reply = await client.GetAsync("/v1/agent/services");

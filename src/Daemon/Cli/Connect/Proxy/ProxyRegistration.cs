@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Registers the proxy with the agent while it runs, under a check that it has to refresh.</summary>
+/// <summary>Keeps the proxy registered with the agent while it runs, and heartbeats its TTL check.</summary>
 internal sealed class ProxyRegistration(ConsulClient client, string service, string suffix, ProxyAddress address, ILogger logger)
 {
     private const int HeartbeatsPerLook = 3;
@@ -47,7 +47,7 @@ internal sealed class ProxyRegistration(ConsulClient client, string service, str
         if (reply.Error is { } error) ProxyLog.RegistrationFailed(logger, "service deregister failed", error);
     }
 
-    /// <summary>The agent may have forgotten it meanwhile. The check passes again, too.</summary>
+    /// <summary>Registers the service, in case the agent has lost the registration. This also resets the check to passing.</summary>
     private async Task RegisterAsync()
     {
         using var body = new MemoryStream();

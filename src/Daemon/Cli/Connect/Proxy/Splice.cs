@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Copies between two connections in both directions, until both ends have said all they had to say.</summary>
+/// <summary>Copies data between two connections in both directions, until both sides have finished sending.</summary>
 internal static class Splice
 {
     public static async Task RunAsync(End plain, End secure, CancellationToken cancellation)
@@ -12,7 +12,7 @@ internal static class Splice
         await Task.WhenAll(CopyAsync(plain, secure, broken), CopyAsync(secure, plain, broken));
     }
 
-    /// <summary>One direction. Its end is passed on; a broken connection ends the other direction too.</summary>
+    /// <summary>Copies one direction and propagates EOF as a half-close. An error also cancels the other direction.</summary>
     private static async Task CopyAsync(End from, End to, CancellationTokenSource broken)
     {
         try
@@ -27,7 +27,7 @@ internal static class Splice
         }
     }
 
-    /// <param name="Stream">What is said over the connection.</param>
-    /// <param name="Socket">The connection itself.</param>
+    /// <param name="Stream">The stream to read and write, which may be a TLS stream.</param>
+    /// <param name="Socket">The underlying socket.</param>
     internal readonly record struct End(Stream Stream, Socket Socket);
 }

@@ -3,10 +3,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
 
-/// <summary>Upstreams as the command line names them: <c>name[.service|.query]:[address:]port</c>.</summary>
+/// <summary>Parses the <c>-upstream</c> flag: <c>name[.service|.query]:[address:]port</c>.</summary>
 internal static class UpstreamFlag
 {
-    /// <summary>Adds one; of equal names the last one counts.</summary>
+    /// <summary>Parses and adds one upstream. If a name is repeated, the last value wins.</summary>
     public static bool Parse(
         string text, SortedDictionary<string, UpstreamPlan> current, out SortedDictionary<string, UpstreamPlan> value, out string error)
     {
