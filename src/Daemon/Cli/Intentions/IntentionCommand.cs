@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
 
-/// <summary>A command about which services may call which.</summary>
+/// <summary>Base class for the <c>consul intention</c> subcommands.</summary>
 internal abstract class IntentionCommand(string verb) : ClientCommand(ClientFlagSets.Server | ClientFlagSets.Namespace)
 {
     protected const string Path = "/v1/connect/intentions";
@@ -17,7 +17,7 @@ internal abstract class IntentionCommand(string verb) : ClientCommand(ClientFlag
     protected static QueryText Between(string source, string destination) =>
         new QueryText().Add("source", source).Add("destination", destination);
 
-    /// <summary>Both sides and what the intention says: <c>web => db (allow)</c>.</summary>
+    /// <summary>Formats an intention's source, destination and action: <c>web =&gt; db (allow)</c>.</summary>
     protected static string Describe(JsonElement intention)
     {
         int permissions = intention.Items("Permissions").Count();
@@ -30,7 +30,7 @@ internal abstract class IntentionCommand(string verb) : ClientCommand(ClientFlag
         return TerminalText.Escape($"{Side(intention, "Source")} => {Side(intention, "Destination")} ({detail})");
     }
 
-    /// <summary>The name of a side, with its namespace unless that is the only one.</summary>
+    /// <summary>Returns the source or destination name, prefixed with its namespace unless that is the default namespace.</summary>
     protected static string Side(JsonElement intention, string side)
     {
         string name = intention.Text(side + "Name"), space = intention.Text(side + "NS");

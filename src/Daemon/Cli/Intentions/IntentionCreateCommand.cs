@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
 
-/// <summary><c>consul intention create</c>: in the old way, so that the intention has an id.</summary>
+/// <summary><c>consul intention create</c>: creates intentions through the legacy API, so that they get an ID.</summary>
 internal sealed class IntentionCreateCommand : IntentionCommand
 {
     private const int NotFound = 404;

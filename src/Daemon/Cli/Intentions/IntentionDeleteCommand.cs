@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
 
-/// <summary><c>consul intention delete</c>, by names, or by the id that old ones have.</summary>
+/// <summary><c>consul intention delete</c>: deletes an intention by source and destination, or by legacy ID.</summary>
 internal sealed class IntentionDeleteCommand() : IntentionCommand("delete")
 {
     public override string Synopsis => "Delete an intention.";

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Intentions;
 
-/// <summary><c>consul intention get</c>, by names, or by the id that old ones have.</summary>
+/// <summary><c>consul intention get</c>: shows an intention, looked up by source and destination or by legacy ID.</summary>
 internal sealed class IntentionGetCommand() : IntentionCommand("get")
 {
     private const int NotFound = 404;
@@ -65,7 +65,7 @@ internal sealed class IntentionGetCommand() : IntentionCommand("get")
             ? $"{table}\nPermissions:\n{CliJson.Text(intention.Field("Permissions").WriteTo, size: 2)}" : table;
     }
 
-    /// <summary>In the zone of this machine, with its short name.</summary>
+    /// <summary>Formats a timestamp in the local time zone, with the zone's abbreviation.</summary>
     private static string TimeOf(string text)
     {
         DateTime utc = GoTime.TryParse(text, out GoTime time) ? time.ToUtc() : default;

@@ -5,15 +5,15 @@ using Consul.Fast.Daemon.Cli.Client;
 namespace Consul.Fast.Daemon.Cli.Kv;
 
 /// <summary>
-/// Keys as commands use them that coordinate with others. Faults are raised as <see cref="CallFailedException"/>, with
-/// <c>doing</c> in front of the text.
+/// A KV client for commands that coordinate through keys. Errors are thrown as <see cref="CallFailedException"/>, with <c>doing</c> as the
+/// message prefix.
 /// </summary>
 internal sealed class KeyClient(ConsulClient client)
 {
-    /// <summary>Where the API has a key.</summary>
+    /// <summary>Returns the API path of a key.</summary>
     public static string PathOf(string key) => "/v1/kv/" + QueryText.EscapePath(key);
 
-    /// <summary>The entry, or null, and the state that this is.</summary>
+    /// <summary>Returns the entry, or null if it does not exist, and the query index.</summary>
     public async Task<(KvPair? Pair, ulong Index)> GetAsync(
         string key, KeyWait wait, string doing, CancellationToken cancellation = default)
     {
@@ -30,19 +30,23 @@ internal sealed class KeyClient(ConsulClient client)
             prefix, wait.ToQuery().Add("keys"), static root => root.Items().Select(static key => key.Text()).ToArray(), doing,
             cancellation);
 
-    /// <summary>Writes the entry and locks it; false when another session has it, or had until just now.</summary>
+    /// <summary>
+    /// Writes the entry and acquires its lock. Returns false if another session holds the lock or a lock-delay is in effect.
+    /// </summary>
     public Task<bool> AcquireAsync(string key, byte[] value, ulong flags, string session, string doing) =>
         WriteAsync(key, value, new QueryText().Add("acquire", session), flags, doing);
 
-    /// <summary>False when the session has no lock on the entry.</summary>
+    /// <summary>Releases the lock on the entry. Returns false if the session does not hold it.</summary>
     public Task<bool> ReleaseAsync(string key, ulong flags, string session, string doing) =>
         WriteAsync(key, [], new QueryText().Add("release", session), flags, doing);
 
-    /// <summary>Writes the entry unless it was changed since <paramref name="index"/>; 0 for one that must not be there.</summary>
+    /// <summary>
+    /// Writes the entry if its modify index equals <paramref name="index"/>. An index of 0 requires that the entry does not exist.
+    /// </summary>
     public Task<bool> SwapAsync(string key, byte[] value, ulong flags, ulong index, string doing) =>
         WriteAsync(key, value, new QueryText().Add("cas", index.ToString(CultureInfo.InvariantCulture)), flags, doing);
 
-    /// <summary>Deletes the entry unless it was changed since <paramref name="index"/>.</summary>
+    /// <summary>Deletes the entry if its modify index equals <paramref name="index"/>.</summary>
     public Task<bool> DeleteUnchangedAsync(string key, ulong index, string doing) =>
         DeleteAsync(key, new QueryText().Add("cas", index.ToString(CultureInfo.InvariantCulture)), doing);
 
@@ -50,7 +54,7 @@ internal sealed class KeyClient(ConsulClient client)
 
     public Task DeleteTreeAsync(string prefix, string doing) => DeleteAsync(prefix, new QueryText().Add("recurse"), doing);
 
-    /// <summary>No key begins with a slash, but what is asked for may.</summary>
+    /// <summary>Returns the API path for a read or delete. Strips a leading slash, because keys never start with one.</summary>
     private static string LenientPathOf(string key) => PathOf(key.StartsWith('/') ? key[1..] : key);
 
     private static CallFailedException Fault(string doing, Reply reply) => new(doing + reply.Error, reply.Status is 0 or 500);

@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary>What the kv commands have in common.</summary>
+/// <summary>Base class for the <c>consul kv</c> subcommands.</summary>
 internal abstract class KvCommand() : ClientCommand(ClientFlagSets.Server | ClientFlagSets.Namespace)
 {
-    /// <summary>A key as users give it; they like to begin it with a slash, which keys never do.</summary>
+    /// <summary>Strips a leading slash from a key. Users often type one, but keys never start with a slash.</summary>
     protected static string CleanKey(string key) => key.StartsWith('/') ? key[1..] : key;
 
     protected static string PathOf(string key) => KeyClient.PathOf(key);

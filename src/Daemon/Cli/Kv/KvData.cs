@@ -2,10 +2,12 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary>A raw value given as a literal, <c>@file</c> or <c>-</c>. The bytes are unchanged; text uses <see cref="TextInput"/>.</summary>
+/// <summary>
+/// Reads a raw value given as a literal, <c>@file</c> or <c>-</c>. The bytes are not modified. For text, use <see cref="TextInput"/>.
+/// </summary>
 internal static class KvData
 {
-    /// <summary>The bytes meant by <paramref name="argument"/>, or the text of the fault.</summary>
+    /// <summary>Returns the bytes that <paramref name="argument"/> refers to, or an error message.</summary>
     public static async Task<(byte[] Data, string? Error)> ReadAsync(string argument, CommandContext context)
     {
         if (argument.StartsWith('@')) return await ReadFileAsync(argument[1..]);

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary><c>consul kv delete</c>: one key, checked or not, or everything below a prefix.</summary>
+/// <summary><c>consul kv delete</c>: deletes one key, optionally with check-and-set, or all keys under a prefix.</summary>
 internal sealed class KvDeleteCommand : KvCommand
 {
     private readonly Flag<bool> _cas;

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary><c>consul kv export</c>: a tree as JSON that <c>kv import</c> reads.</summary>
+/// <summary><c>consul kv export</c>: prints a KV tree in the JSON format that <c>kv import</c> reads.</summary>
 internal sealed class KvExportCommand : KvCommand
 {
     public override string Name => "kv export";

@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary><c>consul kv get</c>: one value, a tree of values, or the names below a prefix.</summary>
+/// <summary><c>consul kv get</c>: prints one value, or the entries or key names under a prefix.</summary>
 internal sealed class KvGetCommand : KvCommand
 {
     private readonly Flag<bool> _base64;

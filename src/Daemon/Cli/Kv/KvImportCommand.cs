@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary><c>consul kv import</c>: writes what <c>kv export</c> printed, key by key; a failure stops it.</summary>
+/// <summary><c>consul kv import</c>: imports the output of <c>kv export</c> one key at a time, stopping at the first error.</summary>
 internal sealed class KvImportCommand : KvCommand
 {
     private readonly Flag<string> _prefix;
@@ -40,7 +40,7 @@ internal sealed class KvImportCommand : KvCommand
 
         int done = 0;
         Task<string?> importing = ImportAllAsync();
-        // On a terminal the line for each key shows how far it is.
+        // If the output is a terminal, the per-key lines already show progress.
         string? failure = await (context.IsOutputTerminal
             ? importing : context.ShowAsync(importing, () => $"Importing: {done} of {entries.Count} keys"));
         return failure is null ? ExitCode.Success : context.Fail(failure);
@@ -71,7 +71,7 @@ internal sealed class KvImportCommand : KvCommand
         return null;
     }
 
-    /// <summary>Prefix and key with one slash between them; the key itself stays byte for byte.</summary>
+    /// <summary>Joins the prefix and key with a single slash. The key is not otherwise normalized.</summary>
     private string FullKey(string key) =>
         _prefix.Value.Length == 0 ? key : $"{CleanKey(_prefix.Value).TrimEnd('/')}/{key.TrimStart('/')}";
 }

@@ -3,13 +3,13 @@ using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary>One entry of the data of <c>kv import</c>.</summary>
-/// <param name="Value">Base64, not yet decoded.</param>
+/// <summary>One entry in the input of <c>kv import</c>.</summary>
+/// <param name="Value">The base64-encoded value.</param>
 internal readonly record struct KvImportEntry(string Key, ulong Flags, string Value)
 {
     private const string TypeName = "impexp.Entry";
 
-    /// <summary>Reads a whole document: false with the first fault, in the words that users know.</summary>
+    /// <summary>Parses the whole document. Returns false and the first error, worded as in Consul.</summary>
     public static bool TryReadAll(ReadOnlyMemory<byte> data, out List<KvImportEntry> entries, out string error)
     {
         entries = [];

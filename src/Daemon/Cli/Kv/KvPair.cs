@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary>One entry as the agent answers it.</summary>
+/// <summary>A KV entry as returned by the agent.</summary>
 internal sealed record KvPair(string Key, ulong Flags, byte[] Value, ulong CreateIndex, ulong ModifyIndex, ulong LockIndex, string Session)
 {
     private const int LabelWidth = 17;
@@ -20,10 +20,10 @@ internal sealed record KvPair(string Key, ulong Flags, byte[] Value, ulong Creat
         entry.Number("LockIndex"),
         entry.Text("Session"));
 
-    /// <summary>The value as it is, or in base64.</summary>
+    /// <summary>Returns the value, either raw or base64-encoded.</summary>
     public byte[] Shown(bool base64) => base64 ? System.Text.Encoding.ASCII.GetBytes(Convert.ToBase64String(Value)) : Value;
 
-    /// <summary>All fields, one per line, up to the value's label; the value follows as bytes.</summary>
+    /// <summary>Formats the fields one per line, ending with the value's label. The caller then writes the value as bytes.</summary>
     public string DetailHead() =>
         Field("CreateIndex", CreateIndex.ToString()) + Field("Flags", Flags.ToString()) + Field("Key", TerminalText.Escape(Key))
         + Field("LockIndex", LockIndex.ToString()) + Field("ModifyIndex", ModifyIndex.ToString())

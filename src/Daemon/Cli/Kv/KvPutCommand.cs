@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Kv;
 
-/// <summary><c>consul kv put</c>: writes, checks-and-sets, acquires and releases.</summary>
+/// <summary><c>consul kv put</c>: writes a key, optionally with check-and-set, or acquires or releases its lock.</summary>
 internal sealed class KvPutCommand : KvCommand
 {
     private readonly Flag<bool> _acquire;
@@ -44,7 +44,7 @@ internal sealed class KvPutCommand : KvCommand
     {
         if (arguments.Length == 0) return context.Fail("Error! Missing KEY argument");
         if (arguments.Length > 2) return context.Fail($"Error! Too many arguments (expected 1 or 2, got {arguments.Length})");
-        // Unlike a key that is looked up, one that is written is taken at its word.
+        // Unlike for reads, a leading slash is not stripped from the key.
         string key = arguments[0];
         (byte[] data, string? fault) = arguments.Length == 2 ? await KvData.ReadAsync(arguments[1], context) : ([], null);
         if (fault is not null) return context.Fail("Error! " + fault);
@@ -62,7 +62,9 @@ internal sealed class KvPutCommand : KvCommand
         return Report(reply, key, context);
     }
 
-    /// <summary>Flags that would not count. A write that was to be a careful one must not become a plain one.</summary>
+    /// <summary>
+    /// Returns an error for flags that would be ignored, so that a conditional write never silently becomes unconditional.
+    /// </summary>
     private string? Conflict()
     {
         bool locking = _acquire.Value || _release.Value;

@@ -4,14 +4,14 @@ using Consul.Fast.Daemon.Cli.Kv;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <param name="SessionName">What others see of the holder.</param>
-/// <param name="Timeout">How long to try; null for as long as it takes.</param>
-/// <param name="MonitorRetries">How many failed looks in a row it takes, less one, to give it up for lost.</param>
+/// <param name="SessionName">The session name, which identifies the holder to other clients.</param>
+/// <param name="Timeout">How long to try to acquire the lock, or null to wait indefinitely.</param>
+/// <param name="MonitorRetries">The number of times a failed monitor query is retried before the lock is considered lost.</param>
 internal sealed record HoldingOptions(string SessionName, TimeSpan? Timeout, int MonitorRetries);
 
 /// <summary>
-/// What one command holds while others wait for it, by keys and a session that all users of Consul agree on: a lock, or a place
-/// among a few. Held at most once; disposing it ends the session, which gives up whatever is still held.
+/// A lock or semaphore slot, implemented with the key and session conventions that all Consul clients share. An instance can be acquired
+/// only once. Disposing destroys the session, which releases anything still held.
 /// </summary>
 internal abstract class Holding(ConsulClient client, HoldingOptions options) : IAsyncDisposable
 {
@@ -31,8 +31,8 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
 
     protected string Session => _session!.Id;
 
-    /// <summary>Waits for it; false when it was not to be had in time, or <paramref name="stop"/> came first.</summary>
-    /// <exception cref="CallFailedException">It cannot be had.</exception>
+    /// <summary>Waits to acquire the lock. Returns false on timeout or if <paramref name="stop"/> is cancelled.</summary>
+    /// <exception cref="CallFailedException">Acquisition failed.</exception>
     public async Task<bool> AcquireAsync(CancellationToken stop)
     {
         _session = await HeldSession.CreateAsync(
@@ -50,7 +50,7 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
         return true;
     }
 
-    /// <summary>Why this process can no longer rely on holding the lock; null while it can.</summary>
+    /// <summary>Returns the reason the lock must be considered lost, or null if it is still held.</summary>
     public string? FindLoss()
     {
         if (_monitorLoss is { } loss) return loss;
@@ -58,15 +58,15 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
         return TimeLeft > TimeSpan.Zero ? null : $"the session could not be renewed within its TTL of {HeldSession.Ttl.TotalSeconds}s";
     }
 
-    /// <summary>Gives it back.</summary>
-    /// <exception cref="CallFailedException">It stays held until the session ends.</exception>
+    /// <summary>Releases the lock.</summary>
+    /// <exception cref="CallFailedException">The release failed, and the lock stays held until the session ends.</exception>
     public async Task ReleaseAsync()
     {
         await _released.CancelAsync();
         await GiveBackAsync();
     }
 
-    /// <summary>Removes the key that all contenders share; false when it is still in use.</summary>
+    /// <summary>Deletes the key that all contenders share. Returns false if it is still in use.</summary>
     public abstract Task<bool> CleanUpAsync();
 
     public async ValueTask DisposeAsync()
@@ -77,20 +77,20 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
         _released.Dispose();
     }
 
-    /// <summary>The members of the session beside its time to live.</summary>
+    /// <summary>Writes the session's JSON fields, except the TTL.</summary>
     protected virtual void Define(Utf8JsonWriter session) => session.WriteString("Name", options.SessionName);
 
-    /// <summary>Returns true once the session holds it, false when there is no deadline left.</summary>
+    /// <summary>Returns true once the session holds the lock, or false if the deadline passes.</summary>
     protected abstract Task<bool> TakeAsync(WaitDeadline deadline, CancellationToken stop);
 
     protected abstract Task GiveBackAsync();
 
-    /// <summary>Whether the session still holds it, and the state that this is.</summary>
+    /// <summary>Returns whether the session still holds the lock, and the query index.</summary>
     protected abstract Task<(bool Held, ulong Index)> LookAsync(KeyWait wait, CancellationToken cancellation);
 
     private async Task MonitorAsync() => _monitorLoss = await WaitForLossAsync();
 
-    /// <returns>Why the lock was lost; null if it was released.</returns>
+    /// <returns>The reason the lock was lost, or null if it was released.</returns>
     private async Task<string?> WaitForLossAsync()
     {
         ulong index = 0;
@@ -103,7 +103,7 @@ internal abstract class Holding(ConsulClient client, HoldingOptions options) : I
                 {
                     (bool held, ulong seen) = await LookAsync(new KeyWait(index, Consistent: true), _released.Token);
                     if (!held) return "the session no longer holds it";
-                    // After a restore the index is lower, and a wait for the old one would not end.
+                    // Reset the index if it goes backwards, as it does after a restore. Blocking on the old index would hang.
                     index = seen < index ? 0 : seen;
                     retries = options.MonitorRetries;
                 }

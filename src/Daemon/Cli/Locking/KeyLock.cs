@@ -4,13 +4,13 @@ using Consul.Fast.Daemon.Cli.Kv;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <summary>A key that one session at a time has locked.</summary>
+/// <summary>An exclusive lock on a key.</summary>
 internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions options) : Holding(client, options)
 {
-    /// <summary>The flags of the key mark its use.</summary>
+    /// <summary>The flags value that marks a key as a lock.</summary>
     private const ulong Flags = 0x2ddccbc058a50c18;
 
-    /// <summary>There is no notification of the end of a lock delay.</summary>
+    /// <summary>The retry interval during a lock-delay. Blocking queries do not wake when a lock-delay ends.</summary>
     private static readonly TimeSpan DelayPause = TimeSpan.FromSeconds(5);
 
     public override async Task<bool> CleanUpAsync()
@@ -37,7 +37,7 @@ internal sealed class KeyLock(ConsulClient client, string key, HoldingOptions op
             if (pair?.Session == Session) return true;
             index = seen;
             if (pair is { Session.Length: > 0 }) continue;
-            // Whether it was taken must be known, so nothing interrupts this.
+            // Not cancellable, because we must know whether the lock was acquired.
             if (await Keys.AcquireAsync(key, [], Flags, Session, "failed to acquire lock: ")) return true;
             (pair, index) = await Keys.GetAsync(key, default, "", stop);
             if (pair is { Session.Length: > 0 }) continue;

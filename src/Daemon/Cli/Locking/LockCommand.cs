@@ -4,10 +4,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <summary><c>consul lock</c>: runs a command while it holds a lock, or one place of a semaphore.</summary>
+/// <summary><c>consul lock</c>: runs a command while holding a lock or a semaphore slot.</summary>
 internal sealed class LockCommand : ClientCommand
 {
-    /// <summary>The same for locks and semaphores, so that their users notice each other.</summary>
+    /// <summary>Locks and semaphores use the same key name, so that conflicting use of a prefix is detected.</summary>
     public const string KeyName = ".lock";
 
     private readonly Flag<bool> _childExitCode;
@@ -123,7 +123,7 @@ internal sealed class LockCommand : ClientCommand
         };
     }
 
-    /// <summary>The text of the fault, or null.</summary>
+    /// <summary>Releases the lock and cleans up its key. Returns an error message, or null on success.</summary>
     private static async Task<string?> ReleaseAsync(Holding holding, Progress progress)
     {
         string doing = "release";

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Children;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <summary>How the command under a lock ended.</summary>
+/// <summary>The outcome of a command run under a lock.</summary>
 internal enum CommandOutcome
 {
     Succeeded,
@@ -53,7 +53,7 @@ internal sealed class LockedCommand(string[] words, bool shell, bool passInput, 
     }
 
     /// <summary>Returns when the command has exited or has been killed.</summary>
-    /// <returns>Why the lock was lost, or null.</returns>
+    /// <returns>The reason the lock was lost, or null if it was not.</returns>
     private async Task<string?> SuperviseAsync(ChildGroup child, Holding holding, Watchdog? watchdog, CancellationToken interrupt)
     {
         string? loss;

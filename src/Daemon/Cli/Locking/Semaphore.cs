@@ -5,9 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <summary>
-/// One of a few places. Each contender locks a key of its own, which shows that it is alive; a shared key has the list of holders.
-/// </summary>
+/// <summary>A semaphore slot. Each contender locks its own key to show that it is alive, and a shared key lists the holders.</summary>
 internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit, HoldingOptions options) : Holding(client, options)
 {
     private readonly string _key = GoPath.Join(prefix, LockCommand.KeyName);
@@ -45,7 +43,7 @@ internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit,
             if ((ulong)entry.Holders.Count >= limit) continue;
             entry.Holders.Add(Session);
             if (await SwapAsync(entry)) return true;
-            // Another contender was faster; what it has changed must be read at once.
+            // Another contender won the race. Re-read without blocking.
             index = 0;
         }
         while (!deadline.IsOver);
@@ -75,7 +73,7 @@ internal sealed class Semaphore(ConsulClient client, string prefix, ulong limit,
     private Task<bool> SwapAsync(SemaphoreEntry entry) =>
         Keys.SwapAsync(_key, entry.Encode(), SemaphoreEntry.Flags, entry.Index, "failed to update lock: ");
 
-    /// <summary>The shared entry without the holders that are gone.</summary>
+    /// <summary>Returns the shared entry with dead holders pruned.</summary>
     private SemaphoreEntry Living(KvPair[] pairs)
     {
         SemaphoreEntry entry = SemaphoreEntry.Read(Array.Find(pairs, pair => pair.Key == _key), limit);

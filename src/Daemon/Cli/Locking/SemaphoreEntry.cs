@@ -4,12 +4,12 @@ using Consul.Fast.Daemon.Cli.Kv;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <summary>The shared state of a semaphore, in the key of all contenders.</summary>
-/// <param name="Holders">Sessions.</param>
-/// <param name="Index">Of the key, for changing it; 0 when there is none yet.</param>
+/// <summary>The state of a semaphore, stored in the key that all contenders share.</summary>
+/// <param name="Holders">The session IDs of the holders.</param>
+/// <param name="Index">The key's modify index, for check-and-set, or 0 if the key does not exist.</param>
 internal sealed record SemaphoreEntry(ulong Limit, SortedSet<string> Holders, ulong Index)
 {
-    /// <summary>The flags of the keys mark their use.</summary>
+    /// <summary>The flags value that marks a key as part of a semaphore.</summary>
     public const ulong Flags = 0xe0f69a2baa414de0;
 
     /// <param name="pair">Null when there is no entry yet.</param>

@@ -2,16 +2,16 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Daemon.Cli.Locking;
 
-/// <summary>How long one may still wait for others.</summary>
-/// <param name="max">Null for ever.</param>
+/// <summary>The deadline for acquiring a lock.</summary>
+/// <param name="max">The timeout, or null to wait indefinitely.</param>
 internal sealed class WaitDeadline(TimeSpan? max)
 {
-    /// <summary>One question to the servers takes no longer.</summary>
+    /// <summary>The wait time of each blocking query when there is no timeout.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(15);
 
     private readonly long _start = Stopwatch.GetTimestamp();
 
-    /// <summary>What is left, or all that one question may take.</summary>
+    /// <summary>The remaining time, or the wait time of one blocking query if there is no timeout.</summary>
     public TimeSpan Left => max is null ? WaitMax : max.Value - Stopwatch.GetElapsedTime(_start);
 
     public bool IsOver => Left <= TimeSpan.Zero;

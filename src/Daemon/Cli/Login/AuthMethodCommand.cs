@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
-/// <summary>A command that shows auth methods.</summary>
+/// <summary>Base class for commands that print auth methods.</summary>
 internal abstract class AuthMethodCommand : ObjectCommand
 {
     protected const string Path = "/v1/acl/auth-method";

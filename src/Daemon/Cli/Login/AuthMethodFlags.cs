@@ -38,10 +38,10 @@ internal sealed class AuthMethodFlags
             "JWT of the service account by which the servers may ask the API server for reviews. Needed for the type kubernetes.");
     }
 
-    /// <summary>Changes what is given.</summary>
-    /// <param name="present">As it is, or for a new one as it is without any flag.</param>
-    /// <param name="isWhole">The flags have to describe all of it.</param>
-    /// <returns>Null with the text of the fault.</returns>
+    /// <summary>Applies the specified flags to an auth method.</summary>
+    /// <param name="present">The existing auth method, or the defaults for a new one.</param>
+    /// <param name="isWhole">Whether the flags must specify all required fields.</param>
+    /// <returns>The updated auth method, or null and an error message.</returns>
     public async Task<(AclAuthMethod? Method, string Error)> ApplyAsync(AclAuthMethod present, bool isWhole, CommandContext context)
     {
         AclAuthMethod method = present with

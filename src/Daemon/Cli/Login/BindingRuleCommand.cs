@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
-/// <summary>A command that shows binding rules.</summary>
+/// <summary>Base class for commands that print binding rules.</summary>
 internal abstract class BindingRuleCommand : ObjectCommand
 {
     protected const string Path = "/v1/acl/binding-rule";
@@ -16,7 +16,7 @@ internal abstract class BindingRuleCommand : ObjectCommand
 
     protected static string PathOf(string id) => $"{Path}/{Uri.EscapeDataString(id)}";
 
-    /// <summary>The id that a beginning of it stands for; null with the text of the fault.</summary>
+    /// <summary>Resolves an ID prefix to the full ID. Returns null and an error message on failure.</summary>
     public static async Task<(string? Id, string Error)> FindAsync(ConsulClient client, string beginning)
     {
         if (beginning.Length == WholeId) return (beginning, "");

@@ -16,17 +16,17 @@ internal sealed class BindingRuleFlags(FlagSet flags)
 
     public string Type => _type.Value;
 
-    /// <summary>What a whole rule lacks; null when nothing.</summary>
+    /// <summary>An error message for the first missing required flag, or null if none is missing.</summary>
     public string? Missing => _type.Value.Length == 0 ? "Missing required '-bind-type' flag"
         : _name.Value.Length == 0 ? "Missing required '-bind-name' flag" : null;
 
-    /// <summary>Changes what is given.</summary>
+    /// <summary>Applies the specified flags to a binding rule.</summary>
     public AclBindingRule Apply(AclBindingRule present) => present with
     {
         Description = _description.Value.Length > 0 ? _description.Value : present.Description,
         BindType = _type is { IsSet: true, Value.Length: > 0 } ? _type.Value : present.BindType,
         BindName = _name.Value.Length > 0 ? _name.Value : present.BindName,
-        // An empty one is good too.
+        // An empty selector is valid.
         Selector = _selector.IsSet ? _selector.Value : present.Selector,
     };
 }

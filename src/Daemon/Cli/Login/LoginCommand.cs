@@ -11,7 +11,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
-/// <summary><c>consul login</c>: exchanges the token of an identity provider for one of Consul, and writes that to a file.</summary>
+/// <summary>
+/// <c>consul login</c>: exchanges an identity provider's bearer token for an ACL token and writes the ACL token to a file.
+/// </summary>
 internal sealed class LoginCommand : ClientCommand
 {
     private readonly Flag<string> _method;
@@ -57,7 +59,8 @@ internal sealed class LoginCommand : ClientCommand
         }
 
         if (bearer.Length == 0) return context.Fail($"No bearer token found in {_bearerFile.Value}");
-        // Who logs in has no token yet, and often names the file that is to get it for all other commands.
+        // Ignore any configured token. The caller has none yet, and the configured token file is often the sink that this login will
+        // create.
         ClientSettings settings = Shared.Resolve(context) with { Token = "", TokenFile = "" };
         if (!ConsulClient.TryCreate(settings, out ConsulClient? created, out string unusable))
             return context.Fail(ConnectPrefix + unusable);

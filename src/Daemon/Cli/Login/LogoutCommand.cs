@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
-/// <summary><c>consul logout</c>: gives a token back that came from <c>consul login</c>.</summary>
+/// <summary><c>consul logout</c>: destroys a token created by <c>consul login</c>.</summary>
 internal sealed class LogoutCommand() : ClientCommand(ClientFlagSets.Client | ClientFlagSets.Server)
 {
     public override string Name => "logout";

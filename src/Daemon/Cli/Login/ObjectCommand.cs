@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Login;
 
-/// <summary>A command that shows auth methods or binding rules, for people or as JSON.</summary>
+/// <summary>Base class for commands that print auth methods or binding rules as text or JSON.</summary>
 internal abstract class ObjectCommand : ClientCommand
 {
     private const string Pretty = "pretty";
@@ -19,7 +19,10 @@ internal abstract class ObjectCommand : ClientCommand
         _meta = Flags.Bool("meta", "Also show in which versions of the state it was made and last changed.");
     }
 
-    /// <summary>Before anything is changed: a result that cannot be shown would look like a failure.</summary>
+    /// <summary>
+    /// Reports an invalid -format. Call this before making changes, because a change whose result cannot be printed would appear to have
+    /// failed.
+    /// </summary>
     protected bool RefusesFormat(CommandContext context)
     {
         if (_format.Value is Pretty or "json") return false;
@@ -27,9 +30,9 @@ internal abstract class ObjectCommand : ClientCommand
         return true;
     }
 
-    /// <summary>Prints an answer.</summary>
-    /// <param name="failure">What stands before an error.</param>
-    /// <param name="write">Writes it for people; gets whether indexes are wanted.</param>
+    /// <summary>Prints a response in the selected format.</summary>
+    /// <param name="failure">The prefix of error messages.</param>
+    /// <param name="write">Writes the human-readable format. Its last argument says whether to include Raft indexes.</param>
     protected int Show(CommandContext context, Reply reply, string failure, Action<TextWriter, JsonElement, bool> write)
     {
         var pretty = new StringWriter { NewLine = "\n" };

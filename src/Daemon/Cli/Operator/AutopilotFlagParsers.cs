@@ -3,7 +3,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary>Parsers of flags with full error texts, unlike those of Go's <c>flag</c> package.</summary>
+/// <summary>Flag parsers that return detailed errors, unlike the parsers in Go's <c>flag</c> package.</summary>
 internal static class AutopilotFlagParsers
 {
     public static bool Bool(string text, bool current, out bool value, out string error)
@@ -20,7 +20,7 @@ internal static class AutopilotFlagParsers
         return valid;
     }
 
-    /// <summary>Nanoseconds.</summary>
+    /// <summary>Parses a duration into nanoseconds.</summary>
     public static bool Duration(string text, long current, out long value, out string error) =>
         GoDuration.TryParse(text, out value, out error);
 }

@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator autopilot get-config</c>: the settings by which the leader manages the servers.</summary>
+/// <summary><c>consul operator autopilot get-config</c>: prints the autopilot configuration.</summary>
 internal sealed class OperatorAutopilotGetConfigCommand : OperatorCommand
 {
     public override string Name => "operator autopilot get-config";

@@ -8,7 +8,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator autopilot set-config</c>: changes the settings that are given and keeps the others.</summary>
+/// <summary>
+/// <c>consul operator autopilot set-config</c>: updates the specified autopilot settings and leaves the others unchanged.
+/// </summary>
 internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
 {
     private const string Path = "/v1/operator/autopilot/configuration";

@@ -8,7 +8,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator autopilot state</c>: how the leader sees the servers.</summary>
+/// <summary><c>consul operator autopilot state</c>: prints the leader's view of the servers.</summary>
 internal sealed class OperatorAutopilotStateCommand : OperatorCommand
 {
     private readonly Flag<string> _format;

@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary>What the commands below <c>consul operator</c> have in common.</summary>
+/// <summary>Base class for the <c>consul operator</c> subcommands.</summary>
 internal abstract class OperatorCommand() : ClientCommand(ClientFlagSets.Server)
 {
     protected override string ConnectPrefix => "Error initializing client: ";

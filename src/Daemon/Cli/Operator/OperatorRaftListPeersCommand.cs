@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator raft list-peers</c>: the servers of the Raft configuration.</summary>
+/// <summary><c>consul operator raft list-peers</c>: lists the servers in the Raft configuration.</summary>
 internal sealed class OperatorRaftListPeersCommand : OperatorCommand
 {
     public override string Name => "operator raft list-peers";

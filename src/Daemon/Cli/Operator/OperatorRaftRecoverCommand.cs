@@ -6,7 +6,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator raft recover</c>: lets a cluster go on that has lost its majority for good.</summary>
+/// <summary><c>consul operator raft recover</c>: recovers a cluster that has permanently lost quorum.</summary>
 internal sealed class OperatorRaftRecoverCommand : OperatorCommand
 {
     private readonly Flag<string> _giveUp;
@@ -79,7 +79,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         }),
     ];
 
-    /// <summary>Whole seconds.</summary>
+    /// <summary>Rounds a duration to whole seconds.</summary>
     private static string Rounded(string duration) => !GoDuration.TryParse(duration, out long nanoseconds, out _) ? duration
         : GoDuration.Format(TimeSpan.FromSeconds(Math.Round(GoDuration.ToTimeSpan(nanoseconds).TotalSeconds)));
 
@@ -124,7 +124,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
             """;
     }
 
-    /// <summary>The ids of the lost servers when the text names them all and no other, else null.</summary>
+    /// <summary>Returns the IDs of the lost servers if the input names exactly those servers, otherwise null.</summary>
     private static string[]? Match(string given, Server[] lost)
     {
         string[] words = given.Split([' ', ',', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);

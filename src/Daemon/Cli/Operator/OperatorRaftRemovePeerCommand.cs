@@ -4,7 +4,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator raft remove-peer</c>: takes a server out of the Raft configuration.</summary>
+/// <summary><c>consul operator raft remove-peer</c>: removes a server from the Raft configuration.</summary>
 internal sealed class OperatorRaftRemovePeerCommand : OperatorCommand
 {
     private readonly Flag<string> _address;

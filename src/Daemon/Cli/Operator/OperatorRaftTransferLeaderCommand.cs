@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator raft transfer-leader</c>: another server takes over.</summary>
+/// <summary><c>consul operator raft transfer-leader</c>: transfers leadership to another server.</summary>
 internal sealed class OperatorRaftTransferLeaderCommand : OperatorCommand
 {
     private readonly Flag<string> _id;

@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Cli.Operator;
 
-/// <summary><c>consul operator top</c>: who asks an agent how much.</summary>
+/// <summary><c>consul operator top</c>: shows the clients, tokens and paths that account for the most requests to an agent.</summary>
 internal sealed class OperatorTopCommand : OperatorCommand
 {
     private readonly Flag<long> _seconds;

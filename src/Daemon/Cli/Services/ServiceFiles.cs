@@ -4,11 +4,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Services;
 
-/// <summary>The services defined in configuration files; everything else in them is checked and then ignored.</summary>
+/// <summary>Loads service definitions from configuration files. Other settings in the files are validated and then ignored.</summary>
 internal static class ServiceFiles
 {
-    /// <summary>Loads files and directories with the defaults of dev mode, so that they need name no data directory.</summary>
-    /// <exception cref="ConfigException">A file cannot be used.</exception>
+    /// <summary>Loads files and directories with dev mode defaults, so that they do not have to specify a data directory.</summary>
+    /// <exception cref="ConfigException">A file is unreadable or invalid.</exception>
     public static IReadOnlyList<ServiceDefinition> Load(IReadOnlyList<string> paths, CommandContext context)
     {
         ConfigEnvironment environment = ConfigEnvironment.ForHost();

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Services;
 
-/// <summary><c>consul services deregister</c>: removes one service by its id, or those that files define.</summary>
+/// <summary><c>consul services deregister</c>: deregisters one service by ID, or the services defined in files.</summary>
 internal sealed class ServicesDeregisterCommand : ClientCommand
 {
     private readonly Flag<string> _id;
@@ -53,7 +53,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
         {
             string id = service.Id.Length > 0 ? service.Id : service.Name;
             Reply reply = await client.PutAsync("/v1/agent/service/deregister/" + QueryText.EscapePath(id));
-            // The word and the name are those that scripts know.
+            // Consul also says "registering" and prints the name here. Scripts may depend on that text.
             if (reply.Error is not null) return context.Fail($"Error registering service \"{service.Name}\": {reply.Error}");
             context.Out.WriteLine($"Deregistered service: {id}");
         }

@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cli.Services;
 
-/// <summary><c>consul services register</c>: registers the service that the flags describe, or those of files.</summary>
+/// <summary><c>consul services register</c>: registers one service from flags, or the services defined in files.</summary>
 internal sealed class ServicesRegisterCommand : ClientCommand
 {
     private readonly Flag<string> _address;

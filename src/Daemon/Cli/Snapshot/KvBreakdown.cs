@@ -1,15 +1,15 @@
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
-/// <summary>Usage of the key-value store by the first segments of the keys.</summary>
-/// <param name="depth">Segments that are kept; 0 puts all keys under an empty name.</param>
-/// <param name="filter">Only keys with this prefix count.</param>
+/// <summary>KV store usage, grouped by key prefix.</summary>
+/// <param name="depth">The number of leading path segments to group by. 0 groups all keys under an empty name.</param>
+/// <param name="filter">Only keys with this prefix are counted.</param>
 internal sealed class KvBreakdown(int depth, string filter)
 {
     private readonly Dictionary<string, UsageCounter> _counters = new(StringComparer.Ordinal);
 
     public long TotalBytes { get; private set; }
 
-    /// <summary>Whether no key counted; nothing is shown then.</summary>
+    /// <summary>Whether no key matched, in which case the breakdown is not printed.</summary>
     public bool IsEmpty => _counters.Count == 0;
 
     public UsageCounter[] Sorted() => UsageCounter.Sorted(_counters.Values);

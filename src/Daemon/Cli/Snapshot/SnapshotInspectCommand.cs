@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
-/// <summary><c>consul snapshot inspect</c>: what an archive holds, by type of record and by key.</summary>
+/// <summary><c>consul snapshot inspect</c>: summarizes a snapshot's contents by record type and key prefix.</summary>
 internal sealed class SnapshotInspectCommand : FlagCommand
 {
     private readonly Flag<string> _format;

@@ -5,14 +5,14 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
-/// <summary>The two forms in which <c>snapshot inspect</c> prints.</summary>
+/// <summary>Formats the output of <c>snapshot inspect</c> as text or JSON.</summary>
 internal static class SnapshotReport
 {
     private const int Padding = 6;
     private const string Rule = "----";
     private static readonly string[] s_units = ["B", "KB", "MB", "GB", "TB"];
 
-    /// <summary>Up to three blocks of columns, each aligned on its own; no newline at the end.</summary>
+    /// <summary>Formats up to three separately aligned tables, without a trailing newline.</summary>
     public static string Pretty(SnapshotStatistics statistics)
     {
         var text = new StringBuilder();
@@ -35,7 +35,7 @@ internal static class SnapshotReport
         return text.ToString();
     }
 
-    /// <summary>Columns of text; no newline at the end.</summary>
+    /// <summary>Formats one table, without a trailing newline.</summary>
     public static string Block(List<string[]> rows)
     {
         var text = new StringBuilder();
@@ -43,7 +43,7 @@ internal static class SnapshotReport
         return text.ToString();
     }
 
-    /// <summary>One object, indented by three blanks; no newline at the end.</summary>
+    /// <summary>Writes a JSON object indented by three spaces, without a trailing newline.</summary>
     public static void WriteJson(SnapshotStatistics statistics, Stream output)
     {
         using var json = new Utf8JsonWriter(output, CliJson.Indented(' ', 3));
@@ -63,7 +63,9 @@ internal static class SnapshotReport
         json.WriteEndObject();
     }
 
-    /// <summary>Powers of 1024 with at most one decimal: <c>608B</c>, <c>2.6KB</c>, <c>9KB</c>; zero is <c>0</c>.</summary>
+    /// <summary>
+    /// Formats a size in powers of 1024 with at most one decimal: <c>608B</c>, <c>2.6KB</c>, <c>9KB</c>. Zero is <c>0</c>.
+    /// </summary>
     public static string Size(long bytes)
     {
         if (bytes == 0) return "0";

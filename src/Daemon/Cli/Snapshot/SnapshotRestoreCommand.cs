@@ -4,7 +4,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
-/// <summary><c>consul snapshot restore</c>: replaces the state of the servers by that of an archive.</summary>
+/// <summary><c>consul snapshot restore</c>: replaces the servers' state with a snapshot.</summary>
 internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Server)
 {
     public override string Name => "snapshot restore";
@@ -52,7 +52,7 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
         }
         catch (ObjectDisposedException)
         {
-            // The request has ended in this moment, and closed the file.
+            // The request has just completed and closed the file.
             return "Restoring";
         }
     }

@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Snapshots;
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
 /// <summary>
-/// <c>consul snapshot save</c>: writes the archive beside its target, reads it back, and only then gives it its name.
+/// <c>consul snapshot save</c>: writes the snapshot to a temporary file next to the target, verifies it, and then renames it.
 /// </summary>
 internal sealed class SnapshotSaveCommand : ClientCommand
 {
@@ -97,7 +97,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     private static string StatusOf(string path) => new FileInfo(path) is { Exists: true } file
         ? $"Saving: {StatusLine.Megabytes(file.Length)}" : "Waiting for the server's snapshot";
 
-    /// <summary>The facts stand before the extension, always in the same order.</summary>
+    /// <summary>Inserts the -append-filename values before the file extension, in a fixed order.</summary>
     private static string NameWith(string file, string[] facts, JsonElement self)
     {
         JsonElement config = self.Field("Config");
@@ -108,7 +108,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         return $"{file[..^extension.Length]}{string.Concat(added)}{extension}";
     }
 
-    /// <summary>Removes what a failed attempt left behind; an error of that is not reported.</summary>
+    /// <summary>Deletes a leftover temporary file, ignoring errors.</summary>
     private static void Remove(string path)
     {
         try
@@ -117,7 +117,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
         }
         catch (Exception broken) when (GoErrors.IsFileFault(broken))
         {
-            // The user has got the reason already.
+            // The original error has already been reported.
         }
     }
 

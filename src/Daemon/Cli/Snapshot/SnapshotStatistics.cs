@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
 /// <summary>
-/// Counts the records of a state stream: a header, then for each record its type byte and one msgpack object. The bytes of
-/// the header are counted with the first record, as Consul does.
+/// Counts the records in a snapshot's state stream, which consists of a header followed by a type byte and a msgpack object per record. As
+/// in Consul, the header's size is attributed to the first record.
 /// </summary>
 internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
 {
@@ -27,8 +27,8 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
 
     public UsageCounter[] Types() => UsageCounter.Sorted(_types.Values);
 
-    /// <summary>Reads the stream to its end; memory stays near the size of the largest record.</summary>
-    /// <exception cref="InvalidDataException">The stream ends within a record.</exception>
+    /// <summary>Reads the whole stream. Memory use is proportional to the largest record.</summary>
+    /// <exception cref="InvalidDataException">The stream is empty or ends in the middle of a record.</exception>
     public async Task ReadAsync(Stream state, CancellationToken cancellation)
     {
         if (!await FillAsync(state, cancellation)) throw new InvalidDataException("the snapshot is empty");
@@ -41,7 +41,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
         }
     }
 
-    /// <summary>Bytes of the next object behind so many others; reads on until it is complete.</summary>
+    /// <summary>Buffers the next msgpack object, which follows <c>prefix</c> bytes, and returns its length including the prefix.</summary>
     private async ValueTask<int> RecordAsync(int prefix, Stream state, CancellationToken cancellation)
     {
         while (true)
@@ -78,7 +78,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
         _taken += length;
     }
 
-    /// <summary>Reads more behind what is there; false at the end of the stream.</summary>
+    /// <summary>Appends more data to the buffer. Returns false at the end of the stream.</summary>
     private async ValueTask<bool> FillAsync(Stream state, CancellationToken cancellation)
     {
         _buffer.AsSpan(_start, _end - _start).CopyTo(_buffer);
@@ -102,7 +102,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
         return "";
     }
 
-    /// <summary>The names under which Consul lists the types.</summary>
+    /// <summary>Returns Consul's display name for a record type.</summary>
     private static string NameOf(CommandType type) => type switch
     {
         CommandType.Kvs => "KVS",

@@ -6,10 +6,10 @@ using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
-/// <summary><c>consul snapshot verify</c>: proves that an archive can be restored, by restoring it into a scratch state.</summary>
+/// <summary><c>consul snapshot verify</c>: verifies a snapshot by restoring it into a temporary state store.</summary>
 internal sealed class SnapshotVerifyCommand : FlagCommand
 {
-    /// <summary>A damaged state can repeat one fault for each of its keys.</summary>
+    /// <summary>The maximum number of inconsistencies printed. A corrupt snapshot can repeat the same one for every key.</summary>
     private const int ShownFaults = 20;
 
     public override string Name => "snapshot verify";

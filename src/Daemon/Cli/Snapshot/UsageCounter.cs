@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Cli.Snapshot;
 
-/// <summary>Records and bytes under one name.</summary>
+/// <summary>The record count and total size for one record type or key prefix.</summary>
 internal sealed class UsageCounter(string name)
 {
     public string Name => name;
@@ -15,7 +15,7 @@ internal sealed class UsageCounter(string name)
         Count++;
     }
 
-    /// <summary>Largest first.</summary>
+    /// <summary>Sorts counters by size, largest first.</summary>
     public static UsageCounter[] Sorted(IEnumerable<UsageCounter> counters) =>
         [.. counters.OrderByDescending(static counter => counter.Bytes).ThenBy(static counter => counter.Name, StringComparer.Ordinal)];
 }
