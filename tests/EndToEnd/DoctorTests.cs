@@ -26,7 +26,7 @@ public sealed class DoctorTests
 
         (await agent.Api.Put("/v1/agent/service/register", """{"Name":"web","Port":80,"Check":{"TTL":"10m"}}""")).Expect(200);
         await Until.True(
-            async () => (await agent.Run("doctor")).Out.Contains("WARNING   services: web on n1 is critical, nothing reports to its check", StringComparison.Ordinal),
+            async () => (await agent.Run("doctor")).Out.Contains("WARNING   services: web on n1 is critical; no passing update for TTL check", StringComparison.Ordinal),
             "the service is found");
     }
 
@@ -35,7 +35,7 @@ public sealed class DoctorTests
     {
         CommandResult result = await CommandResult.Of(["doctor", $"-http-addr=127.0.0.1:{Ports.Free()}"]);
         Assert.Equal(1, result.Exit);
-        Assert.StartsWith("UNSEEN    everything: no agent answers: ", result.Out, StringComparison.Ordinal);
+        Assert.StartsWith("UNSEEN    everything: cannot reach the agent: ", result.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -45,9 +45,9 @@ public sealed class DoctorTests
         {
             Config = """{"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"root","agent":"root"}},"service":{"name":"web"}}""",
         });
-        await Until.True(() => SaysAsync(agent, "CRITICAL  services: the catalog refuses service web of n1: Permission denied"), "it is found");
+        await Until.True(() => SaysAsync(agent, "CRITICAL  services: n1 cannot sync service web to the catalog: Permission denied"), "it is found");
         (await agent.Api.Put("/v1/agent/service/register?token=root", """{"Name":"web"}""")).Expect(200);
-        await Until.True(async () => !await SaysAsync(agent, "the catalog refuses"), "it is taken");
+        await Until.True(async () => !await SaysAsync(agent, "cannot sync"), "it is taken");
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class DoctorTests
     {
         // It waits for a primary datacenter that is not there.
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true},"primary_datacenter":"away"}""" });
-        await Until.True(() => SaysAsync(agent, "CRITICAL  certificates: the mesh's certificate authority has not started"), "it is found");
+        await Until.True(() => SaysAsync(agent, "CRITICAL  certificates: the Connect CA is not initialized"), "it is found");
     }
 
     private static async Task<bool> SaysAsync(Agent agent, string text) =>

@@ -38,8 +38,8 @@ public sealed class EnrollmentTests : IDisposable
         (await client.Api.Put($"/v1/agent/reload?{ClosedCluster.Manager}")).Expect(200);
         (await client.Api.Get("/v1/agent/self")).Expect(403);
         string diagnosis = (await client.Run("doctor", $"-{ClosedCluster.Manager}")).Out;
-        Assert.Contains("only a server can list them", diagnosis, StringComparison.Ordinal);
-        Assert.DoesNotContain($"that of {Node}", diagnosis, StringComparison.Ordinal);
+        Assert.Contains("only servers can list the keyring", diagnosis, StringComparison.Ordinal);
+        Assert.DoesNotContain($"the certificate of {Node}", diagnosis, StringComparison.Ordinal);
         Answer self = await client.Api.Get($"/v1/agent/self?{ClosedCluster.Manager}");
         JsonElement settings = self.Json.GetProperty("DebugConfig");
         Assert.Equal(("deny", "7s"), (settings.GetProperty("ACLDefaultPolicy").GetString(), settings.GetProperty("ACLTokenTTL").GetString()));

@@ -33,7 +33,7 @@ public sealed class ScheduleTests
             async () => (await agent.Api.Get("/v1/agent/metrics?format=prometheus")).Text.Split('\n')
                 .Any(static line => line.StartsWith("consul_snapshot_schedule_error ", StringComparison.Ordinal) && !line.EndsWith(" 0", StringComparison.Ordinal)),
             "the failure is counted");
-        Assert.Contains("CRITICAL  backups: scheduled snapshots of n1 fail", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
+        Assert.Contains("CRITICAL  backups: scheduled snapshots are failing on n1", (await agent.Run("doctor")).Out, StringComparison.Ordinal);
     }
 
     [Fact]

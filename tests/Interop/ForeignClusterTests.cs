@@ -28,7 +28,7 @@ public sealed class ForeignClusterTests : IDisposable
         Assert.Contains("bootstrapped its own cluster", (await stray.Api.Put("/v1/kv/lost", "x")).Expect(500).Text, StringComparison.Ordinal);
         string diagnosis = (await CommandResult.Of(["doctor", $"-http-addr={stray.HttpAddress}"])).Out;
         Assert.Contains("CRITICAL  quorum: No cluster leader: server stray bootstrapped", diagnosis, StringComparison.Ordinal);
-        Assert.DoesNotContain("no server of Raft yet", diagnosis, StringComparison.Ordinal);
+        Assert.DoesNotContain("not a Raft peer yet", diagnosis, StringComparison.Ordinal);
         await AssertIntactAsync(consul);
     }
 

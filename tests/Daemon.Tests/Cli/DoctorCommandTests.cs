@@ -23,13 +23,13 @@ public sealed class DoctorCommandTests
         Assert.Equal((2, ""), (run.Exit, run.Error));
         Assert.Equal(
             """
-            CRITICAL  quorum: s3 does not answer (refused), and the next loss stops all writes. Start it, or remove it if it is gone for good
+            CRITICAL  quorum: s3 is unreachable (refused); one more failure stops writes. Start it, or remove it if it is permanently lost
                       $ consul-fast operator raft remove-peer -id=c
-            CRITICAL  disks: s2 has 0.0 GB left for its data: a full disk stops its writes
+            CRITICAL  disks: s2 has 0.0 GB free for its data directory; its writes will fail when the disk is full
                       $ df -h
-            CRITICAL  certificates: that of s2 ended at 2023-11-14 22:13 UTC
+            CRITICAL  certificates: the certificate of s2 expired at 2023-11-14 22:13 UTC
                       $ consul-fast tls cert renew CERTIFICATE
-            WARNING   clocks: the clock of s2 is 1m30s behind that of the server that was asked
+            WARNING   clocks: the clock of s2 is 1m30s behind the queried server
                       $ timedatectl set-ntp true
             WARNING   versions: the servers run different versions: s1 0.1.0, s2 0.2.0. Finish the upgrade
             OK        gossip keys, services, settings
@@ -39,8 +39,8 @@ public sealed class DoctorCommandTests
     }
 
     [Theory]
-    [InlineData("true", "WARNING   quorum: s2 has no vote")]
-    [InlineData("false", "CRITICAL  quorum: no cluster is formed yet")]
+    [InlineData("true", "WARNING   quorum: s2 is a non-voter")]
+    [InlineData("false", "CRITICAL  quorum: the cluster is not bootstrapped yet")]
     public async Task Servers_without_a_vote_are_found(string isFormed, string finding)
     {
         using StubAgent agent = Healthy($$"""
@@ -68,11 +68,11 @@ public sealed class DoctorCommandTests
                 """);
         CliRun run = await agent.Run("doctor");
         Assert.Equal(2, run.Exit);
-        Assert.Contains("CRITICAL  gossip keys: 2 of 3 members of the pool of dc1 have one of the keys", run.Out, StringComparison.Ordinal);
-        Assert.Contains("encrypt with 2 different keys", run.Out, StringComparison.Ordinal);
+        Assert.Contains("CRITICAL  gossip keys: a key is installed on only 2 of 3 members of the dc1 LAN pool", run.Out, StringComparison.Ordinal);
+        Assert.Contains("use 2 different primary keys", run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", run.Out, StringComparison.Ordinal);
-        Assert.Contains("the agent of n1 has failed, and 2 services stay registered", run.Out, StringComparison.Ordinal);
-        Assert.Contains("api on n2 is critical, its check fails \"port\": dial tcp: refused\n", run.Out, StringComparison.Ordinal);
+        Assert.Contains("the agent on n1 has failed, but 2 services are still registered", run.Out, StringComparison.Ordinal);
+        Assert.Contains("api on n2 is critical; failing check \"port\": dial tcp: refused\n", run.Out, StringComparison.Ordinal);
         Assert.Contains("n3 has no agent and no checks", run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("n4", run.Out, StringComparison.Ordinal);
     }
@@ -87,8 +87,8 @@ public sealed class DoctorCommandTests
                 """);
         CliRun run = await agent.Run("doctor");
         Assert.Equal(2, run.Exit);
-        Assert.Contains("CRITICAL  quorum: s2 is not healthy; the gossip pool calls it failed\n", run.Out, StringComparison.Ordinal);
-        Assert.Contains("UNSEEN    certificates, clocks, disks: the servers are Consul's", run.Out, StringComparison.Ordinal);
+        Assert.Contains("CRITICAL  quorum: s2 is unhealthy (gossip status: failed)\n", run.Out, StringComparison.Ordinal);
+        Assert.Contains("UNSEEN    certificates, clocks, disks: not reported by servers running Consul", run.Out, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,7 +98,7 @@ public sealed class DoctorCommandTests
         CliRun run = await agent.Run("doctor");
         Assert.Equal(1, run.Exit);
         Assert.Contains(
-            "UNSEEN    certificates, clocks, disks, quorum, versions: Unexpected response code: 403 (Permission denied) (it takes operator:read)\n", run.Out, StringComparison.Ordinal);
+            "UNSEEN    certificates, clocks, disks, quorum, versions: Unexpected response code: 403 (Permission denied) (requires operator:read)\n", run.Out, StringComparison.Ordinal);
         Assert.Contains("UNSEEN    services: ", run.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("OK", run.Out, StringComparison.Ordinal);
     }

@@ -15,18 +15,18 @@ internal static class AgentExamination
             diagnosis.Look("settings");
             foreach (string key in settings.WithoutEffect)
             {
-                string message = $"{key} of {settings.Node} has no effect: remove it, so that nobody relies on it";
+                string message = $"{key} on {settings.Node} has no effect; remove it from the configuration";
                 diagnosis.Warn("settings", message, "consul-fast validate /etc/consul.d");
             }
 
             foreach (string key in settings.WaitForRestart)
             {
-                string message = $"{key} of {settings.Node} was changed and counts after a restart only";
+                string message = $"{key} on {settings.Node} was changed and requires a restart to take effect";
                 diagnosis.Warn("settings", message, "systemctl restart consul-fast");
             }
 
             foreach ((string what, string reason) in settings.Refused)
-                diagnosis.Critical("services", $"the catalog refuses {what} of {settings.Node}: {reason}", RemedyFor(what, reason));
+                diagnosis.Critical("services", $"{settings.Node} cannot sync {what} to the catalog: {reason}", RemedyFor(what, reason));
         }
         else
         {
@@ -41,7 +41,7 @@ internal static class AgentExamination
             if (settings is not { RenewsCertificate: true })
                 ServerExamination.LookAtCertificate(node, DateTimeOffset.UtcNow.AddSeconds(seconds), diagnosis);
             else if (seconds <= 0)
-                diagnosis.Critical("certificates", $"that of {node} has ended, and the servers gave it no other", "consul-fast monitor");
+                diagnosis.Critical("certificates", $"the certificate of {node} has expired and was not renewed", "consul-fast monitor");
         }
     }
 

@@ -32,7 +32,7 @@ internal sealed class Diagnosis
     /// <param name="rights">The required ACL permissions. Mentioned only if the error is an ACL denial.</param>
     public void CannotSee(string area, string error, string rights) =>
         CannotSee(area, AccessErrors.IsRefusal(error) || error.Contains("denied by ACLs", StringComparison.Ordinal)
-            ? $"{error} (it takes {rights})" : error);
+            ? $"{error} (requires {rights})" : error);
 
     public string ToText()
     {
@@ -47,7 +47,7 @@ internal sealed class Diagnosis
             }
 
             int more = area.Count() - ShownInArea;
-            if (more > 0) text.Append($"          {more} more like this; -format=json lists them\n");
+            if (more > 0) text.Append($"          {more} more in this area; use -format=json to list all findings\n");
         }
 
         foreach ((string area, string reason) in _unseen) text.Append($"UNSEEN    {area}: {TerminalText.Escape(reason.TrimEnd())}\n");

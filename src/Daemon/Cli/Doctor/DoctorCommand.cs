@@ -13,19 +13,19 @@ internal sealed class DoctorCommand : ClientCommand
 
     public override string Name => "doctor";
 
-    public override string Synopsis => "Find out what is wrong with a cluster";
+    public override string Synopsis => "Diagnose problems in a cluster";
 
     protected override string Usage => """
         Usage: consul doctor [options]
 
-          Looks at a running cluster through one of its agents: the quorum and who is
-          missing, disks, clocks, certificates, gossip keys, versions, services that
-          stay although nothing serves them, what the catalog refuses of this agent, and
-          its settings that have no effect. Each finding comes with the command that mends
-          it, where there is one.
+          Checks a running cluster through one of its agents: quorum and unreachable
+          servers, disk space, clock skew, certificates, gossip keys, versions and stale
+          service registrations. Also reports this agent's ignored settings and any of
+          its registrations that the catalog rejects. Where possible, each finding
+          includes a command that fixes the problem.
 
-          The exit code is 0 when all is well, 2 when something was found, and 1 when
-          nothing was found but not everything could be looked at.
+          The exit code is 0 if no problems were found, 2 if there are findings, and 1
+          if there are no findings but some checks could not be run (shown as UNSEEN).
 
               $ consul doctor
               $ consul doctor -http-addr=10.0.0.1:8500 -format=json
@@ -41,7 +41,7 @@ internal sealed class DoctorCommand : ClientCommand
         Reply leader = await client.GetAsync("/v1/status/leader");
         if (leader.Status == 0)
         {
-            diagnosis.CannotSee("everything", $"no agent answers: {leader.Error}");
+            diagnosis.CannotSee("everything", $"cannot reach the agent: {leader.Error}");
         }
         else
         {

@@ -26,25 +26,25 @@ internal static class KeyringExamination
         if (!reply.TryRead(static root => root.Items().Select(Read).ToArray(), out Pool[]? pools, out string error))
         {
             bool isClient = error.Contains("must run against a server", StringComparison.Ordinal);
-            diagnosis.CannotSee(Area, isClient ? "only a server can list them: ask one with -http-addr" : error, "keyring:read");
+            diagnosis.CannotSee(Area, isClient ? "only servers can list the keyring; point -http-addr at a server" : error, "keyring:read");
             return;
         }
 
         diagnosis.Look(Area);
         foreach (Pool pool in pools)
         {
-            string name = pool.IsWan ? "the WAN pool" : $"the pool of {pool.Datacenter}";
+            string name = pool.IsWan ? "the WAN pool" : $"the {pool.Datacenter} LAN pool";
             foreach (ulong count in pool.Keys.Where(count => count < pool.Members))
             {
                 diagnosis.Critical(
-                    Area, $"{count} of {pool.Members} members of {name} have one of the keys: install it everywhere, or remove it",
+                    Area, $"a key is installed on only {count} of {pool.Members} members of {name}; install it on all members or remove it",
                     "consul-fast keyring -list");
             }
 
             if (pool.PrimaryKeys.Length > 1)
             {
                 diagnosis.Warn(
-                    Area, $"members of {name} encrypt with {pool.PrimaryKeys.Length} different keys: finish the change",
+                    Area, $"members of {name} use {pool.PrimaryKeys.Length} different primary keys; complete the key rotation",
                     "consul-fast keyring -use=KEY");
             }
         }

@@ -8,7 +8,7 @@ internal static class OtherServers
 {
     public static async Task ExamineAsync(ConsulClient client, Diagnosis diagnosis)
     {
-        diagnosis.CannotSee("certificates, clocks, disks", "the servers are Consul's, or of an earlier version, and do not tell");
+        diagnosis.CannotSee("certificates, clocks, disks", "not reported by servers running Consul or an earlier Consul.Fast version");
         Reply reply = await client.GetAsync("/v1/operator/autopilot/state");
         if (!reply.TryRead(ReadAll, out Server[]? servers, out string error))
         {
@@ -20,7 +20,7 @@ internal static class OtherServers
         diagnosis.Look("versions");
         foreach (Server server in servers.Where(static each => !each.IsHealthy))
         {
-            string message = $"{server.Name} is not healthy; the gossip pool calls it {server.Status}";
+            string message = $"{server.Name} is unhealthy (gossip status: {server.Status})";
             diagnosis.Critical("quorum", message, "consul-fast operator autopilot state");
         }
 

@@ -44,7 +44,7 @@ internal static class ServerExamination
         foreach (Server server in present)
         {
             LookAt(server, diagnosis);
-            string fault = isLed && server.Leader.Length == 0 ? "does not follow the leader yet"
+            string fault = isLed && server.Leader.Length == 0 ? "is not following the leader yet"
                 : newest - server.LastIndex > TrailingEntries ? $"is {newest - server.LastIndex} log entries behind" : "";
             if (fault.Length > 0) diagnosis.Warn("quorum", $"{server.Node} {fault}", "consul-fast operator autopilot state");
         }
@@ -82,7 +82,7 @@ internal static class ServerExamination
         bool isLost = present < quorum;
         if (voters.Length == 0)
         {
-            const string Message = "no cluster is formed yet: as many servers as bootstrap_expect says have to meet";
+            const string Message = "the cluster is not bootstrapped yet; waiting for bootstrap_expect servers to join";
             diagnosis.Critical("quorum", Message, "consul-fast join ADDRESS");
             return;
         }
@@ -91,13 +91,13 @@ internal static class ServerExamination
         {
             diagnosis.Critical(
                 "quorum",
-                $"{present} of {voters.Length} voting servers answer, and {quorum} are needed: nothing can be written. "
-                + "Start the others; only if they are lost for good, go on without them",
+                $"quorum lost, writes are unavailable: {present} of {voters.Length} voters reachable, {quorum} required. "
+                + "Start the missing servers. Recover without them only if they are permanently lost",
                 "consul-fast operator raft recover");
         }
         else if (!servers.Any(static each => each.Leader.Length > 0))
         {
-            const string Message = "no server leads, although enough answer: their logs say why";
+            const string Message = "no leader, although a quorum of servers is reachable; check the server logs";
             diagnosis.Critical("quorum", Message, "consul-fast monitor -log-level=DEBUG");
         }
 
@@ -112,7 +112,7 @@ internal static class ServerExamination
         if (server is { InRaft: false, Status: "alive" })
         {
             diagnosis.Warn(
-                "quorum", $"{name} is in the pool but no server of Raft yet: the leader tries {server.Address} once a minute",
+                "quorum", $"{name} is in the gossip pool but is not a Raft peer yet; the leader retries {server.Address} every minute",
                 "consul-fast operator autopilot state");
         }
         else if (server.Answers && server.Error.Length > 0)
@@ -121,17 +121,18 @@ internal static class ServerExamination
         }
         else if (server is { InRaft: true, Answers: false })
         {
-            string rest = isTight ? ", and the next loss stops all writes" : "";
+            string rest = isTight ? "; one more failure stops writes" : "";
             string remedy = isLost ? "" : ShellText.Command($"consul-fast operator raft remove-peer -id={server.Id}");
-            string choice = isLost ? "Start it" : "Start it, or remove it if it is gone for good";
-            string message = $"{name} does not answer ({server.Error}){rest}. {choice}";
+            string choice = isLost ? "Start it" : "Start it, or remove it if it is permanently lost";
+            string message = $"{name} is unreachable ({server.Error}){rest}. {choice}";
             diagnosis.Critical("quorum", message, remedy);
         }
 
         if (server is { InRaft: true, Answers: true, Voter: false })
         {
             diagnosis.Warn(
-                "quorum", $"{name} has no vote, so it makes up for no loss: it gets one after server_stabilization_time in good health",
+                "quorum",
+                $"{name} is a non-voter and adds no failure tolerance; it is promoted once healthy for server_stabilization_time",
                 "consul-fast operator autopilot state");
         }
     }
@@ -141,7 +142,7 @@ internal static class ServerExamination
         if (server.DiskBytes > 0 && (server.DiskFreeBytes < Gigabyte / 2 || server.DiskFreeBytes < server.DiskBytes / 20))
         {
             string free = (server.DiskFreeBytes / (double)Gigabyte).ToString("0.0", CultureInfo.InvariantCulture);
-            string message = $"{server.Node} has {free} GB left for its data: a full disk stops its writes";
+            string message = $"{server.Node} has {free} GB free for its data directory; its writes will fail when the disk is full";
             diagnosis.Critical("disks", message, "df -h");
         }
 
@@ -150,13 +151,13 @@ internal static class ServerExamination
         {
             string side = ahead > TimeSpan.Zero ? "ahead of" : "behind";
             diagnosis.Warn(
-                "clocks", $"the clock of {server.Node} is {GoDuration.Format(ahead.Duration())} {side} that of the server that was asked",
+                "clocks", $"the clock of {server.Node} is {GoDuration.Format(ahead.Duration())} {side} the queried server",
                 "timedatectl set-ntp true");
         }
 
         if (server.BackupError.Length > 0)
         {
-            string message = $"scheduled snapshots of {server.Node} fail ({server.BackupError}). Until that is mended, save by hand";
+            string message = $"scheduled snapshots are failing on {server.Node} ({server.BackupError}). Save manually until this is fixed";
             diagnosis.Critical("backups", message, "consul-fast snapshot save backup.snap");
         }
 
@@ -164,7 +165,7 @@ internal static class ServerExamination
         {
             diagnosis.Critical(
                 "certificates",
-                $"the mesh's certificate authority has not started, so no service gets a certificate: the log of {server.Node} says why",
+                $"the Connect CA is not initialized and cannot issue service certificates; check the logs on {server.Node}",
                 "consul-fast connect ca set-config -config-file=FILE");
         }
 
@@ -178,8 +179,8 @@ internal static class ServerExamination
         if (left > s_certificateTime) return;
         string when = end.ToString("yyyy-MM-dd HH:mm 'UTC'", CultureInfo.InvariantCulture);
         const string Remedy = "consul-fast tls cert renew CERTIFICATE";
-        if (left <= TimeSpan.Zero) diagnosis.Critical("certificates", $"that of {node} ended at {when}", Remedy);
-        else diagnosis.Warn("certificates", $"that of {node} ends at {when}", Remedy);
+        if (left <= TimeSpan.Zero) diagnosis.Critical("certificates", $"the certificate of {node} expired at {when}", Remedy);
+        else diagnosis.Warn("certificates", $"the certificate of {node} expires at {when}", Remedy);
     }
 
     private static Server Read(JsonElement item)

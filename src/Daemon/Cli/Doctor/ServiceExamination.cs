@@ -30,7 +30,8 @@ internal static class ServiceExamination
         if (node.Checks.FirstOrDefault(static check => check.Id == NodeCheck) is { Status: "critical" })
         {
             diagnosis.Critical(
-                Area, $"the agent of {node.Name} has failed, and {Count(node.Services)} registered. Start it, or let the node go",
+                Area,
+                $"the agent on {node.Name} has failed, but {Count(node.Services)} still registered. Restart the agent or remove the node",
                 node.Name.StartsWith('-')
                     ? ShellText.Command($"consul-fast force-leave -- {node.Name}")
                     : ShellText.Command($"consul-fast force-leave {node.Name}"));
@@ -49,27 +50,27 @@ internal static class ServiceExamination
             }
 
             bool isSilent = check.Type == "ttl";
-            string reason = isSilent ? "nothing reports to its check" : "its check fails";
+            string reason = isSilent ? "no passing update for TTL check" : "failing check";
             diagnosis.Warn(
-                Area, $"{check.ServiceId} on {node.Name} is critical, {reason} {GoText.Quote(check.Name)}: {FirstLine(check.Output)}",
+                Area, $"{check.ServiceId} on {node.Name} is critical; {reason} {GoText.Quote(check.Name)}: {FirstLine(check.Output)}",
                 ShellText.Command($"consul-fast services deregister -id={check.ServiceId} -http-addr={node.HttpAddress}"));
         }
 
         if (node.Checks.Length > 0 || node.IsExternal) return;
         string body = $"{{\"Node\":\"{GoJsonEncoder.Instance.Encode(node.Name)}\"}}";
         diagnosis.Warn(
-            Area, $"{node.Name} has no agent and no checks, and {Count(node.Services)} registered through the catalog: "
-                + "they stay healthy whatever happens",
+            Area, $"{node.Name} has no agent and no checks, but {Count(node.Services)} registered through the catalog API "
+                + "and will always be reported as healthy",
             ShellText.Command($"curl -X PUT -d {body} http://127.0.0.1:8500/v1/catalog/deregister"));
     }
 
     private static string Count(string[] services) =>
-        services.Length == 1 ? $"{services[0]} stays" : $"{services.Length} services stay";
+        services.Length == 1 ? $"{services[0]} is" : $"{services.Length} services are";
 
     private static string FirstLine(string output)
     {
         string line = output.Trim().Split('\n')[0].Trim();
-        return line.Length == 0 ? "it says nothing" : line.Length > 120 ? line[..120] + "…" : line;
+        return line.Length == 0 ? "(no output)" : line.Length > 120 ? line[..120] + "…" : line;
     }
 
     private static Check ReadCheck(JsonElement item) => new(
