@@ -24,9 +24,9 @@ internal sealed class EventCommand : ClientCommand
     protected override string Usage => """
         Usage: consul event [options] [payload]
 
-          Sends a user event to the agents of a datacenter. An event has a name and
-          may have a payload. Regular expressions limit it to some nodes, by their
-          names, their services and the tags of those.
+          Sends a user event to the agents in a datacenter. An event has a name and an
+          optional payload. Regular expressions can filter the recipients by node name,
+          service and tag.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -7,11 +7,11 @@ namespace Consul.Fast.Daemon.Cli;
 /// <summary>The flags that filter which nodes receive an event.</summary>
 internal sealed class EventFilters(FlagSet flags)
 {
-    private readonly Flag<string> _node = flags.String("node", "Regular expression that the names of the nodes must match.");
+    private readonly Flag<string> _node = flags.String("node", "Regular expression to filter on node names.");
     private readonly Flag<string> _service =
-        flags.String("service", "Regular expression that the id of a service on the node must match.");
+        flags.String("service", "Regular expression to filter on service IDs.");
     private readonly Flag<string> _tag =
-        flags.String("tag", "Regular expression that a tag of such a service must match. Needs -service.");
+        flags.String("tag", "Regular expression to filter on service tags. Requires -service.");
 
     /// <summary>Validates the filters. Returns an error message, or null if they are valid.</summary>
     public string? Fault()

@@ -13,7 +13,7 @@ internal sealed class ForceLeaveCommand : ClientCommand
         : base(ClientFlagSets.Client)
     {
         _prune = Flags.Bool("prune", "Remove agent completely from list of members.");
-        _wan = Flags.Bool("wan", "The member is a server in the WAN pool, named NODE.DATACENTER.");
+        _wan = Flags.Bool("wan", "Target a server in the WAN pool. Specify the name as NODE.DATACENTER.");
     }
 
     public override string Name => "force-leave";
@@ -23,8 +23,8 @@ internal sealed class ForceLeaveCommand : ClientCommand
     protected override string Usage => """
         Usage: consul force-leave [options] name
 
-          Lets a failed member of the cluster count as one that left, so that nobody
-          tries to reach it any longer. A member that is alive will come back by itself.
+          Forces a failed member into the "left" state, so that the cluster stops trying
+          to reconnect to it. A member that is still alive will rejoin automatically.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -19,7 +19,8 @@ internal sealed class JoinCommand : ClientCommand
     protected override string Usage => """
         Usage: consul join [options] address ...
 
-          Lets a running Consul agent join the cluster of at least one existing member.
+          Tells a running Consul agent to join a cluster by contacting at least one
+          existing member.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

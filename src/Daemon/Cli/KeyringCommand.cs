@@ -26,13 +26,13 @@ internal sealed class KeyringCommand : ClientCommand
     public KeyringCommand()
         : base(ClientFlagSets.Client)
     {
-        _install = Flags.String("install", "Adds a key on all members.");
+        _install = Flags.String("install", "Installs a new key on all members.");
         _list = Flags.Bool("list", "Lists all keys in use.");
-        _listPrimary = Flags.Bool("list-primary", "Lists the keys that members encrypt with.");
-        _localOnly = Flags.Bool("local-only", "Asks the pool of the datacenter only. Needs -list.");
-        _relayFactor = Flags.Int("relay-factor", "Number of random members that relay each answer once more, 0 to 5.");
-        _remove = Flags.String("remove", "Removes a key, other than the primary one, from all members.");
-        _use = Flags.String("use", "Makes an installed key the primary one, which encrypts.");
+        _listPrimary = Flags.Bool("list-primary", "Lists the primary keys in use.");
+        _localOnly = Flags.Bool("local-only", "Queries only the local datacenter's pool. Requires -list.");
+        _relayFactor = Flags.Int("relay-factor", "Number of random members that also relay each response, from 0 to 5.");
+        _remove = Flags.String("remove", "Removes a key from all members. The primary key cannot be removed.");
+        _use = Flags.String("use", "Makes an installed key the primary key, which is used to encrypt messages.");
     }
 
     public override string Name => "keyring";
@@ -42,12 +42,12 @@ internal sealed class KeyringCommand : ClientCommand
     protected override string Usage => """
         Usage: consul keyring [options]
 
-          Lists the keys that gossip is encrypted with, adds and removes keys, and
-          chooses the one that encrypts, on all members at once and without
-          interruption: install a new key, use it, then remove the old one.
+          Lists, installs and removes gossip encryption keys, and changes the primary
+          key, on all members without downtime. To rotate keys, install the new key, use
+          it, then remove the old key.
 
-          Must be run against a server. The keys of the LAN and the WAN pool change
-          together. The exit code is 1 when a member failed or did not answer.
+          Must be run against a server. Changes apply to both the LAN and WAN pools. The
+          exit code is 1 if any member fails or does not respond.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

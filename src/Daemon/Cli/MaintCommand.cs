@@ -37,7 +37,7 @@ internal sealed class MaintCommand : ClientCommand
 
           Places a node or service into maintenance mode. During maintenance mode, the
           node or service is excluded from all queries through the DNS or API
-          interfaces. Without flags the active maintenances are shown.
+          interfaces. Without flags, lists everything that is in maintenance mode.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

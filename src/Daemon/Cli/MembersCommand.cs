@@ -20,8 +20,8 @@ internal sealed class MembersCommand : ClientCommand
         : base(ClientFlagSets.Client)
     {
         _detailed = Flags.Bool("detailed", "Provides detailed information about nodes.");
-        _filter = Flags.String("filter", "Only members that match this expression, such as 'Tags.role == consul'.");
-        _segment = Flags.String("segment", "Only members of this segment. Only Consul Enterprise has segments.", AllSegments);
+        _filter = Flags.String("filter", "Filter members by this expression, such as 'Tags.role == consul'.");
+        _segment = Flags.String("segment", "Filter members by segment. Segments are a Consul Enterprise feature.", AllSegments);
         _status = Flags.String("status", "If provided, output is filtered to only nodes matching the regular expression for status.", ".*");
         _wan = Flags.Bool("wan", "If the agent is in server mode, this can be used to return the other peers in the WAN pool.");
     }

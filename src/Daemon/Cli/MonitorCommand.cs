@@ -13,7 +13,7 @@ internal sealed class MonitorCommand : ClientCommand
     public MonitorCommand()
         : base(ClientFlagSets.Client)
     {
-        _level = Flags.String("log-level", "Lowest level of the lines to show: TRACE, DEBUG, INFO, WARN or ERR. INFO by default.", "INFO");
+        _level = Flags.String("log-level", "Minimum log level to show: TRACE, DEBUG, INFO, WARN or ERR. Defaults to INFO.", "INFO");
         _json = Flags.Bool("log-json", "Show each line as a JSON object.");
     }
 
@@ -24,8 +24,8 @@ internal sealed class MonitorCommand : ClientCommand
     protected override string Usage => """
         Usage: consul monitor [options]
 
-          Shows what an agent logs from now on, until it is interrupted. The level is
-          independent of the agent's own: an agent that logs at INFO can be watched at
+          Streams an agent's logs until interrupted. The log level is independent of the
+          agent's configured level: an agent that logs at INFO can be monitored at
           DEBUG.
         """;
 

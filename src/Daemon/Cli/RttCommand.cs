@@ -26,12 +26,13 @@ internal sealed class RttCommand : ClientCommand
     protected override string Usage => """
         Usage: consul rtt [options] node1 [node2]
 
-          Estimates the round trip between two nodes by where the coordinate system of
-          the cluster places them. Without a second node it is measured to the node of
-          the agent. Names are those that "consul members" shows.
+          Estimates the round trip time between two nodes from their network
+          coordinates. The second node defaults to the agent's node. Use the node names
+          shown by "consul members".
 
-          With -wan servers are compared by their WAN coordinates, and names carry the
-          datacenter as in "myserver.dc1". LAN and WAN coordinates do not mix.
+          With -wan, the WAN coordinates of servers are used, and names must include the
+          datacenter, as in "myserver.dc1". LAN and WAN coordinates cannot be compared
+          with each other.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -16,11 +16,13 @@ internal sealed class AclBootstrapCommand : AclCommand
     protected override string Usage => """
         Usage: consul acl bootstrap [options] [SECRET FILE]
 
-          Makes the first token, which may do everything, and prints it. This can be done
-          once. If all tokens are lost, the error names a number: written to the file
-          acl-bootstrap-reset in the data directory of the leader it allows another run.
+          Creates and prints the initial management token, which has unrestricted
+          privileges. This can be done only once. If all tokens are lost, write the
+          reset index from the error message to the file acl-bootstrap-reset in the
+          leader's data directory, then run the command again.
 
-          A file with a UUID, or - for standard input, sets the secret of the token.
+          To choose the token's secret ID, pass a file that contains a UUID, or - to
+          read it from standard input.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

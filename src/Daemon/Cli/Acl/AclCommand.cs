@@ -19,7 +19,7 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
     protected void AddOutputFlags(bool hasMeta = true)
     {
         _format = Flags.String("format", "Output format {pretty|json}", "pretty");
-        if (hasMeta) _meta = Flags.Bool("meta", $"Show the content hash and the raft indices of each {kind.Word}, too");
+        if (hasMeta) _meta = Flags.Bool("meta", $"Also show the content hash and Raft indexes of each {kind.Word}");
     }
 
     /// <summary>Validates the flags, then runs the callback with a client.</summary>

@@ -13,8 +13,8 @@ internal sealed class AclDeleteCommand : AclCommand
     public AclDeleteCommand(AclKind kind)
         : base(kind, "delete")
     {
-        _id = Flags.String("id", $"The ID of the {kind.Word} to delete, or the beginning of it when only one {kind.Word} has it");
-        if (kind == AclKind.Token) _accessor = Flags.String("accessor-id", "The same as -id");
+        _id = Flags.String("id", $"The ID of the {kind.Word} to delete, or a unique ID prefix");
+        if (kind == AclKind.Token) _accessor = Flags.String("accessor-id", "Alias for -id");
         else _name = Flags.String("name", $"The name of the {kind.Word} to delete");
     }
 
@@ -23,7 +23,7 @@ internal sealed class AclDeleteCommand : AclCommand
     protected override string Usage => $"""
         Usage: consul acl {Kind.Word} delete [options]
 
-          Deletes one {Kind.Word}.
+          Deletes an ACL {Kind.Word}.
 
               $ consul acl {Kind.Word} delete -id b6b85
         """;

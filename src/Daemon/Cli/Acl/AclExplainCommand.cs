@@ -22,23 +22,23 @@ internal sealed class AclExplainCommand : ClientCommand
         : base(ClientFlagSets.Server)
     {
         _id = Flags.String(
-            "id", "The Accessor ID of the token, or the beginning of it when only one token has it; 'anonymous' for that token");
-        _secret = Flags.String("secret", "The Secret ID of the token. With neither flag the token of this request is explained");
+            "id", "The Accessor ID of the token, a unique ID prefix, or 'anonymous' for the anonymous token");
+        _secret = Flags.String("secret", "The Secret ID of the token. Without -id or -secret, the request's own token is used");
         _format = Flags.String("format", "Output format {pretty|json}", "pretty");
     }
 
     public override string Name => "acl explain";
 
-    public override string Synopsis => "Explain why a token may or may not do something";
+    public override string Synopsis => "Explain why a token is allowed or denied access";
 
     protected override string Usage => """
         Usage: consul acl explain [options] RESOURCE:LEVEL [NAME]
 
-          Says whether a token may do something, which rule of which policy decides
-          it, and what would allow it. The token of the request needs acl:read.
+          Shows whether a token is allowed an operation, which policy rule determines
+          the result, and which rule would allow it. Requires a token with acl:read.
 
           RESOURCE is one of acl, agent, event, intention, key, keyring, node, operator,
-          query, service and session; LEVEL is read, write, or for keys list.
+          query, service or session. LEVEL is read, write or, for keys only, list.
 
               $ consul acl explain -id 4be56c77 key:write app/config
               $ consul acl explain -secret 3f1c... service:read web

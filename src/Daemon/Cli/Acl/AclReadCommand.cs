@@ -12,7 +12,7 @@ internal sealed class AclReadCommand : AclCommand
     public AclReadCommand(AclKind kind)
         : base(kind, "read")
     {
-        _id = Flags.String("id", $"The ID of the {kind.Word} to read, or the beginning of it when only one {kind.Word} has it");
+        _id = Flags.String("id", $"The ID of the {kind.Word} to read, or a unique ID prefix");
         _name = Flags.String("name", $"The name of the {kind.Word} to read");
         AddOutputFlags();
     }
@@ -22,7 +22,7 @@ internal sealed class AclReadCommand : AclCommand
     protected override string Usage => $"""
         Usage: consul acl {Kind.Word} read [options]
 
-          Prints one {Kind.Word}, found by -id or by -name.
+          Prints the {Kind.Word} specified by -id or -name.
 
               $ consul acl {Kind.Word} read -id fdabbcb5-9de5-4b1a-961f-77214ae88cba
               $ consul acl {Kind.Word} read -name my-{Kind.Word}

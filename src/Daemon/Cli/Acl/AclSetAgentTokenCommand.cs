@@ -18,21 +18,21 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
     protected override string Usage => """
         Usage: consul acl set-agent-token [options] TYPE TOKEN
 
-          Sets a token that the agent uses itself. It lasts until the agent ends, unless
-          acl.enable_token_persistence is set.
+          Sets one of the tokens that the agent itself uses. The token is lost when the
+          agent restarts, unless acl.enable_token_persistence is set.
 
-            default       For requests without a token, and for services and checks that
-                          have none of their own. Without it they are anonymous.
+            default       Used for requests, services and checks that have no token.
+                          If unset, the anonymous token is used.
 
-            agent         For what the agent does on its own account. Without it the
+            agent         Used for the agent's internal operations. If unset, the
                           default token is used.
 
-            master        Gives access to this agent while no server answers. Also
-                          called recovery.
+            master        Grants access to this agent when the servers are unavailable.
+                          Also called recovery.
 
-            replication   For copying from the primary datacenter.
+            replication   Used for replication from the primary datacenter.
 
-          TOKEN may be @ and the path of a file, or - for standard input.
+          TOKEN may also be @FILE to read a file, or - to read standard input.
 
               $ consul acl set-agent-token default c4d0f8df-3aba-4ab6-a7a0-35b760dc29a1
         """;

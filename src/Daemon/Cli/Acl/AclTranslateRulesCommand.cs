@@ -24,8 +24,8 @@ internal sealed class AclTranslateRulesCommand : ClientCommand
     protected override string Usage => """
         Usage: consul acl translate-rules [options] TRANSLATE
 
-          Prints legacy rules in the current syntax. TRANSLATE are the rules, or @ and the
-          path of a file, or - for standard input.
+          Translates legacy rules to the current syntax. TRANSLATE is the rules text,
+          @FILE to read a file, or - to read standard input.
 
               $ consul acl translate-rules 'key "" { policy = "write"}'
               $ consul acl translate-rules -token-accessor 429cd746-03d5

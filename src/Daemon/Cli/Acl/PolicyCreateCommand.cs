@@ -18,7 +18,7 @@ internal sealed class PolicyCreateCommand : AclCommand
     {
         _policy = new PolicyFlags(Flags);
         _fromToken = Flags.String(
-            "from-token", "The legacy token to take the rules from, instead of -rules. Like them it may be in a file or on standard input");
+            "from-token", "The legacy token to copy the rules from, instead of -rules. Use @FILE for a file or '-' for standard input");
         _tokenSecret = Flags.Bool("token-secret", "The token given with -from-token is a SecretID and not an AccessorID");
         AddOutputFlags();
     }

@@ -13,5 +13,5 @@ internal sealed class PolicyFlags(FlagSet flags)
         "valid-datacenter", "Datacenter that the policy should be valid within. This flag may be specified multiple times");
 
     public Flag<string> Rules { get; } = flags.String(
-        "rules", "The policy rules; with '@' in front the path of a file that holds them, and '-' for those on standard input");
+        "rules", "The policy rules. Use @FILE to read them from a file, or '-' to read them from standard input");
 }

@@ -16,8 +16,8 @@ internal sealed class PolicyUpdateCommand : AclCommand
         : base(AclKind.Policy, "update")
     {
         _policy = new PolicyFlags(Flags);
-        _id = Flags.String("id", "The ID of the policy to update, or the beginning of it when only one policy has it");
-        _noMerge = Flags.Bool("no-merge", "Do not keep what is not given. All fields but the ID are overwritten");
+        _id = Flags.String("id", "The ID of the policy to update, or a unique ID prefix");
+        _noMerge = Flags.Bool("no-merge", "Do not merge with the existing policy. All fields except the ID are overwritten");
         AddOutputFlags();
     }
 
@@ -26,8 +26,8 @@ internal sealed class PolicyUpdateCommand : AclCommand
     protected override string Usage => """
         Usage: consul acl policy update [options]
 
-          Changes a policy and prints it. What is not given stays as it is, unless
-          -no-merge is given.
+          Updates a policy and prints it. Fields that are not specified keep their
+          current values, unless -no-merge is set.
 
               $ consul acl policy update -id abcd -rules @rules.hcl
         """;

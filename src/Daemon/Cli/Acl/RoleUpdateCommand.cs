@@ -17,10 +17,10 @@ internal sealed class RoleUpdateCommand : AclCommand
     public RoleUpdateCommand()
         : base(AclKind.Role, "update")
     {
-        _id = Flags.String("id", "The ID of the role to update, or the beginning of it when only one role has it");
+        _id = Flags.String("id", "The ID of the role to update, or a unique ID prefix");
         _name = Flags.String("name", "The role name");
         _description = Flags.String("description", "A description of the role");
-        _noMerge = Flags.Bool("no-merge", "Do not keep what is not given. All fields but the ID are overwritten");
+        _noMerge = Flags.Bool("no-merge", "Do not merge with the existing role. All fields except the ID are overwritten");
         _links = new AclLinkFlags(Flags, Kind);
         AddOutputFlags();
     }
@@ -30,8 +30,8 @@ internal sealed class RoleUpdateCommand : AclCommand
     protected override string Usage => """
         Usage: consul acl role update [options]
 
-          Changes a role and prints it. Policies and identities are added to those that
-          it has, unless -no-merge is given.
+          Updates a role and prints it. Policies and identities are merged with the
+          existing ones, unless -no-merge is set.
 
               $ consul acl role update -id abcd -policy-name "token-replication"
         """;

@@ -15,8 +15,8 @@ internal sealed class TokenCloneCommand : AclCommand
         : base(AclKind.Token, "clone")
     {
         _id = Flags.String(
-            "id", "The Accessor ID of the token to clone, or the beginning of it when only one token has it; 'anonymous' for that token");
-        _accessor = Flags.String("accessor-id", "The same as -id");
+            "id", "The Accessor ID of the token to clone, a unique ID prefix, or 'anonymous' for the anonymous token");
+        _accessor = Flags.String("accessor-id", "Alias for -id");
         _description = Flags.String("description", "A description of the new cloned token");
         AddOutputFlags(hasMeta: false);
     }
@@ -26,7 +26,7 @@ internal sealed class TokenCloneCommand : AclCommand
     protected override string Usage => """
         Usage: consul acl token clone [options]
 
-          Makes another token with the same rights and prints it.
+          Creates a new token with the same permissions and prints it.
 
               $ consul acl token clone -id abcd -description "replication"
         """;

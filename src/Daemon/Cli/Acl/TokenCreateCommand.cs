@@ -17,8 +17,8 @@ internal sealed class TokenCreateCommand : AclCommand
     public TokenCreateCommand()
         : base(AclKind.Token, "create")
     {
-        _accessor = Flags.String("accessor", "Create the token with this Accessor ID. It must be a UUID. By default a random one");
-        _secret = Flags.String("secret", "Create the token with this Secret ID. It must be a UUID. By default a random one");
+        _accessor = Flags.String("accessor", "Create the token with this Accessor ID. It must be a UUID. Defaults to a random UUID");
+        _secret = Flags.String("secret", "Create the token with this Secret ID. It must be a UUID. Defaults to a random UUID");
         _description = Flags.String("description", "A description of the token");
         _local = Flags.Bool("local", "Create this as a datacenter local token");
         _expiresTtl = Flags.Duration("expires-ttl", "Duration of time this token should be valid for");
@@ -31,8 +31,8 @@ internal sealed class TokenCreateCommand : AclCommand
     protected override string Usage => """
         Usage: consul acl token create [options]
 
-          Creates a token and prints it. Policies and roles are named by their names or
-          by their IDs, of which the beginning is enough when only one has it.
+          Creates a token and prints it. Policies and roles can be specified by name, by
+          ID or by a unique ID prefix.
 
               $ consul acl token create -description "Replication token" \
                                         -policy-id b52fc3de-5 \

@@ -12,9 +12,9 @@ internal sealed class TokenReadCommand : AclCommand
     public TokenReadCommand()
         : base(AclKind.Token, "read")
     {
-        _id = Flags.String("id", "The Accessor ID of the token to read, or the beginning of it when only one token has it");
-        _accessor = Flags.String("accessor-id", "The same as -id");
-        _self = Flags.Bool("self", "Read the token of this request, which needs no other permission");
+        _id = Flags.String("id", "The Accessor ID of the token to read, or a unique ID prefix");
+        _accessor = Flags.String("accessor-id", "Alias for -id");
+        _self = Flags.Bool("self", "Read the token used for this request. Requires no additional permissions");
         AddOutputFlags();
     }
 
@@ -23,7 +23,7 @@ internal sealed class TokenReadCommand : AclCommand
     protected override string Usage => """
         Usage: consul acl token read [options] -id TOKENID
 
-          Prints one token.
+          Prints the details of a token.
 
               $ consul acl token read -id 4be56c77-82
         """;

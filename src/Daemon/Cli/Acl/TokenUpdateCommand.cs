@@ -22,8 +22,8 @@ internal sealed class TokenUpdateCommand : AclCommand
     public TokenUpdateCommand()
         : base(AclKind.Token, "update")
     {
-        _id = Flags.String("id", "The Accessor ID of the token to update, or the beginning of it when only one token has it");
-        _accessor = Flags.String("accessor-id", "The same as -id");
+        _id = Flags.String("id", "The Accessor ID of the token to update, or a unique ID prefix");
+        _accessor = Flags.String("accessor-id", "Alias for -id");
         _description = Flags.String("description", "A description of the token");
         _mergePolicies = Flags.Bool("merge-policies", "Merge the new policies with the existing policies");
         _mergeRoles = Flags.Bool("merge-roles", "Merge the new roles with the existing roles");
@@ -31,8 +31,8 @@ internal sealed class TokenUpdateCommand : AclCommand
         _mergeNodes = Flags.Bool("merge-node-identities", "Merge the new node identities with the existing node identities");
         _upgradeLegacy = Flags.Bool(
             "upgrade-legacy",
-            "Replace the rules of a legacy token by the policies given. It keeps its secret. "
-                + "Make sure that they grant what its users need.");
+            "Replace a legacy token's rules with the specified policies. The Secret ID is unchanged. "
+                + "Make sure that the policies grant the permissions that the token's users need.");
         _links = new AclLinkFlags(Flags, Kind);
         _appended = new AclLinkFlags(Flags, Kind, "append-");
         AddOutputFlags();
@@ -43,10 +43,10 @@ internal sealed class TokenUpdateCommand : AclCommand
     protected override string Usage => """
         Usage: consul acl token update [options]
 
-          Changes a token and prints it. The policies, roles and identities given take
-          the place of those that the token has, unless they are merged or appended.
+          Updates a token and prints it. The specified policies, roles and identities
+          replace the existing ones, unless the -merge-* or -append-* flags are used.
 
-              $ consul acl token update -id abcd -description "copies" -merge-policies
+              $ consul acl token update -id abcd -description "replica" -merge-policies
               $ consul acl token update -id abcd -append-policy-name "token-replication"
         """;
 

@@ -32,30 +32,31 @@ internal sealed class BenchCommand : ClientCommand
     public BenchCommand()
         : base(ClientFlagSets.Server)
     {
-        _work = Flags.String("work", "What to do: get (read one key; the default), put (write keys), or path (read -path).", "get");
-        _path = Flags.String("path", "With -work=path: what to read, such as /v1/health/service/web?passing.");
-        _connections = Flags.Int("connections", "Connections, each with one request at a time. 64 by default.", 64);
-        _duration = Flags.Duration("duration", "How long to measure. 10s by default.", 10_000_000_000);
-        _rate = Flags.Int("rate", "Requests a second, on all connections together. By default as many as are answered.");
-        _valueSize = Flags.Int("value-size", "Bytes of each value. 512 by default.", 512);
-        _processes = Flags.Strings("pid", "The server's process `id` on this machine: tells its CPU time and memory. May be repeated.");
+        _work = Flags.String("work", "The workload: get (read one key; the default), put (write keys), or path (read -path).", "get");
+        _path = Flags.String("path", "The API path to read with -work=path, such as /v1/health/service/web?passing.");
+        _connections = Flags.Int("connections", "Number of connections, each with one request in flight. Defaults to 64.", 64);
+        _duration = Flags.Duration("duration", "Duration of the benchmark. Defaults to 10s.", 10_000_000_000);
+        _rate = Flags.Int("rate", "Total requests per second across all connections. Unlimited by default.");
+        _valueSize = Flags.Int("value-size", "Size of each value in bytes. Defaults to 512.", 512);
+        _processes = Flags.Strings("pid", "Process `id` of a local server whose CPU time and memory to report. May be repeated.");
         _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
-        _chart = Flags.String("chart", "Also draws the times into this `file`, as SVG.");
+        _chart = Flags.String("chart", "Also write an SVG latency chart to this `file`.");
     }
 
     public override string Name => "bench";
 
-    public override string Synopsis => "Measures how fast an agent answers";
+    public override string Synopsis => "Measures an agent's throughput and latency";
 
     protected override string Usage => """
         Usage: consul bench [options]
 
-          Measures how many requests an agent answers and how long they take. Keys that
-          this needs are below "bench-" and some random letters, and are deleted at the
-          end. Without -rate each connection sends its next request as soon as the last
-          one is answered. With it requests come at fixed times, as from many clients,
-          and one that has to wait counts from when it was due. One that has no answer
-          two seconds after the end has failed.
+          Measures an agent's request throughput and latency. Test keys are written
+          under "bench-" plus a random suffix, and are deleted afterwards.
+
+          Without -rate, each connection sends its next request as soon as it receives a
+          response. With -rate, requests follow a fixed schedule, as if from many
+          clients, and a delayed request's latency is measured from its scheduled time.
+          Requests still in flight two seconds after the run ends count as failures.
         """;
 
     private string Processes => string.Join(',', _processes.Value);

@@ -28,10 +28,10 @@ internal abstract class CertificateCommand : FlagCommand
     protected abstract void Make(string[] arguments, CommandContext context);
 
     protected Flag<string> AuthorityFlag() => Flags.String(
-        "ca", $"The file of the authority's certificate; {DomainMark} stands for the domain.", $"{DomainMark}-agent-ca.pem");
+        "ca", $"Path to the CA certificate. {DomainMark} is replaced with the domain.", $"{DomainMark}-agent-ca.pem");
 
     protected Flag<string> AuthorityKeyFlag() => Flags.String(
-        "key", $"The file of the authority's key; {DomainMark} stands for the domain.", $"{DomainMark}-agent-ca-key.pem");
+        "key", $"Path to the CA private key. {DomainMark} is replaced with the domain.", $"{DomainMark}-agent-ca-key.pem");
 
     /// <summary>Loads the CA and prints the names of its files.</summary>
     /// <param name="warning">A warning to print first, or null.</param>

@@ -17,14 +17,14 @@ internal sealed class TlsCaCreateCommand : CertificateCommand
 
     public TlsCaCreateCommand()
     {
-        _days = Flags.Int("days", "The number of days that the authority is valid for.", 1825);
-        _domain = Flags.String("domain", "The domain of the cluster. The names of the files begin with it.", "consul");
-        _clusterId = Flags.String("cluster-id", "The identifier of the cluster, for a SPIFFE identity of the authority.");
-        _commonName = Flags.String("common-name", "The common name of the authority. The default is Consul Agent CA with a number.");
-        _constraint = Flags.Bool("name-constraint", "Let the authority sign for names below -domain and for localhost only. "
-            + "This cannot be changed later: add the name of the web interface with -additional-name-constraint if it has another one.");
-        _constraints = Flags.Strings("additional-name-constraint", "One more domain to sign for, together with -name-constraint. "
-            + "May be given several times.");
+        _days = Flags.Int("days", "The number of days that the CA is valid for.", 1825);
+        _domain = Flags.String("domain", "The cluster's domain. Also used as the prefix of the file names.", "consul");
+        _clusterId = Flags.String("cluster-id", "The cluster ID, used for the CA's SPIFFE ID.");
+        _commonName = Flags.String("common-name", "The CA's common name. Defaults to Consul Agent CA plus the serial number.");
+        _constraint = Flags.Bool("name-constraint", "Restrict the CA to signing for localhost and names under -domain. "
+            + "This cannot be changed later. If the web UI is served under another name, add it with -additional-name-constraint.");
+        _constraints = Flags.Strings("additional-name-constraint", "An additional domain to permit. Requires -name-constraint. "
+            + "May be specified multiple times.");
     }
 
     public override string Name => "tls ca create";
@@ -34,8 +34,8 @@ internal sealed class TlsCaCreateCommand : CertificateCommand
     protected override string Usage => """
         Usage: consul tls ca create [options]
 
-          Creates a certificate authority for the agents of a cluster, and writes its
-          certificate and its key into the current directory:
+          Creates a CA for agent certificates, and writes its certificate and private
+          key to the current directory:
 
             $ consul tls ca create
             ==> Saved consul-agent-ca.pem

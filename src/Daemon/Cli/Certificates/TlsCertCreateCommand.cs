@@ -30,15 +30,15 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
     {
         _ca = AuthorityFlag();
         _key = AuthorityKeyFlag();
-        _server = Flags.Bool("server", "Make a certificate for a server.");
-        _client = Flags.Bool("client", "Make a certificate for a client agent.");
-        _cli = Flags.Bool("cli", "Make a certificate for the command line.");
-        _node = Flags.String("node", "The name of the server's node, for one more name: <node>.server.<datacenter>.<domain>.");
+        _server = Flags.Bool("server", "Generate a server certificate.");
+        _client = Flags.Bool("client", "Generate a client agent certificate.");
+        _cli = Flags.Bool("cli", "Generate a CLI certificate.");
+        _node = Flags.String("node", "The server's node name. Adds the DNS name <node>.server.<datacenter>.<domain>.");
         _days = Flags.Int("days", "The number of days that the certificate is valid for.", 365);
-        _datacenter = Flags.String("dc", "The datacenter, which servers prove by their certificate.", "dc1");
-        _domain = Flags.String("domain", "The domain of the cluster.", "consul");
-        _names = Flags.Strings("additional-dnsname", "One more DNS name beside localhost. May be given several times.");
-        _addresses = Flags.Strings("additional-ipaddress", "One more IP address beside 127.0.0.1. May be given several times.");
+        _datacenter = Flags.String("dc", "The datacenter name to include in the certificate.", "dc1");
+        _domain = Flags.String("domain", "The cluster's domain.", "consul");
+        _names = Flags.Strings("additional-dnsname", "A DNS name to include in addition to localhost. May be repeated.");
+        _addresses = Flags.Strings("additional-ipaddress", "An IP address to include in addition to 127.0.0.1. May be repeated.");
     }
 
     public override string Name => "tls cert create";
@@ -48,8 +48,8 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
     protected override string Usage => """
         Usage: consul tls cert create [options]
 
-          Creates a certificate that the given authority signs, and writes it with its
-          key into the current directory. One of -server, -client and -cli is required:
+          Creates a certificate signed by the given CA, and writes it and its private
+          key to the current directory. One of -server, -client or -cli is required:
 
             $ consul tls cert create -client
             ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem

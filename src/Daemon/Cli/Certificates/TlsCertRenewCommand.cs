@@ -20,32 +20,32 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
     {
         _ca = AuthorityFlag();
         _key = AuthorityKeyFlag();
-        _domain = Flags.String("domain", "The domain of the cluster, in the names of the authority's files.", "consul");
+        _domain = Flags.String("domain", "The cluster's domain, used in the default CA file names.", "consul");
         _days = Flags.Int("days", "The number of days that the new certificate is valid for.", 365);
-        _sameKey = Flags.Bool("same-key", "Keep the private key. The default is a new one.");
-        _oldKey = Flags.String("old-key", "The `file` of the key to keep. The default is the certificate's name with -key.pem at its end.");
+        _sameKey = Flags.Bool("same-key", "Reuse the existing private key instead of generating a new one.");
+        _oldKey = Flags.String("old-key", "The key `file` to reuse. Defaults to the certificate's file name with a -key.pem suffix.");
     }
 
     public override string Name => "tls cert renew";
 
-    public override string Synopsis => "Create a certificate with the names of an old one";
+    public override string Synopsis => "Renew an existing certificate";
 
     protected override int FreeArguments => 1;
 
     protected override string Usage => """
         Usage: consul tls cert renew [options] CERTIFICATE
 
-          Creates a certificate with the names and uses of an old one, which the given
-          authority signs. The old files stay as they are, and the new ones stand beside
-          them with the next number:
+          Creates a certificate with the same names and key usages as an existing one,
+          signed by the given CA. The existing files are not modified. The new files are
+          written next to them with the next unused number:
 
             $ consul tls cert renew dc1-server-consul-0.pem
             ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem
             ==> Saved dc1-server-consul-1.pem
             ==> Saved dc1-server-consul-1-key.pem
 
-          Move them to where an agent's configuration points, and the agent takes them
-          over without a restart.
+          Move the new files to the paths in the agent's configuration. The agent
+          reloads them without a restart.
         """;
 
     protected override void Make(string[] arguments, CommandContext context)

@@ -30,23 +30,23 @@ internal sealed class ClientFlags
     public ClientFlags(FlagSet flags, ClientFlagSets sets)
     {
         _address = Shared("http-addr", "The `address` and port of the Consul HTTP agent, an IP address or host name with a port. "
-            + "Also CONSUL_HTTP_ADDR; the default is http://127.0.0.1:8500. Use https:// for TLS and unix:// for a Unix socket.");
-        _token = Shared("token", "ACL token to use in the request. Also CONSUL_HTTP_TOKEN.");
-        _tokenFile = Shared("token-file", "File containing the ACL token to use in the request. Also CONSUL_HTTP_TOKEN_FILE.");
-        _caFile = Shared("ca-file", "Path to a CA file to use for TLS when communicating with Consul. Also CONSUL_CACERT.");
-        _caPath = Shared("ca-path", "Path to a directory of CA certificates to use for TLS. Also CONSUL_CAPATH.");
-        _clientCert = Shared("client-cert", "Path to a client certificate to use for TLS. Also CONSUL_CLIENT_CERT.");
-        _clientKey = Shared("client-key", "Path to the key of the client certificate. Also CONSUL_CLIENT_KEY.");
-        _tlsServerName = Shared("tls-server-name", "The server name to use as SNI and to verify. Also CONSUL_TLS_SERVER_NAME.");
+            + "Overrides CONSUL_HTTP_ADDR. The default is http://127.0.0.1:8500. Use https:// for TLS and unix:// for a Unix socket.");
+        _token = Shared("token", "ACL token to use in the request. Overrides CONSUL_HTTP_TOKEN.");
+        _tokenFile = Shared("token-file", "File containing the ACL token to use in the request. Overrides CONSUL_HTTP_TOKEN_FILE.");
+        _caFile = Shared("ca-file", "Path to a CA file to use for TLS when communicating with Consul. Overrides CONSUL_CACERT.");
+        _caPath = Shared("ca-path", "Path to a directory of CA certificates to use for TLS. Overrides CONSUL_CAPATH.");
+        _clientCert = Shared("client-cert", "Path to a client certificate to use for TLS. Overrides CONSUL_CLIENT_CERT.");
+        _clientKey = Shared("client-key", "Path to the client certificate's private key. Overrides CONSUL_CLIENT_KEY.");
+        _tlsServerName = Shared("tls-server-name", "Server name for SNI and certificate verification. Overrides CONSUL_TLS_SERVER_NAME.");
         if (sets.HasFlag(ClientFlagSets.Server))
         {
-            _datacenter = Shared("datacenter", "Name of the datacenter to query. By default that of the agent.");
-            _stale = flags.Bool("stale", "Permit any server, not only the leader, to answer this request.", shared: true);
+            _datacenter = Shared("datacenter", "Name of the datacenter to query. Defaults to the agent's datacenter.");
+            _stale = flags.Bool("stale", "Permit any server, not only the leader, to respond to this request.", shared: true);
         }
 
         if (sets.HasFlag(ClientFlagSets.Namespace))
         {
-            _namespace = flags.String("namespace", "The namespace to query. Only Consul Enterprise has namespaces. Also CONSUL_NAMESPACE.");
+            _namespace = flags.String("namespace", "The namespace to query (Consul Enterprise only). Overrides CONSUL_NAMESPACE.");
         }
 
         Flag<string> Shared(string name, string usage) => flags.String(name, usage, shared: true);

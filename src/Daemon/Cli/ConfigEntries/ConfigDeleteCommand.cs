@@ -12,7 +12,7 @@ internal sealed class ConfigDeleteCommand() : ConfigEntryCommand("delete")
     protected override string Usage => """
         Usage: consul config delete [options] -kind KIND -name NAME
 
-          Deletes a configuration entry. It is no error when there is none.
+          Deletes a configuration entry. Succeeds even if the entry does not exist.
 
           $ consul config delete -kind service-defaults -name web
         """;

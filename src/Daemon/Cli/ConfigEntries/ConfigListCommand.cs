@@ -14,7 +14,7 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
 
     public ConfigListCommand()
         : base("list", needsName: false) =>
-        _filter = Flags.String("filter", "Only entries that match this expression, such as 'Meta.team == shop'.");
+        _filter = Flags.String("filter", "Filter entries by this expression, such as 'Meta.team == shop'.");
 
     public override string Name => "config list";
 

@@ -16,7 +16,7 @@ internal sealed class ConfigReadCommand() : ConfigEntryCommand("read")
     protected override string Usage => """
         Usage: consul config read [options] -kind KIND -name NAME
 
-          Shows a configuration entry as JSON, which config write takes again.
+          Prints a configuration entry as JSON that "consul config write" accepts.
 
           $ consul config read -kind proxy-defaults -name global
         """;

@@ -19,7 +19,7 @@ internal sealed class ConfigWriteCommand : ClientCommand
     public ConfigWriteCommand()
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
-        _cas = Flags.Bool("cas", "Write only if the stored entry has the index of -modify-index; 0 for no entry.");
+        _cas = Flags.Bool("cas", "Write only if the entry's ModifyIndex equals -modify-index. With 0, the entry must not exist.");
         _index = Flags.UInt("modify-index", "The ModifyIndex of the stored entry, for -cas.");
     }
 
@@ -30,8 +30,8 @@ internal sealed class ConfigWriteCommand : ClientCommand
     protected override string Usage => """
         Usage: consul config write [options] FILE
 
-          Creates a configuration entry, or replaces the one of the same kind
-          and name. The file is in HCL or JSON; - reads it from standard input.
+          Creates a configuration entry, or replaces the entry with the same kind and
+          name. FILE may be HCL or JSON. Use - to read from standard input.
 
           $ consul config write web.hcl
         """;

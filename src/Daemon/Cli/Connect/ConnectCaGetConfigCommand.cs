@@ -12,8 +12,8 @@ internal sealed class ConnectCaGetConfigCommand() : ClientCommand(ClientFlagSets
     protected override string Usage => """
         Usage: consul connect ca get-config [options]
 
-          Prints the configuration of the service mesh's certificate authority. A
-          private key that was configured is part of it.
+          Prints the Connect CA configuration, including the private key if one was
+          configured.
         """;
 
     protected override string ConnectPrefix => "Error initializing client: ";

@@ -15,10 +15,10 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
     public ConnectCaSetConfigCommand()
         : base(ClientFlagSets.Server)
     {
-        _configFile = Flags.String("config-file", "The path to the JSON file with the configuration.");
+        _configFile = Flags.String("config-file", "The path to the JSON configuration file.");
         _force = Flags.Bool(
             "force-without-cross-signing",
-            "Take a new root even if the present authority cannot vouch for it. Connections may fail until all proxies know it.");
+            "Rotate the root even if the current CA cannot cross-sign it. Connections may fail until all proxies have the new root.");
     }
 
     public override string Name => "connect ca set-config";
@@ -28,8 +28,8 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
     protected override string Usage => """
         Usage: consul connect ca set-config [options]
 
-          Changes the configuration of the service mesh's certificate authority. With
-          another private key it gets another root, and all services new certificates.
+          Updates the Connect CA configuration. Changing the private key rotates the
+          root certificate, and all services are issued new certificates.
         """;
 
     protected override string ConnectPrefix => "Error initializing client: ";

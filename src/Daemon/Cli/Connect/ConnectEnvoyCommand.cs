@@ -10,7 +10,7 @@ internal sealed class ConnectEnvoyCommand : ICommand
     public string Help => """
         Usage: consul connect envoy [options]
 
-          Agents do not speak Envoy's protocol yet, so this command does nothing.
+          Agents do not support Envoy's xDS API yet, so this command does nothing.
           "consul connect proxy" runs the built-in proxy.
         """;
 

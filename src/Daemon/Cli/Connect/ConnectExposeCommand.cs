@@ -32,7 +32,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
         _service = Flags.String("service", "The name of the service to expose. Required.");
         _port = Flags.Int("port", "The port of the gateway's listener. Required.");
         _protocol = Flags.String("protocol", "The protocol of the listener and the service. Defaults to 'tcp'.", "tcp");
-        _hosts = Flags.Strings("host", "A host name that leads to the service. May be specified multiple times.");
+        _hosts = Flags.Strings("host", "A host name to route to the service. May be specified multiple times.");
     }
 
     public override string Name => "connect expose";
@@ -42,9 +42,9 @@ internal sealed class ConnectExposeCommand : ClientCommand
     protected override string Usage => """
         Usage: consul connect expose [options]
 
-          Adds a service to a listener in the configuration entry of an ingress gateway,
-          and writes an intention that allows the gateway to call it. Another intention
-          between the two is replaced.
+          Adds a service to a listener in an ingress gateway's configuration entry, and
+          creates an intention that allows the gateway to connect to the service. Any
+          conflicting intention between the two is replaced.
 
           $ consul connect expose -service=web -ingress-gateway=ingress -port=8080
         """;

@@ -26,20 +26,20 @@ internal sealed class ConnectProxyCommand : ClientCommand
     public ConnectProxyCommand()
         : base(ClientFlagSets.Server)
     {
-        _proxyId = Flags.String("proxy-id", "The id of the proxy as it is registered with the agent. Also CONNECT_PROXY_ID.");
+        _proxyId = Flags.String("proxy-id", "The proxy's service ID on the local agent. Overrides CONNECT_PROXY_ID.");
         _sidecarFor = Flags.String(
-            "sidecar-for", "The id of a service instance of the agent whose only proxy this is to be. Also CONNECT_SIDECAR_FOR.");
-        _service = Flags.String("service", "The service that the proxy stands for, when it is configured by flags.");
-        _serviceAddress = Flags.String("service-addr", "Where the service listens, such as 127.0.0.1:8080. Needed with -listen.");
-        _listen = Flags.String("listen", "Where other services connect to, such as :8443. Without it they cannot.");
+            "sidecar-for", "ID of the local service to proxy. It must have exactly one registered proxy. Overrides CONNECT_SIDECAR_FOR.");
+        _service = Flags.String("service", "The name of the service to represent when the proxy is configured by flags.");
+        _serviceAddress = Flags.String("service-addr", "Address of the local service, such as 127.0.0.1:8080. Required with -listen.");
+        _listen = Flags.String("listen", "Address to listen on for inbound connections, such as :8443. Disabled by default.");
         _upstreams = Flags.Add(new Flag<SortedDictionary<string, UpstreamPlan>>(
             "upstream",
-            "A service to reach and where to listen for it: name:port, name:address:port, or name.query:port. May be repeated.",
+            "An upstream service and its local listener: name:port, name:address:port, or name.query:port. May be repeated.",
             new(StringComparer.Ordinal), "value", "", UpstreamFlag.Parse, shared: false));
-        _register = Flags.Bool("register", "Register the proxy with the agent as long as it runs. Needs -service and -listen.");
-        _registerId = Flags.String("register-id", "End of the id to register, to tell several proxies of a service apart.");
-        _logLevel = Flags.String("log-level", "Lowest level of the log's lines: TRACE, DEBUG, INFO, WARN or ERR.", "INFO");
-        _logJson = Flags.Bool("log-json", "Write each line of the log as a JSON object.");
+        _register = Flags.Bool("register", "Register the proxy with the agent while it runs. Requires -service and -listen.");
+        _registerId = Flags.String("register-id", "Suffix of the registered ID, to distinguish multiple proxies for a service.");
+        _logLevel = Flags.String("log-level", "Minimum log level: TRACE, DEBUG, INFO, WARN or ERR.", "INFO");
+        _logJson = Flags.Bool("log-json", "Output logs in JSON format.");
     }
 
     public override string Name => "connect proxy";
@@ -49,15 +49,17 @@ internal sealed class ConnectProxyCommand : ClientCommand
     protected override string Usage => """
         Usage: consul connect proxy [options]
 
-          Runs the built-in proxy until it is interrupted. It lets other services of
-          the mesh in, leads to them, or both, so that a program needs to know nothing
-          of certificates. Its token must allow service:write for the service.
+          Runs the built-in proxy until interrupted. The proxy accepts inbound mesh
+          connections, makes outbound connections to upstreams, or both, so that the
+          application does not have to handle certificates. Its token requires
+          service:write on the service.
 
-          As the sidecar that is registered for the service instance "web":
+          Run the sidecar proxy registered for the service instance "web":
 
               $ consul connect proxy -sidecar-for web
 
-          For "web", with "db" at local port 9191, and open to others at port 8443:
+          Proxy "web", with upstream "db" on local port 9191 and a public listener on
+          port 8443:
 
               $ consul connect proxy -service web -upstream db:9191 \
                   -listen :8443 -service-addr 127.0.0.1:8080

@@ -16,31 +16,30 @@ internal sealed class AnswerDiffCommand : ClientCommand
     public AnswerDiffCommand()
         : base(ClientFlagSets.Server)
     {
-        _limit = Flags.Int("limit", "How many differences are shown. 0 shows all.", 20);
-        _otherToken = Flags.String("other-token", "ACL token for the second cluster, where it is not the same as for the first.");
-        _indexes = Flags.Bool("indexes", "Compare the Raft indexes too. They are the same only among servers of one cluster.");
-        _outputs = Flags.Bool("outputs", "Compare the outputs of checks too, which change by themselves.");
-        _without = Flags.Strings("without-node", "Name of a node that counts in neither cluster. Can be specified multiple times.");
+        _limit = Flags.Int("limit", "Maximum number of differences to show. 0 shows all.", 20);
+        _otherToken = Flags.String("other-token", "ACL token for the second cluster, if it differs from the first cluster's.");
+        _indexes = Flags.Bool("indexes", "Also compare Raft indexes. They match only between servers of the same cluster.");
+        _outputs = Flags.Bool("outputs", "Also compare health check output, which changes over time.");
+        _without = Flags.Strings("without-node", "Name of a node to ignore in both clusters. Can be specified multiple times.");
     }
 
     public override string Name => "debug answer-diff";
 
-    public override string Synopsis => "Compares what two clusters answer";
+    public override string Synopsis => "Compares the API responses of two clusters";
 
     protected override string Usage => """
         Usage: consul debug answer-diff [options] ADDRESS ADDRESS
 
-          Asks an agent of each cluster for keys, nodes, services, health, sessions,
-          prepared queries, configuration entries and access control, and names where the
-          answers differ. For a move from one cluster to another, or from Consul and
-          back: either may be Consul. Nothing is changed. Values of keys and secrets are
-          compared, but not shown.
+          Queries an agent in each cluster for keys, nodes, services, health, sessions,
+          prepared queries, configuration entries and ACLs, and reports the differences.
+          Use it to verify a migration between clusters, including to or from Consul.
+          The command is read-only. KV values and secrets are compared but not shown.
 
-          The servers themselves are left out, as two clusters have different ones, and
-          so are Raft indexes and the outputs of checks.
+          Server nodes are ignored, because they differ between clusters. By default, so
+          are Raft indexes and health check output.
 
-          The exit code is 0 when all answers are the same, 1 when they cannot be
-          compared, and 2 when they differ.
+          The exit code is 0 if all responses match, 1 if they cannot be compared, and 2
+          if they differ.
 
               $ consul debug answer-diff 10.0.0.1:8500 10.1.0.1:8500
         """;

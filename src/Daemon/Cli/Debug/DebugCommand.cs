@@ -23,10 +23,10 @@ internal sealed class DebugCommand : ClientCommand
     {
         _times = times ?? DebugTimes.Default;
         _capture = Flags.Strings("capture", $"What to capture: {string.Join(", ", DebugTargets.All)}. All by default. May be repeated.");
-        _interval = Flags.Duration("interval", "How often metrics and profiles are captured. 30s by default.", 30 * GoDuration.Second);
-        _duration = Flags.Duration("duration", "How long to record. 2m by default.", 2 * GoDuration.Minute);
-        _archive = Flags.Bool("archive", "Pack the files into a compressed archive; with false they stay in a directory.", value: true);
-        _output = Flags.String("output", $"Path of the directory, and with {DebugArchive.Extension} behind it of the archive.",
+        _interval = Flags.Duration("interval", "Interval between metrics and profile captures. Defaults to 30s.", 30 * GoDuration.Second);
+        _duration = Flags.Duration("duration", "Duration of the capture. Defaults to 2m.", 2 * GoDuration.Minute);
+        _archive = Flags.Bool("archive", "Create a compressed archive. If false, the files are left in a directory.", value: true);
+        _output = Flags.String("output", $"Path of the output directory. The archive uses this path plus {DebugArchive.Extension}.",
             $"consul-debug-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
     }
 
@@ -41,15 +41,15 @@ internal sealed class DebugCommand : ClientCommand
     protected override string Usage => """
         Usage: consul debug [options]
 
-          Records for some time what an agent tells about itself, its host and its
-          cluster, and packs it into an archive. An interrupt ends the recording early;
-          what has been captured by then is kept.
+          Captures information about an agent, its host and its cluster over a period of
+          time, and saves it to an archive. If interrupted, the command stops early and
+          saves the data captured so far.
 
               $ consul debug -interval=20s -duration=1m -capture=metrics -capture=logs
 
-          Where ACLs are enabled the token needs operator:read and agent:read. Look
-          through the archive before you give it away: secrets of the configuration are
-          hidden in it, but logs and names may tell more than you want.
+          If ACLs are enabled, the token requires operator:read and agent:read. Review
+          the archive before sharing it: secrets in the configuration are redacted, but
+          logs and names may contain sensitive information.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

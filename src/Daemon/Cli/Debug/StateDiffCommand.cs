@@ -14,8 +14,8 @@ internal sealed class StateDiffCommand : FlagCommand
 
     public StateDiffCommand()
     {
-        _limit = Flags.Int("limit", "How many differences are shown. 0 shows all.", 20);
-        _ignoreIndexes = Flags.Bool("ignore-indexes", "Compare only what is stored, not at which index it was written.");
+        _limit = Flags.Int("limit", "Maximum number of differences to show. 0 shows all.", 20);
+        _ignoreIndexes = Flags.Bool("ignore-indexes", "Compare only the stored data and ignore Raft indexes.");
     }
 
     public override string Name => "debug state-diff";
@@ -25,16 +25,16 @@ internal sealed class StateDiffCommand : FlagCommand
     protected override string Usage => """
         Usage: consul debug state-diff [options] A B
 
-          Compares the states in two snapshots record by record and names what differs,
-          in the order of the records. A and B are archives of 'consul snapshot save', or
-          data directories of servers, whose newest snapshot counts then. Values of keys
-          and other secrets are compared, but not shown.
+          Compares two snapshots record by record and reports the differences in record
+          order. A and B are files from 'consul snapshot save', or server data
+          directories, in which case the latest snapshot is used. KV values and other
+          secrets are compared but not shown.
 
-          Servers of one cluster hold the same state at the same index. To compare those
-          that run, save a snapshot from each with 'consul snapshot save -stale'.
+          Servers in a cluster have identical state at the same index. To compare
+          running servers, save a snapshot from each with 'consul snapshot save -stale'.
 
-          The exit code is 0 when the states are the same, 1 when they cannot be
-          compared, and 2 when they differ.
+          The exit code is 0 if the snapshots match, 1 if they cannot be compared, and 2
+          if they differ.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -20,11 +20,11 @@ internal sealed class ExecCommand : ClientCommand
     {
         _filters = new EventFilters(Flags);
         _prefix = Flags.String("prefix", "Prefix in the key-value store for the command and its results.", "_rexec");
-        _shell = Flags.Bool("shell", "Run the command by a shell: that of the agent's environment variable SHELL, or /bin/sh.", true);
-        _verbose = Flags.Bool("verbose", "Tell what is being done.");
-        _wait = Flags.Duration("wait", "Time without any news after which the execution is over.", 2 * GoDuration.Second);
-        _waitReplication = Flags.Duration("wait-repl", "Time to let the command reach all servers before the agents are told, "
-            + "so that any server can hand it out.", 200 * GoDuration.Millisecond);
+        _shell = Flags.Bool("shell", "Run the command in a shell: the agent's $SHELL, or /bin/sh if unset.", true);
+        _verbose = Flags.Bool("verbose", "Enable verbose output.");
+        _wait = Flags.Duration("wait", "How long to wait without any response before ending the execution.", 2 * GoDuration.Second);
+        _waitReplication = Flags.Duration("wait-repl", "How long to wait for the command to replicate before notifying agents, "
+            + "so that they can read it from any server.", 200 * GoDuration.Millisecond);
     }
 
     public override string Name => "exec";
@@ -36,9 +36,9 @@ internal sealed class ExecCommand : ClientCommand
     protected override string Usage => """
         Usage: consul exec [options] [-|command...]
 
-          Runs a command on all nodes whose agents allow it, or on some, chosen by
-          regular expressions for the node's name, its services and their tags. With
-          '-' for the command a script is read from standard input.
+          Runs a command on all nodes that have remote execution enabled. Regular
+          expressions can filter the nodes by name, service and tag. If the command is
+          '-', a script is read from standard input.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -32,7 +32,7 @@ internal sealed class KvGetCommand : KvCommand
 
           Retrieves the value from Consul's key-value store at the given key name. If
           no key exists with that name, an error is returned. With -recurse, or -keys,
-          the name is a prefix and may be left out.
+          the name is a prefix and may be omitted.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -23,16 +23,16 @@ internal sealed class LockCommand : ClientCommand
     public LockCommand()
         : base(ClientFlagSets.Server)
     {
-        _childExitCode = Flags.Bool("child-exit-code", "Exit with 2 when the command fails. By default its exit code does not count.");
-        _limit = Flags.Int("n", "How many may hold the lock at the same time. More than 1 makes it a semaphore.", 1);
-        _monitorRetry = Flags.Int("monitor-retry", "How often to try again, every second, when the servers fail while the lock is held. "
-            + "0 gives the lock up immediately. Whatever the number, the lock is lost after 15s without a session renewal.", 3);
-        _name = Flags.String("name", "Name of the session that holds the lock. By default it tells the command and the prefix.");
-        _passStdin = Flags.Bool("pass-stdin", "Pass the standard input to the command.");
-        _shell = Flags.Bool("shell", "Run the command by a shell: that of the environment variable SHELL, or /bin/sh.", true);
-        _timeout = Flags.Duration("timeout", "How long to wait for the lock, like 1s or 3h. By default for as long as it takes.");
+        _childExitCode = Flags.Bool("child-exit-code", "Exit with 2 if the command fails. By default its exit code is ignored.");
+        _limit = Flags.Int("n", "Maximum number of concurrent holders. A value above 1 uses a semaphore.", 1);
+        _monitorRetry = Flags.Int("monitor-retry", "Number of retries, one second apart, on server errors while the lock is held. "
+            + "0 gives up the lock immediately. Regardless of this value, the lock is lost after 15s without a session renewal.", 3);
+        _name = Flags.String("name", "Name of the session that holds the lock. The default is derived from the command and prefix.");
+        _passStdin = Flags.Bool("pass-stdin", "Pass standard input to the command.");
+        _shell = Flags.Bool("shell", "Run the command in a shell: $SHELL, or /bin/sh if unset.", true);
+        _timeout = Flags.Duration("timeout", "How long to wait for the lock, such as 1s or 3h. Waits indefinitely by default.");
         _try = Flags.Duration("try", "DEPRECATED. Use -timeout instead.");
-        _verbose = Flags.Bool("verbose", "Tell what is being done.");
+        _verbose = Flags.Bool("verbose", "Enable verbose output.");
     }
 
     public override string Name => "lock";
@@ -44,13 +44,13 @@ internal sealed class LockCommand : ClientCommand
     protected override string Usage => """
         Usage: consul lock [options] prefix child...
 
-          Waits for a lock or a semaphore at a prefix of the key-value store, then runs
-          a command, which can rely on holding it. If the lock is lost, or its session
-          cannot be renewed for 15 seconds, the command's process group gets a SIGTERM
-          and, if it does not end within 5 seconds, a SIGKILL. The exit code is then 1.
+          Acquires a lock or semaphore at a KV prefix, then runs a command while holding
+          it. If the lock is lost, or its session cannot be renewed for 15 seconds, the
+          command's process group receives SIGTERM, followed by SIGKILL if it has not
+          exited within 5 seconds. The exit code is then 1.
 
-          With -n above 1 that many commands may run at the same time; all who use the
-          prefix must agree on the number. The prefix must be writable.
+          If -n is greater than 1, up to that many commands can run concurrently. All
+          users of the prefix must use the same limit. The prefix must be writable.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

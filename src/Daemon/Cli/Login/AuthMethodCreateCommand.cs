@@ -25,8 +25,8 @@ internal sealed class AuthMethodCreateCommand : AuthMethodCommand
     protected override string Usage => """
         Usage: consul acl auth-method create -name NAME -type TYPE [options]
 
-          Creates an auth method: an identity provider whose users can log in. What they
-          may do is decided by binding rules.
+          Creates an auth method, which lets the users of an identity provider log in.
+          Binding rules determine their permissions.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

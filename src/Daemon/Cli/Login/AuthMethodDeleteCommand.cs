@@ -20,7 +20,7 @@ internal sealed class AuthMethodDeleteCommand : ClientCommand
     protected override string Usage => """
         Usage: consul acl auth-method delete -name NAME [options]
 
-          Deletes an auth method, with its binding rules and the tokens of its logins.
+          Deletes an auth method, its binding rules and all tokens created through it.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

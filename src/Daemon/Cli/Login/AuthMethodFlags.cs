@@ -21,21 +21,21 @@ internal sealed class AuthMethodFlags
 
     public AuthMethodFlags(FlagSet flags)
     {
-        _displayName = flags.String("display-name", "Name of the auth method in web interfaces. By default its own.");
-        _description = flags.String("description", "What the auth method is for.");
-        _maxTokenTtl = flags.Duration("max-token-ttl", "How long tokens of its logins are good, such as `8h`. By default always.");
+        _displayName = flags.String("display-name", "Name to display in the web UI. Defaults to the auth method's name.");
+        _description = flags.String("description", "A description of the auth method.");
+        _maxTokenTtl = flags.Duration("max-token-ttl", "Lifetime of tokens created by login, such as `8h`. Unlimited by default.");
         _tokenLocality = flags.String(
             "token-locality",
-            "Whether tokens of its logins are good in this datacenter or in all of them: `local|global`. By default local.");
+            "Whether tokens created by login are valid in this datacenter or in all datacenters: `local|global`. Defaults to local.");
         _config = flags.String(
-            "config", "Settings of the auth method as JSON. @ and a file name reads the file, a single dash reads standard input.");
-        _host = flags.String("kubernetes-host", "Address of the Kubernetes API server. Needed for the type kubernetes.");
+            "config", "The auth method's configuration as JSON. Use @FILE to read a file, or - to read standard input.");
+        _host = flags.String("kubernetes-host", "Address of the Kubernetes API server. Required for -type=kubernetes.");
         _authority = flags.String(
             "kubernetes-ca-cert",
-            "PEM of the CA of the Kubernetes API server. @ and a file name reads the file. Needed for the type kubernetes.");
+            "PEM-encoded CA certificate of the Kubernetes API server. Use @FILE to read a file. Required for -type=kubernetes.");
         _accountToken = flags.String(
             "kubernetes-service-account-jwt",
-            "JWT of the service account by which the servers may ask the API server for reviews. Needed for the type kubernetes.");
+            "Service account JWT that the servers use to access the TokenReview API. Required for -type=kubernetes.");
     }
 
     /// <summary>Applies the specified flags to an auth method.</summary>

@@ -14,7 +14,7 @@ internal sealed class AuthMethodListCommand : AuthMethodCommand
     protected override string Usage => """
         Usage: consul acl auth-method list [options]
 
-          Lists all auth methods, without their settings.
+          Lists all auth methods, without their configuration.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

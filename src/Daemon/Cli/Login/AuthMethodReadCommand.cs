@@ -18,7 +18,7 @@ internal sealed class AuthMethodReadCommand : AuthMethodCommand
     protected override string Usage => """
         Usage: consul acl auth-method read -name NAME [options]
 
-          Shows an auth method with its settings.
+          Shows an auth method and its configuration.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

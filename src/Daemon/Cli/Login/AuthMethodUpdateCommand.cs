@@ -17,7 +17,7 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodCommand
     public AuthMethodUpdateCommand()
     {
         _name = Flags.String("name", "Name of the auth method. Required.");
-        _noMerge = Flags.Bool("no-merge", "Drop everything that is not given, but for the name and the type.");
+        _noMerge = Flags.Bool("no-merge", "Reset all unspecified fields except the name and type.");
         _method = new AuthMethodFlags(Flags);
     }
 
@@ -28,7 +28,7 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodCommand
     protected override string Usage => """
         Usage: consul acl auth-method update -name NAME [options]
 
-          Changes what is given of an auth method and keeps the rest.
+          Updates an auth method. Unspecified fields keep their current values.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

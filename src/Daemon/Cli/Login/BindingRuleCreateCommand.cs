@@ -23,7 +23,8 @@ internal sealed class BindingRuleCreateCommand : BindingRuleCommand
     protected override string Usage => """
         Usage: consul acl binding-rule create -method NAME -bind-name NAME [options]
 
-          Creates a binding rule: what users of an auth method get who match a selector.
+          Creates a binding rule, which grants a role or identity to the users of an
+          auth method who match a selector.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -11,7 +11,7 @@ internal sealed class BindingRuleDeleteCommand : ClientCommand
 
     public BindingRuleDeleteCommand()
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace) =>
-        _id = Flags.String("id", "ID of the binding rule, or the beginning of it. Required.");
+        _id = Flags.String("id", "ID of the binding rule, or a unique ID prefix. Required.");
 
     public override string Name => "acl binding-rule delete";
 
@@ -20,7 +20,7 @@ internal sealed class BindingRuleDeleteCommand : ClientCommand
     protected override string Usage => """
         Usage: consul acl binding-rule delete -id ID [options]
 
-          Deletes a binding rule. Tokens that it has given rights to keep them.
+          Deletes a binding rule. Existing tokens keep the permissions that it granted.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -6,13 +6,13 @@ namespace Consul.Fast.Daemon.Cli.Login;
 /// <summary>The flags that describe a binding rule.</summary>
 internal sealed class BindingRuleFlags(FlagSet flags)
 {
-    private readonly Flag<string> _description = flags.String("description", "What the binding rule is for.");
+    private readonly Flag<string> _description = flags.String("description", "A description of the binding rule.");
     private readonly Flag<string> _selector = flags.String(
-        "selector", "Expression that the attributes of a user must match. Empty for all users.");
+        "selector", "Expression that a user's identity attributes must match. If empty, all users match.");
     private readonly Flag<string> _type = flags.String(
-        "bind-type", "What users get: an identity or a role. `service|node|role`", "service");
+        "bind-type", "The type of binding to create: `service|node|role`", "service");
     private readonly Flag<string> _name = flags.String(
-        "bind-name", "Name of the service, node or role. Can have attributes of the user in it, as ${value.name}.");
+        "bind-name", "Name of the service, node or role. May interpolate identity attributes, such as ${value.name}.");
 
     public string Type => _type.Value;
 

@@ -9,7 +9,7 @@ internal sealed class BindingRuleListCommand : BindingRuleCommand
 {
     private readonly Flag<string> _method;
 
-    public BindingRuleListCommand() => _method = Flags.String("method", "Only the rules of the auth method with this name.");
+    public BindingRuleListCommand() => _method = Flags.String("method", "Only list the rules of the auth method with this name.");
 
     public override string Name => "acl binding-rule list";
 

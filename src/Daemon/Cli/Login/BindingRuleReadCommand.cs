@@ -9,7 +9,7 @@ internal sealed class BindingRuleReadCommand : BindingRuleCommand
 {
     private readonly Flag<string> _id;
 
-    public BindingRuleReadCommand() => _id = Flags.String("id", "ID of the binding rule, or the beginning of it. Required.");
+    public BindingRuleReadCommand() => _id = Flags.String("id", "ID of the binding rule, or a unique ID prefix. Required.");
 
     public override string Name => "acl binding-rule read";
 

@@ -16,8 +16,8 @@ internal sealed class BindingRuleUpdateCommand : BindingRuleCommand
 
     public BindingRuleUpdateCommand()
     {
-        _id = Flags.String("id", "ID of the binding rule, or the beginning of it. Required.");
-        _noMerge = Flags.Bool("no-merge", "Drop everything that is not given, but for the ID and the auth method.");
+        _id = Flags.String("id", "ID of the binding rule, or a unique ID prefix. Required.");
+        _noMerge = Flags.Bool("no-merge", "Reset all unspecified fields except the ID and auth method.");
         _rule = new BindingRuleFlags(Flags);
     }
 
@@ -28,7 +28,7 @@ internal sealed class BindingRuleUpdateCommand : BindingRuleCommand
     protected override string Usage => """
         Usage: consul acl binding-rule update -id ID [options]
 
-          Changes what is given of a binding rule and keeps the rest.
+          Updates a binding rule. Unspecified fields keep their current values.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -25,10 +25,10 @@ internal sealed class LoginCommand : ClientCommand
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
         _method = Flags.String("method", "Name of the auth method to log in to. Required.");
-        Flags.String("type", "Type of the auth method. Has no effect, as the method knows its type.");
-        _bearerFile = Flags.String("bearer-token-file", "File with the token of the identity provider. Required.");
-        _sinkFile = Flags.String("token-sink-file", "File that gets the secret ID of the new token. Required.");
-        _meta = Flags.Map("meta", "Metadata for the description of the token, formatted as `key=value`. May be repeated.");
+        Flags.String("type", "Type of the auth method. Ignored, because the auth method determines the type.");
+        _bearerFile = Flags.String("bearer-token-file", "File containing the identity provider's bearer token. Required.");
+        _sinkFile = Flags.String("token-sink-file", "File to write the new token's secret ID to. Required.");
+        _meta = Flags.Map("meta", "Metadata to add to the token's description, formatted as `key=value`. May be repeated.");
     }
 
     public override string Name => "login";
@@ -38,8 +38,8 @@ internal sealed class LoginCommand : ClientCommand
     protected override string Usage => """
         Usage: consul login [options]
 
-          Exchanges the token of an identity provider for an ACL token. Give it back with
-          "consul logout" when it is no longer needed.
+          Exchanges an identity provider's bearer token for an ACL token. Destroy the
+          ACL token with "consul logout" when it is no longer needed.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

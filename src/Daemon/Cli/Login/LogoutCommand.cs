@@ -12,7 +12,7 @@ internal sealed class LogoutCommand() : ClientCommand(ClientFlagSets.Client | Cl
     protected override string Usage => """
         Usage: consul logout [options]
 
-          Destroys the token that this command is called with. It must be one of
+          Destroys the token used for this request. The token must have been created by
           "consul login".
         """;
 

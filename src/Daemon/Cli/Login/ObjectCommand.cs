@@ -16,7 +16,7 @@ internal abstract class ObjectCommand : ClientCommand
         : base(ClientFlagSets.Client | ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
         _format = Flags.String("format", "Output format {pretty|json}.", Pretty);
-        _meta = Flags.Bool("meta", "Also show in which versions of the state it was made and last changed.");
+        _meta = Flags.Bool("meta", "Also show the Raft create and modify indexes.");
     }
 
     /// <summary>

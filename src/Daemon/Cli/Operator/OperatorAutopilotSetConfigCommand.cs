@@ -31,26 +31,26 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
             "Whether dead servers are removed once new ones have been added. Must be one of `true|false`.",
             false, AutopilotFlagParsers.Bool);
         _maxTrailingLogs = Setting(
-            "max-trailing-logs", "How many log entries a server may trail the leader by before it counts as unhealthy.",
+            "max-trailing-logs", "How many log entries a server may trail the leader by before it is considered unhealthy.",
             0UL, AutopilotFlagParsers.UInt);
         _minQuorum = Setting(
             "min-quorum", "How many servers a cluster must have before autopilot may remove dead ones.", 0UL, AutopilotFlagParsers.UInt);
         _lastContactThreshold = Setting(
             "last-contact-threshold",
-            "How long a server may go without contact from the leader before it counts as unhealthy, such as `200ms`.",
+            "How long a server may go without contact from the leader before it is considered unhealthy, such as `200ms`.",
             0L, AutopilotFlagParsers.Duration);
         _serverStabilizationTime = Setting(
-            "server-stabilization-time", "How long a server must have been healthy before it gets a vote, such as `10s`.",
+            "server-stabilization-time", "How long a server must be healthy before it is promoted to voter, such as `10s`.",
             0L, AutopilotFlagParsers.Duration);
         _redundancyZoneTag = Setting(
-            "redundancy-zone-tag", "(Enterprise-only) The node_meta key that tells the redundancy zone of a server.",
+            "redundancy-zone-tag", "(Enterprise-only) The node_meta key that identifies a server's redundancy zone.",
             "", FlagParsers.String);
         _disableUpgradeMigration = Setting(
             "disable-upgrade-migration",
             "(Enterprise-only) Whether new servers are promoted without a migration. Must be one of `true|false`.",
             false, AutopilotFlagParsers.Bool);
         _upgradeVersionTag = Setting(
-            "upgrade-version-tag", "(Enterprise-only) The node_meta key that tells the version of a server during migrations.",
+            "upgrade-version-tag", "(Enterprise-only) The node_meta key that holds a server's version for upgrade migrations.",
             "", FlagParsers.String);
     }
 

@@ -12,22 +12,22 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     private readonly Flag<string> _giveUp;
 
     public OperatorRaftRecoverCommand() => _giveUp = Flags.String(
-        "give-up", "Names or ids of the lost servers, separated by commas. For scripts: with it nothing is asked.");
+        "give-up", "Comma-separated names or IDs of the lost servers. Skips the confirmation prompt.");
 
     public override string Name => "operator raft recover";
 
-    public override string Synopsis => "Let a cluster go on that has lost its majority for good";
+    public override string Synopsis => "Recover a cluster that has permanently lost quorum";
 
     protected override string Usage => """
         Usage: consul operator raft recover [options]
 
-          Lets a cluster go on when so many of its servers are lost for good that the
-          rest cannot elect a leader. No server is restarted. Ask any of the survivors;
-          the command shows what it will do and what may be lost, and wants the names of
-          the lost servers typed before it does anything.
+          Recovers a cluster that has permanently lost too many servers to elect a
+          leader. No server is restarted. Run it against any surviving server. The
+          command shows what it will do and what data may be lost, and asks you to
+          confirm by typing the names of the lost servers.
 
-          Lost servers cannot come back with their data. Empty their data directories,
-          and they join as new ones.
+          Lost servers cannot rejoin with their old data. Empty their data directories
+          so that they join as new servers.
 
               $ consul operator raft recover
               $ consul operator raft recover -give-up=server-2,server-3

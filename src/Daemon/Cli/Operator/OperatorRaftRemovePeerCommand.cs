@@ -25,9 +25,9 @@ internal sealed class OperatorRaftRemovePeerCommand : OperatorCommand
 
           Removes the server with the given -address or -id from the Raft configuration.
 
-          This is for servers that are gone for good and still count in the quorum. One
-          that "consul members" still shows is better removed with "consul force-leave",
-          as the leader adds a server again that the pool knows to be alive.
+          Use this for servers that are permanently lost but still count towards quorum.
+          If "consul members" still lists the server, use "consul force-leave" instead,
+          because the leader re-adds any server that is alive in the gossip pool.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -9,7 +9,7 @@ internal sealed class OperatorRaftTransferLeaderCommand : OperatorCommand
     private readonly Flag<string> _id;
 
     public OperatorRaftTransferLeaderCommand() =>
-        _id = Flags.String("id", "The ID of the server that is to lead. By default the one that is most up to date.");
+        _id = Flags.String("id", "The ID of the server to transfer leadership to. Defaults to the most up-to-date server.");
 
     public override string Name => "operator raft transfer-leader";
 
@@ -18,8 +18,8 @@ internal sealed class OperatorRaftTransferLeaderCommand : OperatorCommand
     protected override string Usage => """
         Usage: consul operator raft transfer-leader [options]
 
-          Hands the leadership to another server, before maintenance of the one that has
-          it. Nothing is lost, and writes wait for a moment.
+          Transfers leadership to another server, for example before maintenance on the
+          current leader. No data is lost, but writes are briefly delayed.
 
               $ consul operator raft transfer-leader
         """;

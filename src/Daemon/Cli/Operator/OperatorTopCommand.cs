@@ -15,23 +15,23 @@ internal sealed class OperatorTopCommand : OperatorCommand
 
     public OperatorTopCommand()
     {
-        _seconds = Flags.Int("seconds", "How long the requests are counted.", 5);
-        _limit = Flags.Int("limit", "How many rows of each kind are shown, 100 at most.", 10);
+        _seconds = Flags.Int("seconds", "Number of seconds to count requests for.", 5);
+        _limit = Flags.Int("limit", "Maximum number of rows per table, up to 100.", 10);
         _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
     }
 
     public override string Name => "operator top";
 
-    public override string Synopsis => "Show who asks an agent how much";
+    public override string Synopsis => "Show the top sources of requests to an agent";
 
     protected override string Usage => """
         Usage: consul operator top [options]
 
-          Counts the requests that an agent answers for some seconds, and shows the
-          clients, tokens and paths with most of them. On a server the calls of other
-          agents are among them. Tokens are shown by their accessor. Requests that wait
-          for a change count when they end. Each agent knows its own clients only.
-          Secrets, and names that your token may not read, are shown as <hidden>.
+          Counts an agent's requests for a few seconds, and shows the clients, tokens
+          and paths with the most requests. On a server, RPCs from other agents are
+          included. Tokens are identified by accessor ID. Blocking queries are counted
+          when they complete. Each agent reports only its own clients. Secrets, and
+          names that your token may not read, are shown as <hidden>.
 
               $ consul operator top
               $ consul operator top -seconds=30 -limit=3 -http-addr=10.0.0.1:8500

@@ -24,7 +24,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
         Usage: consul services deregister [options] [FILE...]
 
           Deregister one or more services that were previously registered with the local
-          agent, by files in the format of the agent's configuration or by -id.
+          agent. Specify the services with agent configuration files or with -id.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

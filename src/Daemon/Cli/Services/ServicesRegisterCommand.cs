@@ -24,8 +24,8 @@ internal sealed class ServicesRegisterCommand : ClientCommand
     public ServicesRegisterCommand()
         : base(ClientFlagSets.Server | ClientFlagSets.Namespace)
     {
-        _address = Flags.String("address", "Address of the service to register. Empty means the address of the node.");
-        _id = Flags.String("id", "ID of the service to register. By default the name.");
+        _address = Flags.String("address", "Address of the service to register. Defaults to the node's address.");
+        _id = Flags.String("id", "ID of the service to register. Defaults to the service name.");
         _kind = Flags.String("kind", "The services 'kind'. Empty for an ordinary service.");
         _meta = Flags.Map("meta", "Metadata to set on the service, formatted as `key=value`. May be repeated.");
         _name = Flags.String("name", "Name of the service to register.");

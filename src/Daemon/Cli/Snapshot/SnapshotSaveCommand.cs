@@ -22,7 +22,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     public SnapshotSaveCommand()
         : base(ClientFlagSets.Server) => _appendFilename = Flags.String(
             "append-filename",
-            "Facts about the agent that are added to the name of the file, separated by commas: version, dc, node and status.");
+            "Comma-separated agent properties to append to the file name: version, dc, node and status.");
 
     public override string Name => "snapshot save";
 

@@ -14,18 +14,18 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
 
     public override string Name => "snapshot verify";
 
-    public override string Synopsis => "Proves that a snapshot can be restored";
+    public override string Synopsis => "Verifies that a snapshot can be restored";
 
     protected override string Usage => """
         Usage: consul snapshot verify [options] FILE
 
-          Restores a snapshot into memory, as a server would do it, and says what it
-          holds and what is wrong with it. No agent is asked, and no data is changed. The
-          snapshot may come from a Consul server. Instead of an archive, FILE may be the
-          data directory of a server, whose newest snapshot counts then.
+          Restores a snapshot into memory, as a server would, and reports its contents
+          and any problems. No agent is contacted and no data is changed. Snapshots from
+          Consul servers are supported. FILE may also be a server's data directory, in
+          which case the latest snapshot is used.
 
-          The exit code is 0 when all is well, 1 when the snapshot cannot be restored, and
-          2 when it can, but something would be missing or wrong afterwards.
+          The exit code is 0 if the snapshot is intact, 1 if it cannot be restored, and
+          2 if it can be restored but some data would be missing or incorrect.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
