@@ -2,11 +2,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>A service as the agent's own endpoints show it.</summary>
+/// <summary>A service in the JSON format of the agent endpoints.</summary>
 /// <param name="Registered">The service.</param>
-/// <param name="ContentHash">Empty leaves it out.</param>
-/// <param name="Proxy">Null for a service that is no proxy.</param>
-/// <param name="Connect">Null for a service that does not speak the mesh protocol itself.</param>
+/// <param name="ContentHash">Omitted from the output if empty.</param>
+/// <param name="Proxy">Null unless the service is a proxy.</param>
+/// <param name="Connect">Null unless the service is Connect native.</param>
 [ConsulStruct]
 internal readonly record struct AgentService(
     [property: Inline("Kind", "ID", "Service", "Tags")]
@@ -26,7 +26,7 @@ internal readonly record struct AgentService(
         service.Connect.Native ? service.Connect : null,
         datacenter);
 
-    /// <summary>Only the catalog tells which upstreams come from configuration entries.</summary>
+    /// <summary>Clears <c>CentrallyConfigured</c> on the upstreams, because only the catalog endpoints report it.</summary>
     private static ServiceProxy Shown(ServiceProxy proxy) => proxy.Upstreams?.Any(static upstream => upstream.CentrallyConfigured) != true
         ? proxy
         : proxy with { Upstreams = [.. proxy.Upstreams.Select(static upstream => upstream with { CentrallyConfigured = false })] };

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>A definition as the body of a registration by the HTTP API. What is not set is left out; so are tokens.</summary>
+/// <summary>A service definition as the body of an HTTP registration request. Unset fields and tokens are omitted.</summary>
 [ConsulStruct]
 internal sealed record AgentServiceRegistration(
     [property: Inline("Kind", "ID", "Name", "Tags", "Address", "Port", "SocketPath", "TaggedAddresses", "Meta", IfSet = true)]

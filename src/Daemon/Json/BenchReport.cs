@@ -2,9 +2,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>What <c>bench</c> measured.</summary>
-/// <param name="Rate">Requests a second that were asked for; 0 for as many as were answered.</param>
-/// <param name="ServerCpuMicrosecondsPerRequest">Left out when the server's process was not named.</param>
+/// <summary>The results of the <c>bench</c> command.</summary>
+/// <param name="Rate">The target rate in requests per second; 0 for unlimited.</param>
+/// <param name="ServerCpuMicrosecondsPerRequest">Omitted if the server process was not specified.</param>
 [ConsulStruct]
 internal sealed record BenchReport(
     string Work,
@@ -22,7 +22,7 @@ internal sealed record BenchReport(
 [ConsulStruct]
 internal sealed record BenchFailure(string Reason, long Count);
 
-/// <summary>P99.9 is what 99.9 per cent of all requests took at most.</summary>
+/// <summary>Latency statistics. P99.9 is the 99.9th percentile.</summary>
 [ConsulStruct]
 internal sealed record BenchTimes(
     double Mean,

@@ -2,7 +2,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>The first token as the API shows it: its secret stands in front once more, where the old system had it.</summary>
+/// <summary>
+/// The response to an ACL bootstrap. The token's secret is repeated in the leading <c>ID</c> field, as in the legacy ACL system.
+/// </summary>
 [ConsulStruct]
 public sealed record BootstrapAnswer
 {

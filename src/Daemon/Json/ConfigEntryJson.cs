@@ -3,7 +3,7 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Configuration entries of any kind as the API shows them.</summary>
+/// <summary>Encodes config entries of any kind in the HTTP API's format.</summary>
 internal static class ConfigEntryJson
 {
     public static void Write(Utf8JsonWriter writer, IConfigEntry entry)

@@ -1,10 +1,10 @@
 namespace Consul.Fast.Daemon.Json;
 
 /// <summary>
-/// Where an object stands in a body, and the words of errors about it. They name the struct that holds the field and the way there
-/// from the root. A type that decodes itself has no name, and hides what is inside it.
+/// The position of an object in a JSON body, used to reproduce Go's decoding errors. Those errors name the struct that holds the field, and
+/// the field path from the root. A type with a custom unmarshaler has no name, and hides the path inside it.
 /// </summary>
-/// <param name="typeName">With its package, as in <c>structs.NodeService</c>; without one it is in the package of the parent.</param>
+/// <param name="typeName">The Go type name, such as <c>structs.NodeService</c>. An unqualified name is in the parent's package.</param>
 /// <param name="parent">Null for the root.</param>
 /// <param name="parentField">The field of the parent that holds the object.</param>
 internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string parentField)
@@ -17,7 +17,7 @@ internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string p
         "api.HealthCheckDefinition", "struct { Hash string; CreatedAt string; UpdatedAt string; *structs.Alias }",
     };
 
-    /// <summary>What the types of registrations are called in transactions.</summary>
+    /// <summary>The names that the registration types have in Consul's <c>api</c> package, which transactions use.</summary>
     private static readonly Dictionary<string, string> s_apiNames = new()
     {
         ["ConnectProxyConfig"] = "AgentServiceConnectProxyConfig",
@@ -25,7 +25,7 @@ internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string p
         ["Weights"] = "AgentWeights",
     };
 
-    /// <summary>Lists that are types of their own.</summary>
+    /// <summary>Slices that have named types in Go.</summary>
     private static readonly Dictionary<string, string> s_lists = new()
     {
         ["structs.CheckType"] = "structs.CheckTypes",
@@ -36,10 +36,10 @@ internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string p
 
     public string TypeName => parent is null ? typeName : parent.FullName(typeName);
 
-    /// <summary>Empty when the type has none.</summary>
+    /// <summary>The Go package of the type; empty if it has none.</summary>
     private string Package => TypeName[..Math.Max(0, TypeName.IndexOf('.', StringComparison.Ordinal))];
 
-    /// <summary>The full name of a type inside this one.</summary>
+    /// <summary>Returns the package-qualified name of a type nested in this one.</summary>
     public string FullName(string name)
     {
         if (Package.Length == 0 || name.Contains('.', StringComparison.Ordinal)) return name;
@@ -48,7 +48,7 @@ internal sealed class GoFieldPath(string typeName, GoFieldPath? parent, string p
 
     public string ListOf(string name) => s_lists.GetValueOrDefault(FullName(name), "[]" + FullName(name));
 
-    /// <summary>A field of this object.</summary>
+    /// <summary>Returns the path of one of this object's fields, as Go's errors print it.</summary>
     public string Of(string name)
     {
         var steps = new Stack<(GoFieldPath Holder, string Field)>();

@@ -2,13 +2,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Says where a text in JSON ceases to be a time, in the words of Go.</summary>
+/// <summary>Reproduces Go's error message for a JSON value that is not a valid time.</summary>
 internal static class GoTimeFault
 {
-    /// <summary>The parts of a time, named by those of the moment that stands for all others.</summary>
+    /// <summary>The elements of the RFC 3339 layout, written with Go's reference time.</summary>
     private static readonly string[] s_layout = ["\"", "2006", "-", "01", "-", "02", "T", "15", ":", "04", ":", "05", "Z07:00", "\""];
 
-    /// <param name="raw">The value as it stands in the text, quotes included.</param>
+    /// <param name="raw">The raw JSON value, including the quotes.</param>
     public static string Describe(string raw)
     {
         int at = 0;

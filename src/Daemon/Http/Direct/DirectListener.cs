@@ -4,10 +4,10 @@ using Microsoft.AspNetCore.Connections;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>An address as the web server sees it: only those connections arrive that have sent a request which is not plain.</summary>
+/// <summary>The listener that Kestrel sees. It only yields connections that have sent a request the fast path cannot handle.</summary>
 internal sealed class DirectListener : IConnectionListener
 {
-    // Bounded by the connections that the process may have.
+    // Bounded in practice by the process's connection limit.
     private readonly Channel<ConnectionContext> _handedOver = Channel.CreateUnbounded<ConnectionContext>();
     private readonly IConnectionListener _sockets;
     private readonly Task _accepting;

@@ -7,14 +7,14 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// Serves connections for as long as their requests are plain. The web server knows nothing of them until then, and so keeps nothing
-/// for the thousands that wait. Thread safe.
+/// The HTTP fast path: serves a connection until it sends a request that needs Kestrel. Kestrel does not see the connection before then, so
+/// it holds no state for thousands of blocking queries. Thread safe.
 /// </summary>
-/// <param name="headMax">The longest head that the web server would take.</param>
+/// <param name="headMax">The maximum size of a request head that Kestrel accepts.</param>
 internal sealed class DirectServer(HttpApplication application, HttpConnectionLimiter limiter, int headMax, ILogger logger)
     : IConnectionListenerFactory
 {
-    /// <summary>The fewer, the more requests each finds when it looks; the other cores have Raft and the thread pool to run.</summary>
+    /// <summary>Fewer pollers find more requests per poll, and leave the other cores to Raft and the thread pool.</summary>
     private static readonly int PollerCount = (Environment.ProcessorCount + 1) / 2;
 
     private readonly HashSet<DirectSession> _sessions = [];
@@ -31,7 +31,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
         return new DirectListener(sockets, this);
     }
 
-    /// <summary>Answers what is plain, then hands the connection over or ends it.</summary>
+    /// <summary>Serves fast-path requests, then hands the connection over to Kestrel or closes it.</summary>
     public async Task ServeAsync(DirectConnection connection, ChannelWriter<ConnectionContext> webServer)
     {
         DirectSession? session = null;
@@ -59,7 +59,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
         await connection.DisposeAsync();
     }
 
-    /// <summary>Waits for running requests until <paramref name="cancellation"/>, then drops them.</summary>
+    /// <summary>Waits for in-flight requests until <paramref name="cancellation"/> fires, then aborts them.</summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
         foreach (DirectSession session in Close()) session.Stop();
@@ -73,7 +73,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
         foreach (SocketPoller poller in _pollers) poller.Dispose();
     }
 
-    /// <summary>Takes no more sessions, and gives those that are left.</summary>
+    /// <summary>Stops accepting sessions and returns the remaining ones.</summary>
     private DirectSession[] Close()
     {
         lock (_sessions)
@@ -84,7 +84,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
         }
     }
 
-    /// <summary>Null when the server stops.</summary>
+    /// <summary>Returns null if the server is stopping.</summary>
     private DirectSession? TryAdd(DirectConnection connection)
     {
         lock (_sessions)

@@ -6,16 +6,16 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>The plain requests of one connection, one after the other.</summary>
+/// <summary>Serves the fast-path requests of one connection sequentially.</summary>
 internal sealed class DirectSession
 {
-    /// <summary>So many looks at the socket in a row that find data, and others get their turn on this thread.</summary>
+    /// <summary>The number of consecutive reads that may complete synchronously before the session yields its thread.</summary>
     private const int TurnMax = 64;
 
-    /// <summary>Answers to a client that sends many requests at once leave together, up to this size.</summary>
+    /// <summary>Responses to pipelined requests are sent together, up to this size.</summary>
     private const int UnsentMax = 64 * 1024;
 
-    /// <summary>Watches take turns with one exchange for each thread, which is in its core's cache when thousands wake.</summary>
+    /// <summary>Blocking queries reuse one exchange per thread, so it stays in the CPU cache when thousands of them wake.</summary>
     [ThreadStatic]
     private static DirectExchange? _spare;
 
@@ -26,13 +26,13 @@ internal sealed class DirectSession
     private readonly DirectInput _input = new();
     private readonly ResponseWriter _output;
 
-    /// <summary>Null before the first request, and from when one sleeps until the next.</summary>
+    /// <summary>Null before the first request, and from the time a request is parked until the next request starts.</summary>
     private DirectExchange? _exchange;
     private volatile bool _isIdle;
     private volatile bool _isStopping;
     private volatile bool _isAborted;
 
-    /// <param name="headMax">A longer head is for the web server to refuse.</param>
+    /// <param name="headMax">The maximum size of a request head. Longer ones are left for Kestrel to reject.</param>
     public DirectSession(DirectConnection connection, SocketPoller poller, HttpApplication application, int headMax)
     {
         _connection = connection;
@@ -46,21 +46,21 @@ internal sealed class DirectSession
 
     public ResponseWriter Output => _output;
 
-    /// <summary>What has come and is not answered.</summary>
+    /// <summary>The received bytes of requests that have no response yet.</summary>
     public ReadOnlyMemory<byte> Unread => _input.Unread;
 
-    /// <summary>Whether another request may follow the present one.</summary>
+    /// <summary>Whether another request may follow the current one.</summary>
     public bool GoesOn => Head.KeepsAlive && !_isStopping;
 
-    /// <summary>Whether a request may be answered without its handler.</summary>
+    /// <summary>Whether a request may be sent a shared response without running its handler.</summary>
     public bool MayShare => !_isStopping && !_application.ReportsEachRequest;
 
     private DirectExchange Exchange => _exchange ??= Interlocked.Exchange(ref _spare, null) ?? new DirectExchange();
 
     private RequestHead Head => Exchange.Request;
 
-    /// <returns>True when the connection is over; false when the next request is not plain.</returns>
-    /// <exception cref="SocketException">The client broke the connection.</exception>
+    /// <returns>True if the connection is finished; false if the next request needs Kestrel.</returns>
+    /// <exception cref="SocketException">The client reset the connection.</exception>
     public async Task<bool> AnswerAllAsync()
     {
         ParkedQuery? slept = null;
@@ -76,7 +76,7 @@ internal sealed class DirectSession
                 slept = End(context, slept);
                 if (slept is not null)
                 {
-                    // Answers to earlier requests do not wait for this one.
+                    // Don't delay the responses to earlier requests while this one is parked.
                     await FlushAsync();
                     slept = await new DirectWatch(this, slept);
                     continue;
@@ -109,7 +109,7 @@ internal sealed class DirectSession
         return true;
     }
 
-    /// <summary>Lets the present request end, and no other begin.</summary>
+    /// <summary>Lets the current request finish, and prevents new ones from starting.</summary>
     public void Stop()
     {
         _isStopping = true;
@@ -117,16 +117,16 @@ internal sealed class DirectSession
         if (!_isIdle) return;
         try
         {
-            // Ends the wait for the next request.
+            // Interrupts the wait for the next request.
             _connection.Socket.Shutdown(SocketShutdown.Receive);
         }
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
         {
-            // It has ended by itself.
+            // The connection is already closed.
         }
     }
 
-    /// <summary>Drops the connection in the middle of a request.</summary>
+    /// <summary>Aborts the connection, even in the middle of a request.</summary>
     public void Abort()
     {
         _isAborted = true;
@@ -134,18 +134,20 @@ internal sealed class DirectSession
         _polled.OnClosed();
     }
 
-    /// <summary>Fires when the client of the present request goes away. Who has sent more is there.</summary>
+    /// <summary>
+    /// Returns a token that fires when the client disconnects. A client that has pipelined more data is assumed to be connected.
+    /// </summary>
     public CancellationToken WatchClient() => _input.Count > Head.WholeLength ? CancellationToken.None : _polled.Gone;
 
-    /// <summary>Ends a request that slept, and was sent another one's answer.</summary>
-    /// <param name="start">Timestamp of when it began.</param>
+    /// <summary>Completes a parked request that was sent a shared response.</summary>
+    /// <param name="start">The timestamp at which the request started.</param>
     public void EndShared(SharedResponse answer, long start)
     {
         answer.Route.Timings?.Record(HttpMethods.Get, start, isFailed: false);
         Consume(answer.RequestLength);
     }
 
-    /// <summary>Gives back all memory. Nobody uses the session after this.</summary>
+    /// <summary>Releases all buffers. The session must not be used afterwards.</summary>
     public void Release()
     {
         _polled.Dispose();
@@ -169,7 +171,7 @@ internal sealed class DirectSession
         return context;
     }
 
-    /// <returns>What the request waits for, which then stays unread; null when it is answered.</returns>
+    /// <returns>The parked query, in which case the request stays unread; null if the response has been written.</returns>
     private ParkedQuery? End(HttpExchange context, ParkedQuery? woken)
     {
         ParkedQuery? sleeping = context.Sleeping;
@@ -193,7 +195,7 @@ internal sealed class DirectSession
         _input.Consume(requestLength);
     }
 
-    /// <summary>False when no other request is to begin.</summary>
+    /// <summary>Returns false if the session is stopping and must not start another request.</summary>
     private bool TryBecomeIdle()
     {
         _isIdle = true;

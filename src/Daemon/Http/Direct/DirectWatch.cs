@@ -4,7 +4,8 @@ using Consul.Fast.Daemon.Http.Routing;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// A session while its request sleeps. Awaiting it gives the ended call for the handler, or null when another watch's answer was sent.
+/// An awaitable for a session whose request is parked. It yields the completed query to pass to the handler, or null if a shared response
+/// has already been sent.
 /// </summary>
 internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INotifyCompletion
 {
@@ -23,20 +24,20 @@ internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INo
 
     public ParkedQuery? GetResult() => _isAnswered ? null : call;
 
-    /// <summary>Whether its handler would write these bytes.</summary>
+    /// <summary>Returns whether this request's handler would write the same bytes as the shared response.</summary>
     public bool Fits(SharedResponse answer) => session.MayShare && answer.IsFor(call, session.Unread.Span);
 
-    /// <summary>Sends an answer that <see cref="Fits"/>.</summary>
+    /// <summary>Sends a shared response for which <see cref="Fits"/> returned true.</summary>
     public void Send(SharedResponse answer) => session.Output.Repeat(answer.Bytes);
 
-    /// <summary>Ends the request that was sent this answer.</summary>
+    /// <summary>Completes the request after the shared response has been sent.</summary>
     public void End(SharedResponse answer)
     {
         session.EndShared(answer, call.Start);
         _isAnswered = true;
     }
 
-    /// <summary>The session goes on, on this thread.</summary>
+    /// <summary>Resumes the session on the calling thread.</summary>
     public void GoOn() => _continuation!();
 
     private void Wake()

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>Headers in a list: there are few, so that a look at each name is quicker than a hash.</summary>
+/// <summary>Headers stored in a list. There are few of them, so a linear search is faster than hashing.</summary>
 internal abstract class HeaderLines : IHeaderDictionary
 {
     public abstract int Count { get; }
@@ -18,7 +18,7 @@ internal abstract class HeaderLines : IHeaderDictionary
 
     public ICollection<StringValues> Values => [.. this.Select(static line => line.Value)];
 
-    /// <summary>Without values when there is no such header; setting it to none removes it.</summary>
+    /// <summary>Empty if the header is absent. Setting an empty value removes the header.</summary>
     public abstract StringValues this[string key] { get; set; }
 
     public void Add(string key, StringValues value)

@@ -4,26 +4,26 @@ using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>What the bytes are that a connection has received so far.</summary>
+/// <summary>Classifies the bytes that a connection has received so far.</summary>
 internal enum HeadKind
 {
-    /// <summary>The end of the head has not come yet.</summary>
+    /// <summary>The request head has not been fully received yet.</summary>
     Incomplete,
 
-    /// <summary>A request that can be answered directly.</summary>
+    /// <summary>A request that the fast path can serve.</summary>
     Plain,
 
-    /// <summary>Anything else, right or wrong: the web server knows what to do.</summary>
+    /// <summary>Any other request, valid or not. It is handed over to Kestrel.</summary>
     Special,
 }
 
 /// <summary>
-/// The head of a plain request, where it lies in the bytes of its connection. Texts are made when they are asked for, and taken from
-/// the request before if they are the same. Whatever leaves room for doubt is not plain.
+/// The request line and headers of a fast-path request, parsed in place in the connection's buffer. Strings are created on demand, and
+/// reused from the previous request if unchanged. Anything ambiguous is left to Kestrel.
 /// </summary>
 internal sealed class RequestHead : HeaderLines
 {
-    /// <summary>A request with a larger body is not plain.</summary>
+    /// <summary>Requests with a larger body are left to Kestrel.</summary>
     public const int BodyMax = 128 * 1024;
 
     private const int LengthMax = 16 * 1024;
@@ -50,16 +50,16 @@ internal sealed class RequestHead : HeaderLines
 
     public string Target { get; private set; } = "";
 
-    /// <summary>From its first byte to the empty line, both included.</summary>
+    /// <summary>The length of the head in bytes, including the terminating empty line.</summary>
     public int Length { get; private set; }
 
-    /// <summary>What follows the head.</summary>
+    /// <summary>The length of the body in bytes.</summary>
     public int BodyLength => (int)(_contentLength ?? 0);
 
-    /// <summary>Head and body.</summary>
+    /// <summary>The combined length of the head and the body.</summary>
     public int WholeLength => Length + BodyLength;
 
-    /// <summary>Whether the client wants to send more on this connection.</summary>
+    /// <summary>Whether the client wants to keep the connection open.</summary>
     public bool KeepsAlive { get; private set; }
 
     public override int Count => _count;
@@ -87,7 +87,7 @@ internal sealed class RequestHead : HeaderLines
         set => throw new NotSupportedException("a request does not change");
     }
 
-    /// <summary>Reads the head that begins at <paramref name="start"/>. The bytes must stay as they are while it is in use.</summary>
+    /// <summary>Parses the head that begins at <paramref name="start"/>. The buffer must not change while the head is in use.</summary>
     public HeadKind Read(byte[] buffer, int start, int end)
     {
         ReadOnlySpan<byte> bytes = buffer.AsSpan(start, end - start);
@@ -112,7 +112,7 @@ internal sealed class RequestHead : HeaderLines
             position += lineLength + 2;
         }
 
-        // Whether such a request may lack its length is for the web server to say.
+        // Let Kestrel decide whether a PUT or POST may omit Content-Length.
         bool lacksLength = _contentLength is null && Method[0] == 'P';
         return _hasHost && !lacksLength ? HeadKind.Plain : HeadKind.Special;
     }
@@ -140,8 +140,8 @@ internal sealed class RequestHead : HeaderLines
         return true;
     }
 
-    /// <param name="line">Without its end.</param>
-    /// <param name="start">Where it begins in the head.</param>
+    /// <param name="line">The header line, without the CRLF.</param>
+    /// <param name="start">The offset of the line in the head.</param>
     private bool ReadHeader(ReadOnlySpan<byte> line, int start)
     {
         int colon = line.IndexOf((byte)':');
@@ -161,7 +161,7 @@ internal sealed class RequestHead : HeaderLines
         return true;
     }
 
-    /// <summary>Looks at the headers that say how the request is to be read.</summary>
+    /// <summary>Checks the headers that affect message framing and connection handling.</summary>
     private bool IsPlain(ReadOnlySpan<byte> name, ReadOnlySpan<byte> value)
     {
         switch (name.Length)
@@ -210,7 +210,7 @@ internal sealed class RequestHead : HeaderLines
         public ushort ValueStart;
         public ushort ValueLength;
 
-        /// <summary>The text of this line, or of the one that stood in its place in an earlier request.</summary>
+        /// <summary>The cached value of this header, or of the header at the same position in an earlier request.</summary>
         public string? Value;
     }
 }

@@ -4,12 +4,12 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// The answers that a thread has written in its <see cref="WorkBatch"/>. They leave one right after the other at its end: a send between
-/// two handlers drives their code out of the core's cache.
+/// The responses that a thread has written during its <see cref="WorkBatch"/>. They are sent back to back at the end of the batch, because
+/// a send between two handlers evicts the handlers' code from the CPU cache.
 /// </summary>
 internal sealed class ResponseBatch : IThreadPoolWorkItem
 {
-    /// <summary>Each holds an array, and the shared pool keeps so many for a core.</summary>
+    /// <summary>Each response holds a pooled array, and the shared pool retains this many arrays per core.</summary>
     private const int CountMax = 32;
 
     [ThreadStatic]
@@ -18,7 +18,9 @@ internal sealed class ResponseBatch : IThreadPoolWorkItem
     private readonly List<(ResponseWriter Output, Action GoOn)> _due = [];
     private bool _isSending;
 
-    /// <summary>Sends with the others, as far as the socket takes it, or does nothing: a flush has to follow.</summary>
+    /// <summary>
+    /// Sends as much of the output as the socket accepts with the rest of the batch, or does nothing. The caller must flush afterwards.
+    /// </summary>
     public static Turn SendAsync(ResponseWriter output)
     {
         if (!output.HoldsLittle) return default;
@@ -37,7 +39,7 @@ internal sealed class ResponseBatch : IThreadPoolWorkItem
         _isSending = false;
     }
 
-    /// <summary>To be awaited at once.</summary>
+    /// <summary>Must be awaited immediately.</summary>
     public readonly struct Turn(ResponseBatch? answers, ResponseWriter output) : INotifyCompletion
     {
         public bool IsCompleted => answers is null;

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>The head of an answer: set line by line, then written at once.</summary>
+/// <summary>The status line and headers of a response. They are set individually, then written in one pass.</summary>
 internal sealed class ResponseHead : HeaderLines
 {
     private static volatile Stamp s_date = new(-1, []);
@@ -16,10 +16,10 @@ internal sealed class ResponseHead : HeaderLines
 
     public int Status { get; set; }
 
-    /// <summary>Null for the usual one of the status.</summary>
+    /// <summary>The reason phrase; null for the status code's default.</summary>
     public string? Reason { get; set; }
 
-    /// <summary>Null for a body whose end is marked instead.</summary>
+    /// <summary>Null for a chunked body.</summary>
     public override long? ContentLength { get; set; }
 
     public override int Count => _count;
@@ -57,7 +57,7 @@ internal sealed class ResponseHead : HeaderLines
         }
     }
 
-    /// <summary>Ready for the next answer.</summary>
+    /// <summary>Resets the head for the next response.</summary>
     public void Reset()
     {
         _count = 0;
@@ -66,10 +66,10 @@ internal sealed class ResponseHead : HeaderLines
         ContentLength = null;
     }
 
-    /// <summary>The most bytes that <see cref="Write"/> needs.</summary>
+    /// <summary>Returns an upper bound on the number of bytes that <see cref="Write"/> needs.</summary>
     public int SizeMax()
     {
-        // The status with its reason, the date, what is said of the body and of the connection.
+        // Covers the status line and the Date, Connection, and Content-Length or Transfer-Encoding headers.
         int size = 256 + (Reason?.Length * 3 ?? 0);
         for (int i = 0; i < _count; i++)
         {
@@ -80,7 +80,7 @@ internal sealed class ResponseHead : HeaderLines
         return size;
     }
 
-    /// <param name="closes">No other answer follows on this connection.</param>
+    /// <param name="closes">Whether this is the last response on the connection.</param>
     /// <returns>The number of bytes written.</returns>
     public int Write(Span<byte> output, bool closes)
     {
@@ -118,7 +118,7 @@ internal sealed class ResponseHead : HeaderLines
         return text.Length;
     }
 
-    /// <summary>Made once a second.</summary>
+    /// <summary>Returns the Date header, which is regenerated once per second.</summary>
     private static byte[] DateLine()
     {
         long second = Environment.TickCount64 / 1000;

@@ -7,20 +7,20 @@ using System.Runtime.InteropServices;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// Gathers answers and sends them with one call to the system where the socket takes them. Holds memory only while something is unsent.
-/// One user at a time.
+/// Buffers responses and sends them in a single system call if the socket has room. Holds memory only while there is unsent data. Not
+/// thread safe.
 /// </summary>
 internal sealed class ResponseWriter(Socket socket) : PipeWriter
 {
     private const int FirstSize = 4096;
 
-    /// <summary>Room for the length of a piece, in eight digits, and its end of line.</summary>
+    /// <summary>The size of a chunk header: eight hex digits for the length, plus CRLF.</summary>
     private const int PieceHead = 10;
 
-    /// <summary>What stands behind a piece.</summary>
+    /// <summary>The size of the CRLF that follows a chunk.</summary>
     private const int PieceTail = 2;
 
-    /// <summary>From this size on a copy costs more than to send two parts.</summary>
+    /// <summary>At this size and above, copying a body costs more than a vectored send.</summary>
     private const int UncopiedMin = 16 * 1024;
 
     [ThreadStatic]
@@ -29,30 +29,30 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
     private byte[] _array = [];
     private int _length;
 
-    // A body behind what is gathered, until anything else is written or sent.
+    // A body that follows the buffered bytes without being copied. Held until the next write or send.
     private ArraySegment<byte> _uncopied;
 
-    // Where the last answer begins; -1 unless all of it is gathered.
+    // The offset of the last response; -1 unless the response is fully buffered.
     private int _answer = -1;
 
-    // Of a body without a declared length: where the present piece begins, or -1.
+    // The offset of the current chunk of a chunked body, or -1.
     private int _piece = -1;
     private bool _isInPieces;
 
-    /// <summary>Whether the client can no longer be reached; what is written is dropped.</summary>
+    /// <summary>Whether the client has disconnected. Further output is discarded.</summary>
     public bool IsGone { get; private set; }
 
     public override bool CanGetUnflushedBytes => true;
 
     public override long UnflushedBytes => _length + _uncopied.Count;
 
-    /// <summary>Whether something is unsent, and takes little memory here.</summary>
+    /// <summary>Whether the buffer holds unsent data, but only a small amount.</summary>
     public bool HoldsLittle => _length is > 0 and < UncopiedMin;
 
-    /// <summary>Empty unless all of it is gathered.</summary>
+    /// <summary>The bytes of the last response; empty unless the response is fully buffered.</summary>
     public ReadOnlySpan<byte> LastAnswer => _answer < 0 ? default : _array.AsSpan(_answer.._length);
 
-    /// <summary>Begins an answer with its head.</summary>
+    /// <summary>Starts a response by writing its head.</summary>
     public void Begin(ResponseHead head, bool closes)
     {
         Reserve(head.SizeMax());
@@ -61,7 +61,7 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
         _isInPieces = head.ContentLength is null;
     }
 
-    /// <summary>Ends the answer; the next one may begin.</summary>
+    /// <summary>Ends the current response, so that the next one can start.</summary>
     public void End()
     {
         if (!_isInPieces) return;
@@ -71,7 +71,9 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
         Advance(5);
     }
 
-    /// <summary>Writes a whole body that never changes. A large one is not copied as far as the socket takes it at once.</summary>
+    /// <summary>
+    /// Writes a complete, immutable body. For a large body, only the part that the socket does not accept immediately is copied.
+    /// </summary>
     public void WriteShared(ReadOnlyMemory<byte> body)
     {
         SendUncopied();
@@ -79,7 +81,7 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
         else Gather(body.Span);
     }
 
-    /// <summary>Sends answers that have ended as far as the socket takes them now.</summary>
+    /// <summary>Sends as much of the completed responses as the socket accepts without blocking.</summary>
     public void SendGathered()
     {
         ArraySegment<byte> body = _uncopied;
@@ -93,7 +95,7 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
         Gather(body.AsSpan(sent - gathered));
     }
 
-    /// <summary>Sends a whole answer as far as the socket takes it now, and gathers the rest.</summary>
+    /// <summary>Sends as much of a complete response as the socket accepts without blocking, and buffers the rest.</summary>
     public void Repeat(ReadOnlySpan<byte> answer)
     {
         int sent = _length == 0 && !IsGone ? SendNow(answer) : 0;
@@ -135,12 +137,12 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
 
     public override void CancelPendingFlush()
     {
-        // Nobody waits for a flush but its caller, who has a token for that.
+        // Only the caller of FlushAsync waits for a flush, and it can cancel through its token.
     }
 
     public override void Complete(Exception? exception = null) => Release();
 
-    /// <returns>How much the socket has taken.</returns>
+    /// <returns>The number of bytes that the socket accepted.</returns>
     private int SendNow(ReadOnlySpan<byte> bytes)
     {
         try
@@ -192,7 +194,7 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
         }
         finally
         {
-            // What was sent in part cannot be sent again.
+            // A partial send cannot be retried.
             IsGone |= sent < _length;
             Release();
         }
@@ -228,7 +230,7 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
         int bytes = _length - start - PieceHead;
         if (bytes == 0)
         {
-            // An empty piece would be the end of the body.
+            // An empty chunk would terminate the body.
             _length = start;
             return;
         }

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>A connection of which somebody has read the beginning already: its next reader gets that first.</summary>
+/// <summary>Wraps a connection whose first bytes have already been read, and replays those bytes to the next reader.</summary>
 internal sealed class ResumedTransport(ReadOnlyMemory<byte> beginning, IDuplexPipe rest) : IDuplexPipe
 {
     public PipeReader Input { get; } = new Reader(beginning, rest.Input);
@@ -14,7 +14,7 @@ internal sealed class ResumedTransport(ReadOnlyMemory<byte> beginning, IDuplexPi
     {
         private ReadOnlySequence<byte> _beginning = new(beginning);
 
-        // The reader has seen all of it and wants more.
+        // Whether the reader has examined all replayed bytes and needs more.
         private bool _isExamined;
         private bool _isCompleted;
 
@@ -63,7 +63,7 @@ internal sealed class ResumedTransport(ReadOnlyMemory<byte> beginning, IDuplexPi
 
         private async ValueTask<ReadResult> ReadMoreAsync(CancellationToken cancellation) => Join(await rest.ReadAsync(cancellation));
 
-        /// <summary>Happens once or twice for each connection, so it may copy.</summary>
+        /// <summary>Runs only once or twice per connection, so copying is acceptable.</summary>
         private ReadResult Join(ReadResult more)
         {
             _isCompleted = more.IsCompleted;

@@ -3,10 +3,12 @@ using Consul.Fast.Daemon.Http.Routing;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>The last answer to a woken watch: also that of one with the same request, byte for byte, and the same result.</summary>
+/// <summary>
+/// The last response to a woken blocking query. It is reused for queries with a byte-identical request and the same result.
+/// </summary>
 internal sealed class SharedResponse
 {
-    /// <summary>Beside a longer one the handler costs little.</summary>
+    /// <summary>Larger responses are not shared, because the handler is cheap compared with sending them.</summary>
     private const int AnswerMax = 16 * 1024;
 
     private readonly PooledBuffer _request = new();
@@ -19,7 +21,7 @@ internal sealed class SharedResponse
 
     public ReadOnlySpan<byte> Bytes => _answer.WrittenSpan;
 
-    /// <param name="unread">Begins with the request.</param>
+    /// <param name="unread">The connection's unread bytes, starting with the request.</param>
     public bool IsFor(ParkedQuery woken, ReadOnlySpan<byte> unread) =>
         _call is not null && woken.HasResultOf(_call) && unread.StartsWith(_request.WrittenSpan);
 

@@ -4,8 +4,9 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// The watches that a thread has woken in its <see cref="WorkBatch"/>, which go on at its end. One runs its handler, and those behind it
-/// that would write the same are sent its answer. Each step is done for all of them in a row, while its code is in the core's cache.
+/// The blocking queries that a thread has woken during its <see cref="WorkBatch"/>; they resume at the end of the batch. One query runs its
+/// handler, and its response is shared with the following queries that would write the same bytes. Each step runs for all queries in a row,
+/// so its code stays in the CPU cache.
 /// </summary>
 internal sealed class WakeBatch : IThreadPoolWorkItem
 {
@@ -15,10 +16,10 @@ internal sealed class WakeBatch : IThreadPoolWorkItem
     private readonly List<DirectWatch> _watches = [];
     private readonly SharedResponse _answer = new();
 
-    /// <summary>Where a watch leaves its answer for others; null when there are none.</summary>
+    /// <summary>Where a query stores its response for sharing; null if the batch has no other queries.</summary>
     public static SharedResponse? Answer => _ofThread is { _watches.Count: > 1 } woken ? woken._answer : null;
 
-    /// <summary>False when the thread is in no batch.</summary>
+    /// <summary>Returns false if the thread is not in a batch.</summary>
     public static bool TryAdd(DirectWatch watch)
     {
         WakeBatch woken = _ofThread ??= new WakeBatch();

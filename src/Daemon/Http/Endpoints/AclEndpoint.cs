@@ -6,8 +6,8 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// <c>/v1/acl/</c>. On an agent without access control every endpoint answers with that error. By its status clients know whether a
-/// cluster uses access control.
+/// <c>/v1/acl/</c>. If ACLs are disabled, every endpoint returns the "ACL support disabled" error. Clients use its status code to detect
+/// whether a cluster has ACLs enabled.
 /// </summary>
 internal static class AclEndpoint
 {
@@ -46,8 +46,8 @@ internal static class AclEndpoint
         ("/v1/internal/acl/authorize", "POST"),
     ];
 
-    /// <param name="tokens">Finds out what callers may do.</param>
-    /// <param name="primary">The datacenter that the old endpoints speak of.</param>
+    /// <param name="tokens">Resolves tokens to their permissions.</param>
+    /// <param name="primary">The primary datacenter, which the legacy endpoints target.</param>
     public static void Map(RouteTable routes, RpcServices services, ITokenResolver tokens, string primary)
     {
         new AclTokenEndpoint(services).Map(routes);

@@ -4,10 +4,10 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>What the endpoints have in common that do not report how consistent they are.</summary>
+/// <summary>Helpers shared by the endpoints that do not report their effective consistency.</summary>
 internal static class AclExchange
 {
-    /// <summary>Reads the shared parameters of a read. False when the answer is set.</summary>
+    /// <summary>Parses the common query options. Returns false if an error response has been set.</summary>
     public static bool TryPrepare(this HttpExchange exchange, QueryRequest request)
     {
         if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return false;
@@ -15,7 +15,7 @@ internal static class AclExchange
         return true;
     }
 
-    /// <summary>Makes a read. While nobody leads, old data are better than none.</summary>
+    /// <summary>Performs a read, and retries it as a stale read if there is no leader.</summary>
     public static async ValueTask<RpcResult<TReply>> ReadOrStaleAsync<TRequest, TReply>(
         this HttpExchange exchange, RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
         where TRequest : QueryRequest
@@ -26,8 +26,8 @@ internal static class AclExchange
         return await exchange.ReadAsync(services, method, request);
     }
 
-    /// <summary>Sets the metadata headers, on failure as well, and the error answer if there is one.</summary>
-    /// <returns>True when there is a value to answer.</returns>
+    /// <summary>Sets the query metadata headers, even on failure, and the error response if the RPC failed.</summary>
+    /// <returns>True if the RPC succeeded.</returns>
     public static bool Succeeds<T>(this HttpExchange exchange, in RpcResult<T> result)
     {
         exchange.SetMeta(result.Error is null ? result.Meta : default, effectiveConsistency: false);
@@ -36,9 +36,9 @@ internal static class AclExchange
         return false;
     }
 
-    /// <summary>Reads the body as one object. False when the answer is set.</summary>
-    /// <param name="fault">What stands before the fault of a body.</param>
-    /// <param name="typeName">Named in error texts.</param>
+    /// <summary>Decodes the body as a single object. <c>IsRead</c> is false if an error response has been set.</summary>
+    /// <param name="fault">The prefix for decoding errors.</param>
+    /// <param name="typeName">The type name used in error messages.</param>
     public static async ValueTask<(bool IsRead, T Value)> ReadAsync<T>(
         this HttpExchange exchange, string fault, string typeName, Func<JsonFields, T> decode)
         where T : class
@@ -56,14 +56,14 @@ internal static class AclExchange
         return (false, value);
     }
 
-    /// <summary>Answers an answer without metadata.</summary>
+    /// <summary>Writes the result or its error, without query metadata.</summary>
     public static void Answer<T>(this HttpExchange exchange, in RpcResult<T> result, Action<Utf8JsonWriter, T> write)
     {
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Json(result.Value, write);
     }
 
-    /// <summary>Answers a deletion, which succeeds whether or not there was something.</summary>
+    /// <summary>Writes the response to a delete, which succeeds whether or not the object existed.</summary>
     public static void AnswerDeletion<T>(this HttpExchange exchange, in RpcResult<T> result)
     {
         if (result.Error is { } error) exchange.Error(error);

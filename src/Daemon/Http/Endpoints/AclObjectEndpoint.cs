@@ -5,10 +5,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>One kind of the objects of access control: all of them in a list, and each to make, read, change and delete.</summary>
-/// <param name="path">Of one: <c>/v1/acl/policy</c>.</param>
-/// <param name="listPath">Of all.</param>
-/// <param name="idName">As an answer calls an id that is missing: <c>policy ID</c>.</param>
+/// <summary>The list, create, read, update and delete endpoints for one type of ACL object.</summary>
+/// <param name="path">The path for a single object, such as <c>/v1/acl/policy</c>.</param>
+/// <param name="listPath">The path for the list.</param>
+/// <param name="idName">The name of the ID in the "Missing ..." error, such as <c>policy ID</c>.</param>
 internal abstract class AclObjectEndpoint(RpcServices services, string path, string listPath, string idName)
 {
     protected RpcServices Services => services;
@@ -24,7 +24,7 @@ internal abstract class AclObjectEndpoint(RpcServices services, string path, str
 
     protected abstract ValueTask ReadAsync(HttpExchange exchange, string id);
 
-    /// <param name="id">Null when a new one is to be made.</param>
+    /// <param name="id">Null to create a new object.</param>
     protected abstract ValueTask SetAsync(HttpExchange exchange, string? id);
 
     protected abstract ValueTask DeleteAsync(HttpExchange exchange, string id);
@@ -39,7 +39,7 @@ internal abstract class AclObjectEndpoint(RpcServices services, string path, str
         if (exchange.Succeeds(result)) await exchange.JsonListAsync(only is null ? result.Value : [.. result.Value.Where(only)], write);
     }
 
-    /// <summary>One that does not exist is answered without metadata.</summary>
+    /// <summary>Writes a single object, or a 404 without query metadata if it does not exist.</summary>
     protected async ValueTask AnswerAsync<TRequest, T>(
         HttpExchange exchange, ServiceMethod<TRequest, T?> method, TRequest request, Action<Utf8JsonWriter, T> write)
         where TRequest : QueryRequest

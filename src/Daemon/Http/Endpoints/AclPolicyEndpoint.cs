@@ -65,7 +65,7 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
         return default;
     }
 
-    /// <summary>A policy that does not exist is refused, where all others are not found.</summary>
+    /// <summary>Reads a policy. A missing policy yields "ACL not found", whereas other missing ACL objects yield a 404.</summary>
     private async ValueTask ReadAsync(HttpExchange exchange, PolicyGetRequest request)
     {
         if (!exchange.TryPrepare(request)) return;

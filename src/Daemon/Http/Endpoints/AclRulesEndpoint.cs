@@ -11,8 +11,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/acl/rules/translate</c> and <c>/v1/internal/acl/authorize</c>: what the agent answers by itself.</summary>
-/// <param name="tokens">Finds out what callers may do.</param>
+/// <summary>
+/// <c>/v1/acl/rules/translate</c> and <c>/v1/internal/acl/authorize</c>: the ACL endpoints that the agent evaluates locally.
+/// </summary>
+/// <param name="tokens">Resolves tokens to their permissions.</param>
 internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver tokens)
 {
     private const int QuestionsMax = 64;
@@ -87,7 +89,7 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
         bool isElsewhere = datacenter.Length > 0 && datacenter != exchange.Options.Datacenter;
         if (questions.Count > 0 && isElsewhere)
         {
-            // Its servers alone know the tokens that are good there only.
+            // Only the target datacenter's servers can resolve its local tokens.
             var request = new AclQuestionsRequest
             {
                 Datacenter = datacenter,

@@ -49,7 +49,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     private async ValueTask BootstrapAsync(HttpExchange exchange)
     {
         var request = new TokenBootstrapRequest { Datacenter = exchange.Options.Datacenter };
-        // Today's clients may choose the secret; older ones send nothing.
+        // Newer clients may supply the bootstrap secret; older clients send no body.
         ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
         if (!body.IsEmpty)
         {
@@ -75,7 +75,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         else exchange.Json(new BootstrapAnswer { Id = result.Value.SecretId, Token = result.Value }, RecordJson.Write);
     }
 
-    /// <summary>The token of the request. Its secret is all that it takes to read it.</summary>
+    /// <summary>Reads the request's own token. This requires only the token's secret, and no ACL permission.</summary>
     private ValueTask SelfAsync(HttpExchange exchange) =>
         ReadAsync(exchange, new TokenGetRequest { TokenId = exchange.Token(), TokenIdType = TokenGetRequest.Secret });
 

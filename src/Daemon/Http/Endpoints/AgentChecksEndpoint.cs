@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The checks of this agent: <c>/v1/agent/check…</c>.</summary>
+/// <summary>The agent's local checks: <c>/v1/agent/check…</c>.</summary>
 internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization rights)
 {
     public void Map(RouteTable routes)
@@ -45,8 +45,8 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
     }
 
     /// <summary>
-    /// Applies <c>?filter</c>; null when the answer is set. Unlike elsewhere, selectors are validated only when there is a check to
-    /// select from, and their errors have no prefix.
+    /// Applies <c>?filter</c>. Returns null if an error response has been set. Unlike in other endpoints, selectors are validated only if
+    /// there is at least one check, and selector errors have no prefix.
     /// </summary>
     private static async ValueTask<IReadOnlyList<HealthCheck>?> FilterAsync(HttpExchange exchange, IReadOnlyList<HealthCheck> checks)
     {

@@ -8,8 +8,8 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/agent/connect/ca/</c>: what a proxy on this host shows and trusts.</summary>
-/// <param name="isEnabled">The agent is part of a service mesh.</param>
+/// <summary><c>/v1/agent/connect/ca/</c>: the leaf certificates and CA roots for proxies on this host.</summary>
+/// <param name="isEnabled">Whether Connect is enabled on this agent.</param>
 internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates leaves, bool isEnabled)
 {
     public void Map(RouteTable routes)
@@ -28,7 +28,7 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
     {
         var request = new DcSpecificRequest();
         if (!exchange.TryParseQueryOptions(request) || !ConnectCaEndpoint.TryReadPem(exchange, out bool isPem)) return;
-        // They are for everybody, so that all share one answer.
+        // The roots are public, so drop the token to let all callers share one cache entry.
         request.Token = "";
         request.UseCache = true;
         RpcResult<IndexedCARoots> result = await exchange.ReadAsync(cache, CacheTypes.ConnectCaRoots, request);

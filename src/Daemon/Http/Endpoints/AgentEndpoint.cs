@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Telemetry.Metrics;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Everything below <c>/v1/agent/</c>.</summary>
+/// <summary>Registers the endpoints under <c>/v1/agent/</c>.</summary>
 internal sealed class AgentEndpoint(
     LocalAgent agent, TokenStore tokens, IAgentControl control, Func<AgentConfig> config, MetricsRegistry metrics, AgentLogging logging,
     AgentAuthorization rights, TimeProvider time)

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The health of this agent's services for load balancers, as a status code.</summary>
+/// <summary>Reports the health of the agent's local services as an HTTP status code, for load balancers.</summary>
 internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, AgentAuthorization rights)
 {
     private const string PlainText = "text/plain";
@@ -92,7 +92,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
         exchange.Query.Get("format") == "text"
         || exchange.RequestHeaders.Accept.ToString().StartsWith(PlainText, StringComparison.Ordinal);
 
-    /// <summary>Looks at the agent's checks once, however many instances there are.</summary>
+    /// <summary>Computes the health of each instance in a single pass over the agent's checks.</summary>
     private ServiceHealth[] HealthOf(NodeService[] services)
     {
         if (services.Length == 0) return [];
@@ -102,7 +102,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
     }
 
     /// <param name="service">The instance.</param>
-    /// <param name="checks">Those of the node and its own.</param>
+    /// <param name="checks">The node checks and the instance's service checks.</param>
     private static ServiceHealth HealthOf(NodeService service, HealthCheck[] checks)
     {
         string status = Aggregate(checks);
@@ -154,7 +154,9 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
         writer.WriteEndObject();
     }
 
-    /// <summary>Here a check shows every member of its definition, set or not, and none of its type.</summary>
+    /// <summary>
+    /// Writes a check as this endpoint reports it: with every definition field present, even if unset, and an empty type.
+    /// </summary>
     private static void Write(Utf8JsonWriter writer, HealthCheck check)
     {
         writer.WriteStartObject();

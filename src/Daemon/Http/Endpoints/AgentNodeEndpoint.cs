@@ -13,8 +13,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The agent itself: <c>/v1/agent/self</c>, members, maintenance, life cycle.</summary>
-/// <param name="config">The configuration in force; a reload replaces it.</param>
+/// <summary>Endpoints for the agent itself: <c>/v1/agent/self</c>, members, maintenance and lifecycle.</summary>
+/// <param name="config">Returns the current configuration, which a reload replaces.</param>
 internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control, Func<AgentConfig> config, AgentAuthorization rights)
 {
     private const string AllSegments = "_all";

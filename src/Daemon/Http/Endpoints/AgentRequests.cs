@@ -4,17 +4,17 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>What the agent's endpoints share.</summary>
+/// <summary>Helpers shared by the agent endpoints.</summary>
 internal static class AgentRequests
 {
-    /// <summary>Ends a write: the fault, or an empty answer.</summary>
+    /// <summary>Completes a write request with the error, or with an empty response if there is none.</summary>
     public static void Finish(this HttpExchange exchange, string? fault)
     {
         if (fault is null) exchange.Empty();
         else exchange.Error(fault);
     }
 
-    /// <summary>Reads <c>?enable</c> of the maintenance endpoints; false when the answer is set.</summary>
+    /// <summary>Parses <c>?enable</c> for the maintenance endpoints. Returns false if an error response has been set.</summary>
     public static bool TryReadEnable(this HttpExchange exchange, out bool enable)
     {
         enable = false;
@@ -37,7 +37,7 @@ internal static class AgentRequests
         }
     }
 
-    /// <summary>The fault of a check's definition in a registration, or null.</summary>
+    /// <summary>Validates a check definition in a registration. Returns the error, or null.</summary>
     public static string? CheckFault(CheckType check) =>
         Checks.CheckKinds.Validate(check) is { } fault ? $"Invalid check: {fault}" : null;
 

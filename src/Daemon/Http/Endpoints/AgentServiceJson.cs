@@ -4,10 +4,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>A service as the agent's own endpoints show it.</summary>
+/// <summary>Encodes a service in the JSON format of the agent endpoints.</summary>
 internal static class AgentServiceJson
 {
-    /// <param name="contentHash">Empty leaves it out.</param>
+    /// <param name="contentHash">Omitted from the output if empty.</param>
     public static void Write(Utf8JsonWriter writer, NodeService service, string datacenter, string contentHash = "") =>
         RecordJson.Write(writer, AgentService.Of(service, datacenter, contentHash), JsonForm.Api);
 }

@@ -13,7 +13,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The services of this agent: <c>/v1/agent/service…</c>.</summary>
+/// <summary>The agent's local services: <c>/v1/agent/service…</c>.</summary>
 internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter, TimeProvider time, AgentAuthorization rights)
 {
     private static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(300);
@@ -78,7 +78,10 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         else Answer(exchange, service);
     }
 
-    /// <summary>The service once its hash is not the known one, or the time is over. Who may not read it does not wait.</summary>
+    /// <summary>
+    /// Blocks until the service's content hash differs from the known hash or the wait times out, then returns the service. Returns
+    /// immediately if the caller lacks read permission.
+    /// </summary>
     private async ValueTask<NodeService?> FindChangedAsync(
         string id, string known, TimeSpan limit, Authorizer caller, CancellationToken cancellation)
     {
@@ -114,7 +117,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
             return;
         }
 
-        // A null among the checks has always ended the connection.
+        // Consul drops the connection if the list of checks contains a null.
         if (definition!.Checks?.Contains(null) ?? false)
         {
             exchange.Abort();
@@ -143,11 +146,13 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         DefinitionFault? refusal = await agent.Changes.RunAsync(
             () => agent.AddDefinition(definition, exchange.Token(), DefinitionSource.Remote, persist: true, replace));
         if (refusal is null) await agent.Syncer.SyncChangesNowAsync(CancellationToken.None);
-        // A bad request by its words only: Consul answers 500 here.
+        // Consul returns a 500 here, although the message says "Bad request".
         exchange.Finish(refusal is { IsOfSidecar: true } ? $"Bad request: Invalid SidecarService: {refusal.Text}" : refusal?.Text);
     }
 
-    /// <summary>Whether the caller may register the service, and its sidecar by the rights of the token that this one has.</summary>
+    /// <summary>
+    /// Checks that the caller may register the service, and that the sidecar's token may register the sidecar. Returns the error, or null.
+    /// </summary>
     private async ValueTask<string?> RefuseAsync(HttpExchange exchange, ServiceDefinition definition, Authorizer caller)
     {
         if (!rights.AreAsked) return null;

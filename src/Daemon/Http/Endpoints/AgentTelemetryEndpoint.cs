@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Telemetry of the agent: <c>/v1/agent/metrics</c> and the log stream <c>/v1/agent/monitor</c>.</summary>
+/// <summary>Agent telemetry: <c>/v1/agent/metrics</c> and the log stream <c>/v1/agent/monitor</c>.</summary>
 internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLogging logging, AgentAuthorization rights, ILogger logger)
 {
     /// <summary>A log stream does not resolve its token for every line, because a failed resolution logs a line itself.</summary>
@@ -79,7 +79,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
         }
         catch (Exception fault) when (fault is OperationCanceledException or IOException)
         {
-            // The reader has left.
+            // The client disconnected.
         }
 
         if (subscription.Dropped > 0) logger.MonitorDroppedLines(subscription.Dropped);

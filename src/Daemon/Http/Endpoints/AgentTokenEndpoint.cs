@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/agent/token/</c>: the tokens of the agent itself, set while it runs.</summary>
-/// <param name="isControlled">Whether this agent has access control; without it there is nothing to set.</param>
+/// <summary><c>/v1/agent/token/</c>: updates the agent's ACL tokens at runtime.</summary>
+/// <param name="isControlled">Returns whether ACLs are enabled. Tokens cannot be set otherwise.</param>
 internal sealed class AgentTokenEndpoint(TokenStore tokens, Func<bool> isControlled, AgentAuthorization rights, ILogger logger)
 {
     public void Map(RouteTable routes) => routes.Add("/v1/agent/token/", "PUT", rights.Writes(AccessResource.Agent, SetAsync));

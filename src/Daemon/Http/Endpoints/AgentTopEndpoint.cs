@@ -7,7 +7,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/agent/top</c>: counts requests for some seconds. Shows no secrets, and only names that the caller may read.</summary>
+/// <summary>
+/// <c>/v1/agent/top</c>: counts requests for a few seconds. The report contains no secrets, and only names that the caller may read.
+/// </summary>
 internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization rights)
 {
     private const int SecondsMax = 60;
@@ -46,7 +48,7 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization ri
         exchange.Json(new TopReport(seconds, look.Requests, Rows(clients), tokens, Rows(paths)), RecordJson.Write);
     }
 
-    /// <summary>The accessor of a secret, or a word for one that has none.</summary>
+    /// <summary>Returns the accessor ID for a token secret, or a placeholder if the token has none.</summary>
     private async ValueTask<string> NameAsync(string secret)
     {
         if (secret.Length == 0) return "anonymous";

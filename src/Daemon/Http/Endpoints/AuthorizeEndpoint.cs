@@ -10,8 +10,8 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// <c>/v1/agent/connect/authorize</c>: whether a service takes a connection from the bearer of a certificate. The agent decides by the
-/// intentions that it keeps; permissions for single requests count as a refusal.
+/// <c>/v1/agent/connect/authorize</c>: decides whether a service accepts a connection from the holder of a client certificate. The agent
+/// uses its cached intentions; an intention with L7 permissions is treated as a deny.
 /// </summary>
 internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rights)
 {
@@ -50,14 +50,14 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
             return;
         }
 
-        // Intentions speak of services in the one namespace alone.
+        // Intentions only apply to services in the default namespace.
         bool isKnown = caller.Namespace == Intention.DefaultNamespace && found.Value.Matches is [not null, ..];
         exchange.Json(Decide(isKnown ? found.Value.Matches![0]! : [], caller.Service, bearer.Authorizer), Write);
     }
 
     private static Question Read(JsonFields fields)
     {
-        // Nobody looks at it; revoked certificates are not known.
+        // The serial is ignored, because certificate revocation is not supported.
         _ = fields.String("ClientCertSerial");
         return new Question(fields.String("Target"), fields.String("ClientCertURI"));
     }
@@ -91,6 +91,6 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         writer.WriteEndObject();
     }
 
-    /// <param name="CallerUri">As the caller's certificate has it.</param>
+    /// <param name="CallerUri">The URI from the client certificate.</param>
     private sealed record Question(string Target, string CallerUri);
 }

@@ -4,12 +4,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The body of a change of the autopilot's settings: what is absent is set to nothing.</summary>
+/// <summary>Decodes the body of an autopilot configuration update. Absent fields are set to their zero values.</summary>
 internal static class AutopilotInput
 {
     private const string TypeName = "AutopilotConfiguration";
 
-    /// <param name="lenient">Drop unknown fields, as a client does with the answer of a newer server.</param>
+    /// <param name="lenient">Whether to ignore unknown fields, as a client does when it decodes a newer server's response.</param>
     public static bool TryRead(
         ReadOnlyMemory<byte> body, out AutopilotConfiguration configuration, out string error, bool lenient = false)
     {

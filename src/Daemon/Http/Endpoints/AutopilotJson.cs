@@ -7,7 +7,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>What the autopilot sees, as the API shows it: in words, and in one object for each server.</summary>
+/// <summary>
+/// Encodes autopilot health and state in the HTTP API's format: values as readable strings, and one flat object per server.
+/// </summary>
 internal static class AutopilotJson
 {
     private static readonly JsonEncodedText s_meta = GoJsonEncoder.Name("Meta");
@@ -36,7 +38,7 @@ internal static class AutopilotJson
         writer.WriteStartObject();
         writer.WriteBoolean("Healthy"u8, state.Healthy);
         writer.WriteNumber("FailureTolerance"u8, state.FailureTolerance);
-        // Only Enterprise servers expect more than they have.
+        // The optimistic value differs only in Consul Enterprise.
         writer.WriteNumber("OptimisticFailureTolerance"u8, state.FailureTolerance);
         writer.WriteStartObject("Servers"u8);
         foreach ((string id, AutopilotServer server) in state.Servers ?? SortedMap<AutopilotServer>.Empty)

@@ -13,9 +13,9 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/catalog/</c>.</summary>
-/// <param name="services">Where the catalog is read and written.</param>
-/// <param name="cache">Where it is read when a request allows it.</param>
-/// <param name="memory">Bounds the answers that are kept.</param>
+/// <param name="services">The RPC services that read and write the catalog.</param>
+/// <param name="cache">Serves reads that allow cached results.</param>
+/// <param name="memory">Limits the memory used by cached responses.</param>
 internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, ResponseCacheBudget memory)
 {
     private const string DecodeFailed = "Request decode failed: ";
@@ -77,7 +77,9 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         }));
     }
 
-    /// <summary>A fault in the consistency parameters does not end this request: its text stands before the list.</summary>
+    /// <summary>
+    /// Lists the datacenters. Invalid consistency parameters do not end the request: the list is appended to the error message.
+    /// </summary>
     private async ValueTask DatacentersAsync(HttpExchange exchange)
     {
         var request = new DatacentersRequest();
@@ -89,7 +91,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         else exchange.AppendJson(result.Value, WriteNames);
     }
 
-    /// <summary>Nodes belong to no namespace, so that naming one has no effect.</summary>
+    /// <summary>Lists the nodes. Nodes are not namespaced, so a namespace parameter is ignored.</summary>
     private async ValueTask NodesAsync(HttpExchange exchange)
     {
         var request = new DcSpecificRequest();
@@ -113,7 +115,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
     }
 
     /// <param name="exchange">The request.</param>
-    /// <param name="connect">Asks for the instances that speak for the service over the mesh.</param>
+    /// <param name="connect">Whether to request the service's Connect-capable instances.</param>
     private async ValueTask ServiceNodesAsync(HttpExchange exchange, bool connect)
     {
         var request = new ServiceSpecificRequest { Connect = connect };
@@ -129,7 +131,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         else await _instances.SendAsync(exchange, request, key, found);
     }
 
-    /// <summary>A gateway that leads to nothing is <c>null</c>.</summary>
+    /// <summary>Lists a gateway's services. The response is <c>null</c> if the gateway has none.</summary>
     private async ValueTask GatewayServicesAsync(HttpExchange exchange)
     {
         var request = new ServiceSpecificRequest();
@@ -144,7 +146,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         });
     }
 
-    /// <summary>An unknown node is <c>null</c>; services are a map by id.</summary>
+    /// <summary>Returns a node with its services as a map keyed by ID. The response is <c>null</c> for an unknown node.</summary>
     private async ValueTask NodeAsync(HttpExchange exchange)
     {
         var request = new NodeSpecificRequest();
@@ -155,7 +157,7 @@ internal sealed class CatalogEndpoint(RpcServices services, AgentCache cache, Re
         exchange.Json(NodeServices.Of(Translated(exchange, request.Datacenter, result.Value)), RecordJson.Write);
     }
 
-    /// <summary>Both members are <c>null</c> for an unknown node; services are a list.</summary>
+    /// <summary>Returns a node with its services as a list. Both fields are <c>null</c> for an unknown node.</summary>
     private async ValueTask NodeServicesAsync(HttpExchange exchange)
     {
         var request = new NodeSpecificRequest();

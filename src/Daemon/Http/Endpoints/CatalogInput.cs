@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Bodies of <c>catalog/register</c> and <c>catalog/deregister</c>.</summary>
+/// <summary>Decodes the request bodies of <c>catalog/register</c> and <c>catalog/deregister</c>.</summary>
 internal static class CatalogInput
 {
     private const string UnknownNamespace = "json: unknown field \"Namespace\"";
@@ -51,11 +51,13 @@ internal static class CatalogInput
         return error.Length == 0;
     }
 
-    /// <summary>The fault of a body, if any. Only here the error explains why namespaces are unknown.</summary>
+    /// <summary>
+    /// Returns the decoding error, or an empty string. Adds the Enterprise hint to the error for an unknown <c>Namespace</c> field.
+    /// </summary>
     internal static string Fault(JsonFields fields) =>
         fields.Finish() is not { } fault ? "" : fault == UnknownNamespace ? fault + HttpExchange.EnterpriseSuffix : fault;
 
-    /// <summary>Fields that a body may have without effect: the token comes with the request, indexes from the log.</summary>
+    /// <summary>Accepts and ignores these fields: the token comes from the HTTP request, and the indexes from the Raft log.</summary>
     private static void Ignore(JsonFields fields)
     {
         _ = fields.String("Token");

@@ -84,7 +84,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
 
     private async ValueTask ListAsync(HttpExchange exchange, ConfigEntryQuery request)
     {
-        // Here, since servers of Consul 1.10 would not.
+        // Filter on the agent, because Consul 1.10 servers do not filter config entries.
         Selectable<IConfigEntry> selectors = ListSelectors.ConfigEntry(request.Kind);
         if (!FilterExpression.TryCompile(request.Filter, selectors, out Predicate<IConfigEntry>? test, out string fault))
         {
@@ -124,7 +124,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         else exchange.Json(0, static (writer, _) => WriteNothing(writer));
     }
 
-    /// <summary>Names may have slashes in them.</summary>
+    /// <summary>Splits the path at the first slash, because names may contain slashes.</summary>
     private static (string Kind, string? Name) Split(string path)
     {
         int slash = path.IndexOf('/', StringComparison.Ordinal);

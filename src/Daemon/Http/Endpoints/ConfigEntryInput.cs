@@ -8,10 +8,10 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The body of <c>PUT /v1/config</c>, and others that are read as generously.</summary>
+/// <summary>Decodes the body of <c>PUT /v1/config</c>, and other bodies that use the same lenient decoding.</summary>
 internal static class ConfigEntryInput
 {
-    /// <summary>Far above any real settings, low enough for any stack.</summary>
+    /// <summary>Far deeper than any real config entry, but shallow enough to avoid a stack overflow.</summary>
     private const int MaxDepth = 256;
 
     public static bool TryRead(ReadOnlyMemory<byte> body, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
@@ -20,7 +20,7 @@ internal static class ConfigEntryInput
         return TryReadObject(body, out ConfigObject? written, out error) && EntryDecoder.TryDecode(written, out entry, out error);
     }
 
-    /// <summary>Reads a body that is one JSON object; <c>null</c> is an empty one.</summary>
+    /// <summary>Decodes a body that consists of one JSON object. <c>null</c> is treated as an empty object.</summary>
     public static bool TryReadObject(ReadOnlyMemory<byte> body, [NotNullWhen(true)] out ConfigObject? written, out string error)
     {
         written = null;

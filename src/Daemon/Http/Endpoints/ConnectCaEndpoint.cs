@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/connect/ca/</c>: the certificate authority of the mesh.</summary>
+/// <summary><c>/v1/connect/ca/</c>: the Connect CA.</summary>
 internal sealed class ConnectCaEndpoint(RpcServices services)
 {
     private const string PemContentType = "application/pem-certificate-chain";
@@ -21,7 +21,7 @@ internal sealed class ConnectCaEndpoint(RpcServices services)
         routes.Add("/v1/connect/ca/configuration", "GET,PUT", ConfigurationAsync);
     }
 
-    /// <summary>Reads whether roots are asked for as certificates alone. False when the 400 answer is set.</summary>
+    /// <summary>Parses <c>?pem</c>, which requests the roots as PEM certificates. Returns false if a 400 response has been set.</summary>
     public static bool TryReadPem(HttpExchange exchange, out bool isPem)
     {
         isPem = false;
@@ -30,7 +30,7 @@ internal sealed class ConnectCaEndpoint(RpcServices services)
         return false;
     }
 
-    /// <summary>All certificates, one behind the other.</summary>
+    /// <summary>Writes all root and intermediate certificates as concatenated PEM.</summary>
     public static void AnswerPem(HttpExchange exchange, IndexedCARoots roots) => exchange.Text(
         StatusCodes.Status200OK,
         string.Concat(roots.Roots.SelectMany(static root => (string[])[root.RootCert, .. root.IntermediateCerts ?? []])),

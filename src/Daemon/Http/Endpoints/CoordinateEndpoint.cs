@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/coordinate/</c>.</summary>
-/// <param name="isDisabled">Whether this agent has nothing to do with coordinates.</param>
+/// <param name="isDisabled">Returns whether coordinates are disabled on this agent.</param>
 internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisabled)
 {
     private const string Disabled = "Coordinate support disabled";
@@ -44,7 +44,7 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
         else exchange.Json(OfSegment(exchange, result.Value), s_writeList);
     }
 
-    /// <summary>Unlike other reads, one that finds nothing comes without metadata.</summary>
+    /// <summary>Reads a node's coordinates. Unlike other reads, an empty result has no query metadata.</summary>
     private async ValueTask NodeAsync(HttpExchange exchange)
     {
         var request = new NodeSpecificRequest();
@@ -63,7 +63,7 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
         else exchange.Json(found, s_writeList);
     }
 
-    /// <summary>A datacenter in the query counts before one in the body.</summary>
+    /// <summary>Updates a coordinate. A datacenter in the query string takes precedence over one in the body.</summary>
     private async ValueTask UpdateAsync(HttpExchange exchange)
     {
         if (Refuses(exchange)) return;
@@ -90,7 +90,7 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
         return true;
     }
 
-    /// <summary>The coordinates in the asked segment; all when none is named.</summary>
+    /// <summary>Returns the coordinates in the requested segment, or all of them if no segment is given.</summary>
     private static IReadOnlyList<Coordinate> OfSegment(HttpExchange exchange, IReadOnlyList<Coordinate> found)
     {
         if (exchange.Query.Count == 0 || exchange.Query.Get("segment") is not { } segment) return found;

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The body of <c>coordinate/update</c>.</summary>
+/// <summary>Decodes the request body of <c>coordinate/update</c>.</summary>
 internal static class CoordinateInput
 {
     public static bool TryRead(ReadOnlyMemory<byte> body, out CoordinateUpdateRequest request, out string error)

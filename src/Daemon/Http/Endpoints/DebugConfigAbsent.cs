@@ -5,8 +5,8 @@ using static Consul.Fast.Daemon.Http.Endpoints.DebugConfigJson;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// Parts of the dump of the configuration that are mostly about what this agent does not have: tools that walk through the dump find
-/// them as an agent shows them that does not use them.
+/// Sections of <c>DebugConfig</c> that mostly describe features this agent does not implement. They are reported as unused, so that tools
+/// that walk the output still find every key.
 /// </summary>
 internal static class DebugConfigAbsent
 {

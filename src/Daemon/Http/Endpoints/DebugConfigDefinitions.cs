@@ -5,12 +5,14 @@ using static Consul.Fast.Daemon.Http.Endpoints.DebugConfigJson;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Services and checks of the configuration files in the dump of the configuration: every member is there, set or not.</summary>
+/// <summary>
+/// The service and check definitions from the configuration files, as shown in <c>DebugConfig</c>. Every field is included, even if unset.
+/// </summary>
 [DebugGroups(typeof(ServiceDefinition))]
 internal static partial class DebugConfigDefinitions
 {
-    /// <param name="check">A check that belongs to no service definition.</param>
-    /// <param name="outputMaxSize">The limit of a check that has none itself.</param>
+    /// <param name="check">A standalone check, outside any service definition.</param>
+    /// <param name="outputMaxSize">The default output limit, used if the check sets none.</param>
     public static DebugGroup Check(CheckType check, int outputMaxSize) => new(
     [
         .. CheckType(Effective(check, outputMaxSize)).Settings
@@ -18,8 +20,8 @@ internal static partial class DebugConfigDefinitions
         ("EnterpriseMeta", Group()), ("ID", check.CheckId), ("ServiceID", check.ServiceId), ("Token", Hidden),
     ]);
 
-    /// <param name="service">A service, or the sidecar of one.</param>
-    /// <param name="outputMaxSize">The limit of checks that have none themselves.</param>
+    /// <param name="service">A service or a sidecar service.</param>
+    /// <param name="outputMaxSize">The default output limit, used for checks that set none.</param>
     public static DebugGroup Service(ServiceDefinition service, int outputMaxSize) =>
         ServiceDefinition(Effective(service, outputMaxSize));
 

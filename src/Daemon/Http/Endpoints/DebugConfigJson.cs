@@ -11,15 +11,15 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// The dump of the configuration in <c>agent/self</c>, under the names that tools look for: keys in order, durations and
-/// addresses as texts, secrets hidden. Credentials in URLs are removed from every string.
+/// Writes <c>DebugConfig</c> for <c>agent/self</c>, using the key names that tools expect. Keys are sorted, durations and addresses are
+/// strings, and secrets are hidden. Credentials in URLs are removed from every string.
 /// </summary>
 internal static class DebugConfigJson
 {
-    /// <summary>Stands for every secret, whether it is set or not.</summary>
+    /// <summary>The placeholder for every secret, whether or not it is set.</summary>
     public const string Hidden = "hidden";
 
-    /// <summary>A list without items.</summary>
+    /// <summary>An empty list.</summary>
     public static readonly string[] None = [];
 
     private static readonly KeyValuePair<string, Func<AgentConfig, object>>[] Settings =
@@ -317,7 +317,7 @@ internal static class DebugConfigJson
         }
     }
 
-    /// <summary>An object with these members.</summary>
+    /// <summary>Creates an object with the given fields.</summary>
     public static DebugGroup Group(params (string Name, object? Value)[] settings) => new(settings);
 
     private static IEnumerable<string> Networks(IReadOnlyList<IPNetwork>? networks) =>

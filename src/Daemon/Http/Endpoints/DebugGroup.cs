@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The members of an object in the dump of the configuration. What is not set is shown empty.</summary>
+/// <summary>The fields of an object in <c>DebugConfig</c>. Unset values are shown as empty.</summary>
 internal sealed record DebugGroup(IReadOnlyList<(string Name, object? Value)> Settings)
 {
     public static IEnumerable<string> List(IEnumerable<string>? items) => items ?? [];

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// Asks for methods that list the members of structures and their parts, set or not, each with the name of its structure. Where the
-/// class has such a method itself, the generated one is called <c>…Fields</c>.
+/// Generates a method for each given type and its nested types that lists all fields, set or not. Each method is named after its type; if
+/// the class already defines that method, the generated one is named <c>…Fields</c>.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class DebugGroupsAttribute(params Type[] types) : Attribute

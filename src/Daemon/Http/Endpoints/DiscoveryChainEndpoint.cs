@@ -11,8 +11,8 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/discovery-chain/</c>: where calls of a service lead.</summary>
-/// <param name="cache">Answers when a request allows it.</param>
+/// <summary><c>/v1/discovery-chain/</c>: the compiled discovery chain of a service.</summary>
+/// <param name="cache">Serves reads that allow cached results.</param>
 internal sealed class DiscoveryChainEndpoint(AgentCache cache)
 {
     public void Map(RouteTable routes) => routes.Add("/v1/discovery-chain/", "GET,POST", ReadAsync);
@@ -35,7 +35,7 @@ internal sealed class DiscoveryChainEndpoint(AgentCache cache)
         if (ReadAnswers.Succeeded(exchange, result)) exchange.Json(result.Value, WriteChain);
     }
 
-    /// <summary>What the caller wants instead of what the entries say. Other keys have no effect.</summary>
+    /// <summary>Decodes the caller's overrides of config entry settings. Unknown keys are ignored.</summary>
     private static bool TryReadOverrides(HttpExchange exchange, ReadOnlyMemory<byte> body, DiscoveryChainRequest request)
     {
         if (ConfigEntryInput.TryReadObject(body, out ConfigObject? written, out string error))

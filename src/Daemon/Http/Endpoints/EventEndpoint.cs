@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/event/</c>: user events, fired by a server, listed as this agent received them.</summary>
+/// <summary><c>/v1/event/</c>: fires user events through a server, and lists the events that this agent has received.</summary>
 internal sealed class EventEndpoint(RpcServices services, UserEvents events, TimeProvider time, AgentAuthorization rights)
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(600);
@@ -34,7 +34,7 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         var content = new ConsulEventPayload(
             Guid.NewGuid().ToString(), exchange.Argument, default,
             query.Get("node") ?? "", query.Get("service") ?? "", query.Get("tag") ?? "");
-        // Only a body of declared length is looked at.
+        // The body is read only if the request has a Content-Length.
         if (exchange.ContentLength > 0) content = content with { Payload = await exchange.ReadBodyAsync() };
         string? error = UserEventFilter.Check(content) ?? await FireAsync(exchange, content);
         if (error is null) exchange.Json(new UserEvent(content, LTime: 0), Write);
@@ -49,7 +49,7 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         {
             Datacenter = exchange.Datacenter(),
             Token = exchange.Token(),
-            // Any server will do: it is the pool that spreads the event.
+            // Any server can handle the request, because the event spreads by gossip.
             AllowStale = true,
             Name = content.Name,
             Payload = content.Encode(),
@@ -85,14 +85,16 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
             UserEvent[] found = [.. list.Events.Where(received =>
                 (name.Length == 0 || received.Content.Name == name) && caller.MayRead(AccessResource.Event, received.Content.Name))];
             TimeSpan left = limit - time.GetElapsedTime(start);
-            // Indexes are in no order: only the same one means that there is nothing new.
+            // Event indexes are not monotonic, so only an equal index means that nothing has changed.
             if (wait.MinQueryIndex == 0 || IndexOf(found) != wait.MinQueryIndex) return found;
             if (left <= TimeSpan.Zero || wait.Cancellation.IsCancellationRequested) return found;
             await list.Replaced.Task.WaitAsync(left, time, wait.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    /// <summary>That of nothing is not zero, so that a caller who asks again waits.</summary>
+    /// <summary>
+    /// Returns the index of the last event. An empty list has index 1 rather than 0, so that the client's next query blocks.
+    /// </summary>
     private static ulong IndexOf(UserEvent[] found) => found.Length == 0 ? 1 : found[^1].Index;
 
     private static void WriteList(Utf8JsonWriter writer, UserEvent[] list)

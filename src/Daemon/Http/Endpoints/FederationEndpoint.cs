@@ -53,12 +53,12 @@ internal sealed class FederationEndpoint(RpcServices services)
         var request = new FederationStateQuery { Subject = exchange.Argument };
         if (!exchange.TryParseQueryOptions(request)) return;
         RpcResult<FederationState?> result = await exchange.ReadAsync(services, FederationMethods.Get, request);
-        // What is not there has no metadata either.
+        // A 404 response has no query metadata.
         if (result is { Error: null, Value: null }) exchange.Empty(StatusCodes.Status404NotFound);
         else if (exchange.Succeeds(result)) exchange.Json((result.Value!, result.Meta), WriteWithMeta);
     }
 
-    /// <summary>Lists are shown as they are stored.</summary>
+    /// <summary>Writes a federation state with its lists as stored: unset lists stay null.</summary>
     private static void Write(Utf8JsonWriter writer, FederationState state) => RecordJson.Write(writer, state, JsonForm.NullLists);
 
     private static void WriteByDatacenter(Utf8JsonWriter writer, DatacenterIndexedCheckServiceNodes found)

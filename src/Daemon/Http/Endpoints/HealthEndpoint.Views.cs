@@ -9,14 +9,14 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <content>The health of a service out of the agent's views.</content>
+/// <content>Serves service health from the agent's materialized views.</content>
 internal sealed partial class HealthEndpoint
 {
-    /// <summary>Views know no distances, and follow whatever server is at hand.</summary>
+    /// <summary>Returns whether a view can serve the request. Views cannot sort by distance, and may stream from any server.</summary>
     private bool IsViewed(ServiceSpecificRequest request) => views is not null && (request.UseCache || request.MinQueryIndex > 0)
         && !request.RequireConsistent && !request.Ingress && request.Source.Node.Length == 0;
 
-    /// <summary>Completes in place when the view has what is asked for.</summary>
+    /// <summary>Serves the request from a view. Completes synchronously if the view already has the result.</summary>
     private async ValueTask ViewAsync(HttpExchange exchange, ServiceSpecificRequest request)
     {
         ResolvedToken? caller = await views!.ResolveAsync(request);

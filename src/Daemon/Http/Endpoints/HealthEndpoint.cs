@@ -14,10 +14,10 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/health/</c>.</summary>
-/// <param name="services">Where health is read.</param>
-/// <param name="cache">Where it is read when a request allows it.</param>
-/// <param name="views">Follow the services that are asked for; null when the servers are asked each time.</param>
-/// <param name="memory">Bounds the answers that are kept.</param>
+/// <param name="services">The RPC services that read health.</param>
+/// <param name="cache">Serves reads that allow cached results.</param>
+/// <param name="views">Materialized views of the requested services; null if every request goes to the servers.</param>
+/// <param name="memory">Limits the memory used by cached responses.</param>
 internal sealed partial class HealthEndpoint(RpcServices services, AgentCache cache, ServiceViews? views, ResponseCacheBudget memory)
 {
     private const string ServiceMissing = "Missing service name";
@@ -81,9 +81,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
     }
 
     /// <param name="exchange">The request.</param>
-    /// <param name="request">
-    /// Asks for the instances themselves, for those that speak for the service over the mesh, or for the gateways that lead to it.
-    /// </param>
+    /// <param name="request">Selects the service's own instances, its Connect-capable instances, or its ingress gateways.</param>
     private ValueTask ServiceAsync(HttpExchange exchange, ServiceSpecificRequest request)
     {
         if (!ReadAnswers.TryPrepare(exchange, request, ServiceMissing)) return default;
@@ -96,7 +94,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
     private async ValueTask AskAsync(HttpExchange exchange, ServiceSpecificRequest request)
     {
         RpcResult<IReadOnlyList<CheckServiceNode>> result = await exchange.ReadAsync(cache, CacheTypes.HealthServices, request);
-        // Unlike the other reads, this one has no metadata on failure.
+        // Unlike other reads, this one sets no query metadata on failure.
         if (result.Error is { } error)
         {
             exchange.Error(error);
@@ -104,7 +102,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         }
 
         exchange.SetMeta(result.Meta, effectiveConsistency: true);
-        // Looked at after the lookup, so that a bad value is told only once there is an answer.
+        // Parsed after the lookup, so an invalid value is reported only once the lookup has succeeded.
         if (!TryReadPassing(exchange, out bool passing))
         {
             exchange.Text(StatusCodes.Status400BadRequest, BadPassing);
@@ -117,7 +115,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         else await (passing ? _passing : _all).SendAsync(exchange, request, key, found);
     }
 
-    /// <summary>Presence alone, or with an empty value, means true.</summary>
+    /// <summary>Parses <c>?passing</c>. A missing or empty value after the parameter name means true.</summary>
     private static bool TryReadPassing(HttpExchange exchange, out bool passing)
     {
         string? text = exchange.Query.Count == 0 ? null : exchange.Query.Get("passing");

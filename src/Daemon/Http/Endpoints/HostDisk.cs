@@ -3,15 +3,15 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The file system at the root.</summary>
+/// <summary>Reports usage of the root file system.</summary>
 internal static partial class HostDisk
 {
     private const string Root = "/";
 
-    /// <summary>Words of the kernel's answer on 64-bit systems, with room to spare.</summary>
+    /// <summary>The size of <c>struct statvfs</c> in words on 64-bit systems, with room to spare.</summary>
     private const int AnswerWords = 32;
 
-    // Where they stand in it.
+    // The word offsets of the inode counts in <c>struct statvfs</c>.
     private const int Files = 5;
     private const int FilesFree = 6;
 

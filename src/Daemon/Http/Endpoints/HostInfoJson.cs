@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Figures about the machine, from what the kernel shows, with the members that tools around Consul read. Reads files.</summary>
+/// <summary>Writes host information from the kernel, with the fields that Consul's tools expect. Performs file I/O.</summary>
 internal static class HostInfoJson
 {
     public static void Write(Utf8JsonWriter writer)
@@ -29,7 +29,7 @@ internal static class HostInfoJson
         writer.WriteEndObject();
     }
 
-    /// <summary>Writes one member; null when its facts cannot be read.</summary>
+    /// <summary>Writes one section, or null if its data cannot be read.</summary>
     private static void WritePart(Utf8JsonWriter writer, string name, Func<Action<Utf8JsonWriter>> read, List<string> errors)
     {
         writer.WritePropertyName(name);
@@ -44,7 +44,7 @@ internal static class HostInfoJson
         }
     }
 
-    /// <summary>Splits <c>name : value</c> lines as the kernel writes them.</summary>
+    /// <summary>Parses the <c>name : value</c> lines of a <c>/proc</c> file.</summary>
     internal static IEnumerable<(string Name, string Value)> Lines(string path)
     {
         foreach (string line in File.ReadLines(path))
@@ -54,7 +54,7 @@ internal static class HostInfoJson
         }
     }
 
-    /// <summary>The number at the beginning of a text, 0 for none.</summary>
+    /// <summary>Parses the leading digits of a string. Returns 0 if there are none.</summary>
     internal static long Number(string text)
     {
         ReadOnlySpan<char> digits = text;
@@ -63,7 +63,7 @@ internal static class HostInfoJson
         return long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out long number) ? number : 0;
     }
 
-    /// <summary>The trimmed content of a small file; null when it is not there or not for us.</summary>
+    /// <summary>Returns the trimmed contents of a small file, or null if it is missing or unreadable.</summary>
     internal static string? Content(string path)
     {
         try

@@ -2,12 +2,14 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The memory of the machine.</summary>
+/// <summary>Reports the host's memory usage.</summary>
 internal static class HostMemory
 {
     private const long Kibibyte = 1024;
 
-    /// <summary>Members that the kernel has by another name, in bytes; <c>null</c> for those that Linux does not know.</summary>
+    /// <summary>
+    /// Maps JSON fields, reported in bytes, to their <c>/proc/meminfo</c> names; <c>null</c> for fields that Linux does not provide.
+    /// </summary>
     private static readonly (string Member, string? Kernel)[] s_members =
     [
         ("free", "MemFree"), ("active", "Active"), ("inactive", "Inactive"), ("wired", null), ("laundry", null), ("buffers", "Buffers"),

@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The machine as a whole: its system, its kernel, how long it runs.</summary>
+/// <summary>Reports general host information: OS, kernel and uptime.</summary>
 internal static class HostPlatform
 {
     private const int MachineIdLength = 32;
@@ -57,10 +57,10 @@ internal static class HostPlatform
         return line is null ? 0 : HostInfoJson.Number(line[Mark.Length..]);
     }
 
-    /// <summary>The first entry of the system's <c>ID_LIKE</c>, else its own id.</summary>
+    /// <summary>Returns the first entry of <c>ID_LIKE</c> from <c>os-release</c>, or else the platform's own ID.</summary>
     private static string FamilyOf(string platform, string like) => like.Split(' ')[0] is { Length: > 0 } first ? first : platform;
 
-    /// <summary>Debian has its point release in a file of its own.</summary>
+    /// <summary>Returns the platform version. Debian stores its point release in a separate file.</summary>
     private static string VersionOf(string platform, string version) =>
         platform == "debian" ? HostInfoJson.Content("/etc/debian_version") ?? version : version;
 
@@ -74,7 +74,7 @@ internal static class HostPlatform
     private static bool IsGuest() => HostInfoJson.Lines("/proc/cpuinfo").Any(
         static fact => fact.Name == "flags" && fact.Value.Split(' ').Contains("hypervisor"));
 
-    /// <summary>What stays the same longest: the id of the hardware, of the installation, of this boot.</summary>
+    /// <summary>Returns the most stable ID available: the hardware UUID, the machine ID, or the boot ID.</summary>
     private static string HostId()
     {
         if (HostInfoJson.Content("/sys/class/dmi/id/product_uuid") is { Length: > 0 } hardware) return hardware.ToLowerInvariant();

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The processors of the machine, one entry for each that the kernel schedules on.</summary>
+/// <summary>Reports the host's CPUs, with one entry per logical processor.</summary>
 internal static class HostProcessors
 {
     public static Action<Utf8JsonWriter> Read()
@@ -46,7 +46,7 @@ internal static class HostProcessors
         writer.WriteEndObject();
     }
 
-    /// <summary>The highest frequency where it varies, else the present one.</summary>
+    /// <summary>Returns the maximum frequency if the CPU supports frequency scaling, or else the current frequency.</summary>
     private static double Megahertz(string processor, string present)
     {
         string? highest = HostInfoJson.Content($"/sys/devices/system/cpu/cpu{processor}/cpufreq/cpuinfo_max_freq");

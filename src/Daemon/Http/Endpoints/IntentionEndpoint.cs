@@ -12,13 +12,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/connect/intentions</c>. Names may have a namespace before them, of which there is one.</summary>
-/// <param name="cache">Where matches are read when a request allows it.</param>
+/// <summary><c>/v1/connect/intentions</c>. Service names may have a namespace prefix, but only the default namespace exists.</summary>
+/// <param name="cache">Serves match requests that allow cached results.</param>
 internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
 {
     private const string DecodeFailed = "Request decode failed";
 
-    /// <summary>Consul reads the body into a type without a name.</summary>
+    /// <summary>Consul decodes the body into an anonymous struct, whose type appears in error messages.</summary>
     private const string BodyType = "struct { Hash string; CreatedAt string; UpdatedAt string; *structs.Alias }";
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<Intention>> s_writeList =
@@ -67,7 +67,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         if (exchange.Succeeds(result)) await exchange.JsonListAsync(result.Value.Intentions ?? [], s_writeList);
     }
 
-    /// <summary>Other than all others it answers 500 to a body that it cannot read.</summary>
+    /// <summary>Creates an intention. Unlike other endpoints, this one returns a 500 for a body that cannot be decoded.</summary>
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
         if (exchange.RefusesNamespace()) return;
@@ -96,7 +96,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         else exchange.Answer(await ApplyAsync(exchange, IntentionRequest.Update, asked with { Id = id }), JsonParts.WriteId);
     }
 
-    /// <param name="named">Its names count, not those in the body.</param>
+    /// <param name="named">Supplies the source and destination names, which override the names in the body.</param>
     private async ValueTask UpsertAsync(HttpExchange exchange, Intention named)
     {
         (Intention asked, string fault) = await ReadBodyAsync(exchange);
@@ -123,7 +123,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         IntentionMethods.Apply,
         new IntentionRequest { Datacenter = exchange.Datacenter(), Op = op, Intention = asked, Token = exchange.Token() });
 
-    /// <summary>A single one is answered without metadata.</summary>
+    /// <summary>Reads a single intention. The response has no query metadata.</summary>
     private async ValueTask ReadAsync(HttpExchange exchange, IntentionQueryRequest request)
     {
         if (!exchange.TryParseQueryOptions(request)) return;
@@ -175,7 +175,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return;
         string type = exchange.Query.Get("source-type") ?? SourceIntention.Consul;
         if (Single(exchange, "source") is not { } source || Single(exchange, "destination") is not { } destination) return;
-        // Other sources have names of another form.
+        // Only sources of type "consul" have names of the form namespace/name.
         IntentionMatchEntry? caller = type == SourceIntention.Consul
             ? Split(exchange, "source", source) : new IntentionMatchEntry("", source);
         if (caller is null || Split(exchange, "destination", destination) is not { } called) return;
@@ -183,7 +183,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         exchange.Answer(await exchange.ReadAsync(services, IntentionMethods.Check, request), RecordJson.Write);
     }
 
-    /// <summary>The names in the query; null when the answer is set.</summary>
+    /// <summary>Parses the source and destination from the query string. Returns null if an error response has been set.</summary>
     private static IntentionQueryExact? Names(HttpExchange exchange, bool mayBeEmpty)
     {
         if (Single(exchange, "source", mayBeEmpty) is not { } source || Single(exchange, "destination", mayBeEmpty) is not { } destination)
@@ -200,7 +200,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         return null;
     }
 
-    /// <summary>Takes the namespace off a name; null when the answer is set.</summary>
+    /// <summary>Splits a name into namespace and service name. Returns null if an error response has been set.</summary>
     private static IntentionMatchEntry? Split(HttpExchange exchange, string parameter, string text)
     {
         string[] parts = text.Split('/', 3);
@@ -221,7 +221,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         name.Length == 0 || name.Equals(Intention.DefaultNamespace, StringComparison.OrdinalIgnoreCase)
             ? null : $"Invalid {field}({name}): Namespaces is a Consul Enterprise feature";
 
-    /// <summary>By the names as they were given.</summary>
+    /// <summary>Writes the matches, keyed by the names exactly as the client sent them.</summary>
     private static void WriteMatches(
         Utf8JsonWriter writer, (IReadOnlyList<string> Names, IReadOnlyList<IReadOnlyList<Intention>?> Matches) found)
     {

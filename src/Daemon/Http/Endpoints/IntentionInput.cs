@@ -3,7 +3,9 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>An intention in a body. Times, hash and indexes are those of the servers: what a client says about them is ignored.</summary>
+/// <summary>
+/// Decodes an intention from a request body. The servers set the timestamps, hash and indexes, so the client's values are ignored.
+/// </summary>
 internal static class IntentionInput
 {
     public static Intention Read(JsonFields fields)

@@ -16,10 +16,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/internal/ui/</c>: what the web interface shows, summed up by the agent.</summary>
-/// <param name="services">Where it is read.</param>
-/// <param name="history">Null when no interface is served.</param>
-/// <param name="rights">Whose token may read what this agent has seen.</param>
+/// <summary><c>/v1/internal/ui/</c>: data for the web UI, summarized by the agent.</summary>
+/// <param name="services">The RPC services that supply the data.</param>
+/// <param name="history">Null if the web UI is disabled.</param>
+/// <param name="rights">Authorizes access to the agent's own history.</param>
 internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? history, AgentAuthorization rights)
 {
     private const int DefaultKeys = 1000;
@@ -41,7 +41,9 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceBrief>> s_writeBriefs =
         ReadAnswers.ListWriter<ServiceBrief>(RecordJson.Write);
 
-    /// <summary>By datacenter: until when its servers are not asked for sums, since each such question is an error in their log.</summary>
+    /// <summary>
+    /// Per datacenter, the time until which the summary RPCs are skipped. Servers that lack them log an error for every attempt.
+    /// </summary>
     private readonly ConcurrentDictionary<string, long> _unsummed = new(StringComparer.Ordinal);
 
     public void Map(RouteTable routes)
@@ -57,7 +59,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
     {
         var request = new ServiceDumpRequest();
         if (!ReadAnswers.TryPrepare(exchange, request)) return;
-        // A server walks its whole catalog on the thread that asks.
+        // On a server, the RPC scans the whole catalog on the calling thread.
         await ConnectionThread.LeaveAsync();
         bool inBrief = exchange.Query.Has("summary");
         if (!exchange.IsPretty && await TrySendServersSumAsync(exchange, request, inBrief)) return;
@@ -69,7 +71,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
         else exchange.Json([.. ServiceSummaries.Of(instances, result.Value.Gateways ?? [])], s_writeServices);
     }
 
-    /// <summary>False when the servers do not sum services up.</summary>
+    /// <summary>Sends service summaries computed by the servers. Returns false if the servers do not support that.</summary>
     private async ValueTask<bool> TrySendServersSumAsync(HttpExchange exchange, ServiceDumpRequest request, bool inBrief)
     {
         if (Environment.TickCount64 < _unsummed.GetValueOrDefault(request.Datacenter)) return false;
@@ -141,7 +143,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
         }
 
         RpcResult<KeyPage> result = await exchange.ReadOrStaleAsync(services, InternalMethods.KeyPage, request);
-        // Agents of Consul do not know the path either.
+        // Consul agents return a 404 for this path too.
         if (IsUnknownCall(result.Error)) exchange.Empty(StatusCodes.Status404NotFound);
         else if (exchange.Succeeds(result)) exchange.Json(result.Value, WriteKeys);
     }
@@ -153,7 +155,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
         return default;
     }
 
-    /// <summary>So servers of Consul answer the calls that only ours have.</summary>
+    /// <summary>Returns whether the error is a Consul server's reply to an RPC that only Consul.Fast implements.</summary>
     private static bool IsUnknownCall(string? error) => error?.Contains("rpc: can't find method", StringComparison.Ordinal) == true;
 
     private static NodeSummary SumUp(NodeInfo info)

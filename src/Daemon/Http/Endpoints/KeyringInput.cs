@@ -5,8 +5,8 @@ using Consul.Fast.Daemon.Rpc.Messages;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// The body of a change of keys. Like Consul it takes more than the key: a relay factor, which a query parameter overrides and
-/// whose range is not checked here, and two settings that have no effect.
+/// Decodes the body of a keyring change. Like Consul, it accepts more than the key: a relay factor, which the query parameter overrides and
+/// which is not range-checked here, and two fields that are ignored.
 /// </summary>
 internal static class KeyringInput
 {

@@ -16,16 +16,16 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/kv/</c>.</summary>
-/// <param name="services">Where keys are read and written.</param>
-/// <param name="memory">Bounds the answers that are kept.</param>
+/// <param name="services">The RPC services that read and write keys.</param>
+/// <param name="memory">Limits the memory used by cached responses.</param>
 internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memory)
 {
     private const string RawContentType = "text/plain";
 
-    /// <summary>Smaller lists are written anew for each request: there are many, and most are asked for by one client.</summary>
+    /// <summary>Smaller lists are not cached, because there are many of them and most are requested by a single client.</summary>
     private const int LargeListBytes = 64 * 1024;
 
-    /// <summary>What an entry takes in a list beside its value, roughly.</summary>
+    /// <summary>The approximate size of an encoded list entry, excluding its value.</summary>
     private const int EntryBytes = 128;
 
     private readonly JsonListCache<DirEntry> _lists = new(memory, KvEntryJson.WriteList, ReferenceEquals);
@@ -138,7 +138,7 @@ internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memor
         }
 
         exchange.SetMeta(result.Meta, effectiveConsistency: false);
-        // The root is never missing, only empty.
+        // An empty root yields an empty list, not a 404.
         if (result.Value.Count == 0 && !prefix.IsEmpty) exchange.Empty(StatusCodes.Status404NotFound);
         else await exchange.JsonListAsync(result.Value, WriteKeys);
     }

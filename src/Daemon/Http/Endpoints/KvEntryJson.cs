@@ -8,18 +8,18 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// A list of one entry, the answer to most reads of a key, written at its exact length straight into the connection's
-/// buffer. The bytes are those that <see cref="RecordJson"/> gives.
+/// Encodes a single-entry list, the response to most KV reads, directly into the connection's buffer with a precomputed length. The output
+/// is identical to that of <see cref="RecordJson"/>.
 /// </summary>
 internal static class KvEntryJson
 {
     private const int MaxDirectValue = 256 * 1024;
 
-    // Characters that JSON takes as they are, in keys and session ids.
+    // Characters that need no JSON escaping in keys and session IDs.
     private static readonly SearchValues<byte> Plain = SearchValues.Create(
         [.. Enumerable.Range(0x20, 0x5f).Select(static c => (byte)c).Except("\"\\<>&"u8.ToArray())]);
 
-    /// <summary>True when an entry can be written without escaping anything.</summary>
+    /// <summary>Returns true if the entry can be written directly, without any escaping.</summary>
     public static bool IsDirect(DirEntry entry) =>
         (entry.Value?.Length ?? 0) <= MaxDirectValue && !entry.Key.AsSpan().ContainsAnyExcept(Plain);
 
@@ -32,7 +32,7 @@ internal static class KvEntryJson
             + Digits(entry.CreateIndex) + Digits(entry.ModifyIndex);
     }
 
-    /// <summary>Fills a span of exactly <see cref="Length"/> bytes.</summary>
+    /// <summary>Encodes the entry into a span of exactly <see cref="Length"/> bytes.</summary>
     public static void Write(DirEntry entry, Span<byte> output)
     {
         var writer = new Cursor(output);

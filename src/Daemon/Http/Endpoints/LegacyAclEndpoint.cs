@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The endpoints of the system before policies, below <c>/v1/acl/</c>. They always speak of the primary datacenter.</summary>
+/// <summary>The legacy ACL endpoints under <c>/v1/acl/</c>. They always target the primary datacenter.</summary>
 internal sealed class LegacyAclEndpoint(RpcServices services, string primary)
 {
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<LegacyAcl>> s_writeList =
@@ -30,7 +30,7 @@ internal sealed class LegacyAclEndpoint(RpcServices services, string primary)
     private async ValueTask SetAsync(HttpExchange exchange, bool update)
     {
         var token = new LegacyAcl { Type = AclToken.Client };
-        // Only a body of declared length is looked at.
+        // The body is read only if the request has a Content-Length.
         if (exchange.ContentLength > 0 && !TryRead(exchange, await exchange.ReadBodyAsync(), out token)) return;
         if (update && token.Id.Length == 0) exchange.Text(StatusCodes.Status400BadRequest, "ACL ID must be set");
         else await ApplyAsync(exchange, token);

@@ -6,11 +6,14 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// What a caller may change of this agent's services and checks; null is yes. That something is unknown is told to everybody.
+/// ACL checks for changes to the agent's local services and checks. The methods return an error, or null if the change is allowed. Any
+/// caller may learn that a service or check is unknown.
 /// </summary>
 internal static class LocalEntryAuthorization
 {
-    /// <summary>Whether a service may be registered, be it in the place of another. A proxy speaks for its destination too.</summary>
+    /// <summary>
+    /// Checks that a service may be registered, possibly replacing another. A proxy also needs write permission on its destination service.
+    /// </summary>
     public static string? RefuseService(Authorizer rights, NodeService service, LocalState state)
     {
         if (!rights.MayWrite(AccessResource.Service, service.Service)) return MissingService(service.Service);
@@ -20,7 +23,7 @@ internal static class LocalEntryAuthorization
         return destination.Length == 0 || rights.MayWrite(AccessResource.Service, destination) ? null : MissingService(destination);
     }
 
-    /// <summary>Whether a registered service may be changed or removed.</summary>
+    /// <summary>Checks that a registered service may be changed or removed.</summary>
     public static string? RefuseServiceChange(Authorizer rights, string id, LocalState state)
     {
         if (rights == Authorizer.ManageAll) return null;
@@ -28,7 +31,9 @@ internal static class LocalEntryAuthorization
         return rights.MayWrite(AccessResource.Service, service.Service) ? null : MissingService(service.Service);
     }
 
-    /// <summary>Whether a check may be registered, be it in the place of another. Without its service it is refused elsewhere.</summary>
+    /// <summary>
+    /// Checks that a health check may be registered, possibly replacing another. A check for an unknown service is rejected elsewhere.
+    /// </summary>
     public static string? RefuseCheck(Authorizer rights, string checkId, string serviceId, LocalState state)
     {
         if (rights == Authorizer.ManageAll) return null;
@@ -37,7 +42,7 @@ internal static class LocalEntryAuthorization
         return refused ?? (state.Check(checkId) is { } replaced ? RefuseCheckOf(replaced.ServiceName, rights, state) : null);
     }
 
-    /// <summary>Whether a registered check may be changed or removed.</summary>
+    /// <summary>Checks that a registered health check may be changed or removed.</summary>
     public static string? RefuseCheckChange(Authorizer rights, string id, LocalState state)
     {
         if (rights == Authorizer.ManageAll) return null;

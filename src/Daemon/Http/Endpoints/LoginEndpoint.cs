@@ -21,7 +21,7 @@ internal sealed class LoginEndpoint(RpcServices services)
         (bool isRead, LoginParameters login) =
             await exchange.ReadAsync("Failed to decode request body", "structs.ACLLoginParams", RecordInput.LoginParameters);
         if (!isRead) return;
-        // A token that comes along counts for nothing: many callers send one by habit.
+        // Ignore any token on the request: many clients send one with every request.
         var request = new LoginRequest { Datacenter = exchange.AskedDatacenter(), Auth = login };
         exchange.Answer(await services.CallAsync(LoginCalls.Login, request), RecordJson.Write);
     }

@@ -12,9 +12,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>What <c>/v1/internal/ui/</c> shows of gateways and of who calls whom, summed up by the agent.</summary>
-/// <param name="datacenter">The agent's own.</param>
-/// <param name="domains">Those of DNS, with a dot at the end; empty ones do not count.</param>
+/// <summary>The gateway and service topology endpoints under <c>/v1/internal/ui/</c>, summarized by the agent.</summary>
+/// <param name="datacenter">The local datacenter.</param>
+/// <param name="domains">The DNS domains, each with a trailing dot. Empty entries are ignored.</param>
 internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IReadOnlyList<string> domains)
 {
     private const string GatewayMissing = "Missing gateway name";
@@ -88,7 +88,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
         IReadOnlyList<CheckServiceNode> instances, SortedMap<string> sources, SortedMap<IntentionDecision> decisions) =>
         ServiceSummaries.Alone(instances).Select(service => Explain(service, sources, decisions));
 
-    /// <summary>Names that have no instances but lead elsewhere.</summary>
+    /// <summary>Returns the upstreams that have no instances, but that config entries route to other services.</summary>
     private static IEnumerable<ServiceSummary> Routed(ServiceTopology found, string datacenter) => found.UpstreamSources
         .Where(static source => source.Value == TopologySources.Routing)
         .Select(source => Explain(
@@ -101,7 +101,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
             Intention = decisions.TryGetValue(service.Name, out IntentionDecision decision) ? decision : new IntentionDecision(),
         };
 
-    /// <summary>One line for each service that the gateway leads to, also for those without instances.</summary>
+    /// <summary>Returns one summary for each service behind the gateway, including services without instances.</summary>
     private ServiceSummary[] SumUp(IReadOnlyList<ServiceInfo> rows, string asked)
     {
         Dictionary<string, ServiceSummary> found = ServiceSummaries.Alone(
@@ -119,7 +119,7 @@ internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IR
         ];
     }
 
-    /// <summary>Where an ingress gateway takes calls for the service.</summary>
+    /// <summary>Returns the addresses at which an ingress gateway accepts traffic for the service.</summary>
     private IEnumerable<string> AddressesOf(GatewayService link, string asked)
     {
         if (link.Port == 0) return [];

@@ -7,13 +7,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/internal/ui/metrics-proxy/</c>: lets the page read from the operator's metrics server.</summary>
+/// <summary><c>/v1/internal/ui/metrics-proxy/</c>: proxies the web UI's requests to the configured metrics backend.</summary>
 internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger logger)
 {
-    /// <summary>Prometheus gives a query two minutes.</summary>
+    /// <summary>Slightly longer than Prometheus's two-minute query timeout.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(130);
 
-    /// <summary>The caller's token, and what concerns its connection or the encoding of the answer.</summary>
+    /// <summary>
+    /// Headers that are not forwarded: the caller's token, hop-by-hop headers, and headers that affect the response encoding.
+    /// </summary>
     private static readonly string[] s_keptBack =
         ["X-Consul-Token", "Accept-Encoding", "Connection", "Keep-Alive", "Proxy-Authorization", "Range", "TE", "Upgrade"];
 
@@ -30,7 +32,7 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
             return;
         }
 
-        // A parameter named token may be meant for the other server.
+        // Only use a token from the headers: a "token" query parameter may be meant for the metrics backend.
         ResolvedToken caller = await rights.OfAsync(exchange.HeaderToken());
         if (caller.Error is not null || !caller.Authorizer.ReadsCatalog) exchange.Error(caller.Error ?? AccessErrors.PermissionDenied);
         else if (TargetOf(exchange, config.BaseUrl) is not { } target) exchange.BadRequest("Invalid path.");
@@ -38,7 +40,9 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
         else exchange.Empty(StatusCodes.Status403Forbidden);
     }
 
-    /// <summary>The router has taken the steps of <c>.</c> and <c>..</c>, so the path stays below the base.</summary>
+    /// <summary>
+    /// Builds the backend URL. The router has already resolved <c>.</c> and <c>..</c> segments, so the path cannot escape the base URL.
+    /// </summary>
     private static ProbeUrl? TargetOf(HttpExchange exchange, string baseUrl)
     {
         int question = exchange.RawTarget.IndexOf('?', StringComparison.Ordinal);
@@ -85,7 +89,7 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
             using ProbeExchange other = await _web.SendAsync(
                 request, new ProbeTls("", false), followsRedirects: false, new Deadline(Timeout, time.Token));
             ProbeResponse answer = other.Response;
-            // It comes from the origin of the page, and is not to run as a part of it.
+            // The response is served from the web UI's origin, so it must not be able to run scripts there.
             exchange.Headers.ContentSecurityPolicy = "sandbox";
             exchange.Headers.XContentTypeOptions = "nosniff";
             if (answer.Location.Length > 0) exchange.SetHeader("Location", answer.Location);

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/operator/autopilot/</c>: how the leader manages the servers, and how it sees them.</summary>
+/// <summary><c>/v1/operator/autopilot/</c>: autopilot configuration, server health and state.</summary>
 internal sealed class OperatorAutopilotEndpoint(RpcServices services)
 {
     public void Map(RouteTable routes)

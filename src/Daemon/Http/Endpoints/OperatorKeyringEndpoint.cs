@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary><c>/v1/operator/keyring</c>: the keys that gossip is encrypted with.</summary>
+/// <summary><c>/v1/operator/keyring</c>: the gossip encryption keys.</summary>
 internal sealed class OperatorKeyringEndpoint(RpcServices services)
 {
     private const int RelayFactorMax = 5;
@@ -76,7 +76,7 @@ internal sealed class OperatorKeyringEndpoint(RpcServices services)
         return false;
     }
 
-    /// <summary>What went wrong in which pool and at which members, or null.</summary>
+    /// <summary>Combines the errors of all gossip pools and their members into one message. Returns null if there are none.</summary>
     private static string? FaultOf(IReadOnlyList<KeyringResponse> pools)
     {
         List<string> faults = [];

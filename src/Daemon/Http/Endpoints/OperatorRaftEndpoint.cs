@@ -22,7 +22,7 @@ internal sealed class OperatorRaftEndpoint(RpcServices services)
         routes.Add("/v1/operator/servers", "GET", ServersAsync);
     }
 
-    /// <summary>All servers with what each says of itself; also without a leader.</summary>
+    /// <summary>Lists all servers with their self-reported status. Works without a leader.</summary>
     private async ValueTask ServersAsync(HttpExchange exchange)
     {
         var request = new DcSpecificRequest();

@@ -17,7 +17,7 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/query</c>.</summary>
-/// <param name="cache">Runs queries when a request allows it.</param>
+/// <param name="cache">Serves query executions that allow cached results.</param>
 internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cache)
 {
     private const string Execute = "/execute";
@@ -29,7 +29,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/query", "GET,POST", exchange => HttpMethods.IsPost(exchange.Method) ? CreateAsync(exchange) : ListAsync(exchange));
-        // The methods differ by what the path ends with.
+        // The allowed methods depend on the path suffix.
         routes.Add("/v1/query/", "", OneAsync);
     }
 
@@ -59,7 +59,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     private async ValueTask UpdateAsync(HttpExchange exchange, string id)
     {
         var query = new PreparedQuery();
-        // Only a body of declared length is looked at.
+        // The body is read only if the request has a Content-Length.
         if (exchange.ContentLength > 0 && !TryRead(exchange, await exchange.ReadBodyAsync(), out query)) return;
         await ApplyAsync(exchange, PreparedQueryRequest.Update, query with { Id = id });
     }
@@ -142,14 +142,14 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         return false;
     }
 
-    /// <summary>Who asks, behind proxies that say so.</summary>
+    /// <summary>Returns the client's IP address, preferring X-Forwarded-For.</summary>
     private static string SourceIp(HttpExchange exchange)
     {
         string forwarded = exchange.RequestHeaders["X-Forwarded-For"].ToString().Split(',')[0].Trim();
         return IPAddress.TryParse(forwarded, out _) ? forwarded : exchange.RemoteAddress?.ToString() ?? "";
     }
 
-    /// <summary>Answers a query that does not exist without metadata, unlike other failures.</summary>
+    /// <summary>Returns whether the RPC succeeded. Unlike other failures, a missing query yields a 404 without query metadata.</summary>
     private static bool Succeeded<T>(HttpExchange exchange, in RpcResult<T> result)
     {
         if (result.Error?.Contains(PreparedQueryMethods.NotFound, StringComparison.Ordinal) != true)

@@ -8,9 +8,8 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// <c>/debug/pprof/</c>: refused, whatever the method, to callers without the right, and without access control
-/// unless debugging is enabled. Serves what the process can measure itself, in the
-/// format of Go's profiles; the others are refused with the reason.
+/// <c>/debug/pprof/</c>. For every HTTP method, requires <c>operator:read</c> if ACLs are enabled, and <c>enable_debug</c> otherwise.
+/// Serves the profiles that the process can collect itself, in Go's pprof format, and rejects the others with an explanation.
 /// </summary>
 internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorization rights)
 {
@@ -29,7 +28,7 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorizati
 
         """;
 
-    /// <summary>Profiles that a Go process has.</summary>
+    /// <summary>Profiles that only a Go process provides.</summary>
     private static readonly string[] s_foreign = ["allocs", "block", "mutex", "symbol", "threadcreate"];
 
     public void Map(RouteTable routes) => routes.Add("/debug/pprof/", "", HandleAsync);
@@ -39,7 +38,7 @@ internal sealed class ProfileEndpoint(Func<AgentConfig> config, AgentAuthorizati
         exchange.Headers.Vary = "Accept-Encoding";
         if (rights.AreAsked)
         {
-            // Here the reason is told to nobody.
+            // This endpoint does not reveal why access was denied.
             if (!(await rights.OfAsync(exchange.Token())).Authorizer.MayRead(AccessResource.Operator))
             {
                 exchange.Text(StatusCodes.Status403Forbidden, "");

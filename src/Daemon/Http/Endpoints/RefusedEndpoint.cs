@@ -4,12 +4,12 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Parts of newer APIs that are not here: what they are, and what to use instead.</summary>
+/// <summary>Unsupported endpoints from newer Consul APIs. The errors name the feature and what to use instead.</summary>
 internal static class RefusedEndpoint
 {
     public static void Map(RouteTable routes)
     {
-        // Tools list them before anything else, and there are none.
+        // Tools list peerings before doing anything else, so return an empty list instead of an error.
         routes.Add("/v1/peerings", "GET", static exchange =>
         {
             exchange.Json(0, static (writer, _) =>

@@ -3,10 +3,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The root path and every path that nothing else matches.</summary>
+/// <summary>Handles the root path and every path that no other route matches.</summary>
 internal static class RootEndpoint
 {
-    /// <param name="page">Answers what is no part of the API, when the web interface has the root for itself.</param>
+    /// <param name="page">Handles non-API paths when the web UI is served at the root.</param>
     public static void Map(RouteTable routes, HttpHandler? page = null) => routes.Add(
         "/", "", page is null ? Handle : exchange => exchange.PathStartsWith("/v1/") ? Handle(exchange) : page(exchange),
         takesPathAsSent: page is not null);

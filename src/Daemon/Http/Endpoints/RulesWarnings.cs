@@ -2,7 +2,10 @@ using Consul.Fast.Daemon.Acl;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Reports the parts of written ACL rules that have no effect. The response body stays as Consul's clients know it.</summary>
+/// <summary>
+/// Warns about the parts of submitted ACL rules that have no effect. The response body is unchanged, for compatibility with Consul's
+/// clients.
+/// </summary>
 internal static class RulesWarnings
 {
     /// <summary>Adds the warnings as response headers. Call it only after a successful write, when the caller is authorized.</summary>

@@ -27,7 +27,7 @@ internal sealed class SessionEndpoint(RpcServices services)
     {
         if (exchange.RefusesNamespace()) return;
         Session session = SessionInput.Default(exchange.Options.NodeName);
-        // Only a body of declared length is looked at.
+        // The body is read only if the request has a Content-Length.
         if (exchange.ContentLength > 0)
         {
             ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
@@ -69,7 +69,7 @@ internal sealed class SessionEndpoint(RpcServices services)
         if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace() || IsMissing(exchange, "Missing session")) return;
         request.SessionId = exchange.Argument;
         RpcResult<Session?> result = await exchange.ReadAsync(services, SessionMethods.Get, request);
-        // A failed lookup has no headers about the leader.
+        // A failed lookup has no leader metadata in its headers.
         exchange.SetMeta(result.Error is null ? result.Meta : default, effectiveConsistency: false);
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Json<IReadOnlyList<Session>>(result.Value is { } session ? [session] : [], WriteList);

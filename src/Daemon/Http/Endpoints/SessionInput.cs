@@ -7,15 +7,17 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// The body of a session's creation: unknown fields are dropped, missing ones keep their defaults, and for the two lists of
-/// checks <c>null</c> is not the same as missing.
+/// Decodes the body of a session create request. Unknown fields are ignored and missing fields keep their defaults. For <c>Checks</c> and
+/// <c>NodeChecks</c>, <c>null</c> differs from a missing field.
 /// </summary>
 internal static class SessionInput
 {
     private const string SerfHealth = "serfHealth";
     private const long DefaultLockDelay = 15 * GoDuration.Second;
 
-    /// <summary>Lock delays below this are meant as seconds: a session with a shorter one would make no sense.</summary>
+    /// <summary>
+    /// Lock delays below this value are interpreted as seconds, because they would be too short to be useful as nanoseconds.
+    /// </summary>
     private const long SecondsBelow = 1000;
 
     public static Session Default(string node) => new()
@@ -47,13 +49,13 @@ internal static class SessionInput
         return error.Length == 0;
     }
 
-    /// <summary>The list as given; the default check alone when it is missing.</summary>
+    /// <summary>Returns the list as given, or just the default check if the field is missing.</summary>
     private static IReadOnlyList<string>? ListOrNull(JsonFields fields, string name) =>
         fields.IsNull(name) ? null : fields.Strings(name) ?? [SerfHealth];
 
     /// <summary>
-    /// Combines the checks given under their old and new name: nothing under the old name switches all checks of the node off, the
-    /// default there leaves the decision to the new name, and nothing under the new name drops the old one.
+    /// Reconciles the legacy <c>Checks</c> field with <c>NodeChecks</c>. An empty <c>Checks</c> disables all node checks. If <c>Checks</c>
+    /// has its default value or <c>NodeChecks</c> is empty, <c>Checks</c> is dropped.
     /// </summary>
     private static Session Reconcile(Session session)
     {

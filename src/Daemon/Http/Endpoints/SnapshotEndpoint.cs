@@ -12,7 +12,7 @@ internal sealed class SnapshotEndpoint(ISnapshots snapshots)
 
     private ValueTask Handle(HttpExchange exchange)
     {
-        // Of the consistency parameters only this one counts.
+        // "stale" is the only consistency parameter that applies here.
         var request = new DcSpecificRequest { AllowStale = exchange.Query.Has("stale") };
         request.Token = exchange.Token();
         request.Datacenter = exchange.Datacenter();

@@ -39,7 +39,7 @@ internal sealed class TxnEndpoint(RpcServices services)
 
     private async ValueTask ReadAsync(HttpExchange exchange, TxnReadRequest request, string datacenter)
     {
-        // It never blocks, but its blocking parameters must be well-formed.
+        // A read-only transaction never blocks, but its blocking query parameters must still be valid.
         if (!exchange.TryParseQueryOptions(request)) return;
         request.Datacenter = datacenter;
         RpcResult<TxnResponse> result = await exchange.ReadAsync(services, TxnMethods.Read, request);

@@ -7,9 +7,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>Reads the operations of a transaction from a body.</summary>
-/// <param name="maxValueSize">Bytes of one value.</param>
-/// <param name="datacenter">That of nodes that name none.</param>
+/// <summary>Decodes the operations of a transaction from a request body.</summary>
+/// <param name="maxValueSize">The maximum size of a KV value, in bytes.</param>
+/// <param name="datacenter">The default datacenter for nodes that do not specify one.</param>
 internal sealed class TxnInput(long maxValueSize, string datacenter)
 {
     private const int MaxOperations = 128;
@@ -18,16 +18,16 @@ internal sealed class TxnInput(long maxValueSize, string datacenter)
 
     public IReadOnlyList<TxnOp> Ops => _ops;
 
-    /// <summary>Whether any operation changes something; the others may be answered without the log.</summary>
+    /// <summary>Whether any operation is a write. Read-only transactions do not go through the Raft log.</summary>
     public bool HasWrites { get; private set; }
 
-    /// <summary>Status of the refusal.</summary>
+    /// <summary>The HTTP status code if the transaction was rejected.</summary>
     public int Status { get; private set; }
 
-    /// <summary>Text of the refusal.</summary>
+    /// <summary>The error message if the transaction was rejected.</summary>
     public string Error { get; private set; } = "";
 
-    /// <summary>False when the transaction is refused as a whole.</summary>
+    /// <summary>Decodes the body. Returns false if the whole transaction is rejected.</summary>
     public bool TryRead(ReadOnlyMemory<byte> body)
     {
         if (!JsonInput.TryParse(body, out JsonElement root, out string error)) return Malformed(error);
@@ -78,7 +78,7 @@ internal sealed class TxnInput(long maxValueSize, string datacenter)
         TxnNodeOp? node = fields.Nested("NodeTxnOp", TxnRecordInput.Node, "Node");
         TxnServiceOp? service = fields.Nested("ServiceTxnOp", TxnRecordInput.Service, "Service");
         TxnCheckOp? check = fields.Nested("CheckTxnOp", TxnRecordInput.Check, "Check");
-        // Of several members the first counts.
+        // If an operation sets more than one of these fields, the first takes precedence.
         if (kv is not null) return new TxnOp { Kv = kv };
         if (node is { Node.Datacenter: "" }) node = node with { Node = node.Node with { Datacenter = datacenter } };
         if (node is not null) return new TxnOp { Node = node };

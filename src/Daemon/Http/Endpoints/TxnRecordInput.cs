@@ -6,8 +6,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary>
-/// The operations of a transaction in JSON. Their records are spelled like those of the client library, not like those of
-/// a registration: they know a namespace, which has no effect, and a check knows less of itself.
+/// Decodes transaction operations from JSON. They use the structs of Consul's API client rather than the catalog registration structs: they
+/// accept a namespace, which is ignored, and checks have fewer fields.
 /// </summary>
 internal static class TxnRecordInput
 {
@@ -43,7 +43,7 @@ internal static class TxnRecordInput
         return RecordInput.NodeService(fields);
     }
 
-    /// <summary>A given type is dropped.</summary>
+    /// <summary>Decodes a health check, ignoring its <c>Type</c>.</summary>
     private static HealthCheck HealthCheck(JsonFields fields)
     {
         _ = fields.String("Namespace");
@@ -65,7 +65,9 @@ internal static class TxnRecordInput
         };
     }
 
-    /// <summary>Only here durations have a second spelling, which wins.</summary>
+    /// <summary>
+    /// Decodes a check definition. Only transactions accept the alternative <c>…Duration</c> field names, which take precedence.
+    /// </summary>
     private static HealthCheckDefinition Definition(JsonFields fields)
     {
         HealthCheckDefinition definition = RecordInput.HealthCheckDefinition(fields.StrictDurations());

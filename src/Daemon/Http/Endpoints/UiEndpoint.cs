@@ -7,9 +7,9 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
-/// <summary>The web interface: one page for all of its addresses, and the files that it is made of.</summary>
-/// <param name="ui">Which page, and where.</param>
-/// <param name="hasAccessControl">Whether people have to sign in.</param>
+/// <summary>Serves the web UI: a single HTML page for all UI routes, plus its static assets.</summary>
+/// <param name="ui">Selects the UI files and the path they are served at.</param>
+/// <param name="hasAccessControl">Whether ACLs are enabled, so that users must log in.</param>
 internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
 {
     private const string Methods = "GET,HEAD";
@@ -33,7 +33,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
     public void Map(RouteTable routes)
     {
         routes.Add("/robots.txt", Methods, Robots);
-        // At the root the agent's own handler hands over what is no part of the API.
+        // If the UI is served at the root, RootEndpoint forwards non-API paths to it.
         if (ui.ContentPath != "/") routes.Add(ui.ContentPath, Methods, HandleAsync, takesPathAsSent: true);
     }
 
@@ -48,7 +48,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
             return;
         }
 
-        // The disk, or the work of the first request.
+        // Leave the connection thread to read from disk or to load the assets on the first request.
         await _reads.RunAsync(() =>
         {
             if (isFrame) AnswerProviderFrame(exchange);
@@ -66,7 +66,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
     private void AnswerBuiltIn(HttpExchange exchange, string address)
     {
         UiFiles files = _files.Value;
-        // Whatever an operator configured for all answers wins.
+        // Response headers configured by the operator take precedence.
         if (exchange.Headers.ContentSecurityPolicy.Count == 0)
             exchange.Headers.ContentSecurityPolicy = exchange.Options.UiMetrics.NeedsFiles ? Policy + "; frame-src 'self'" : Policy;
         foreach ((string name, string value) in s_guards)
@@ -81,7 +81,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
         }
 
         string version = $"~{files.Version}/";
-        // A file of another version is missing: a page that took ours for it would be a mixture.
+        // Return a 404 for assets of another version, so that a page never mixes assets from two versions.
         if (!address.StartsWith(version, StringComparison.Ordinal) || !files.All.TryGetValue(address[version.Length..], out UiFile? file))
         {
             exchange.Empty(StatusCodes.Status404NotFound);
@@ -120,7 +120,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
             exchange.Bytes(StatusCodes.Status200OK, UiFile.TypeOf(UiPage.FileName), text);
     }
 
-    /// <summary>Names the answer; true when the browser has it already, which is then the answer.</summary>
+    /// <summary>Sets the ETag. Returns true, after setting a 304 response, if the browser's cached copy matches.</summary>
     private static bool IsKnown(HttpExchange exchange, string tag, bool isGzip)
     {
         string quoted = isGzip ? $"\"{tag}-gzip\"" : $"\"{tag}\"";

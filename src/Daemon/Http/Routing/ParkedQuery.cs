@@ -2,26 +2,26 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Http.Routing;
 
-/// <summary>The call of a blocking query, kept while its exchange serves others.</summary>
+/// <summary>The pending RPC of a blocking query. It is retained while the query's exchange is reused for other requests.</summary>
 internal abstract class ParkedQuery(QueryRequest? request)
 {
-    /// <summary>Null for a wait of the agent's own.</summary>
+    /// <summary>Null if the query waits on the agent's local state.</summary>
     public QueryRequest? Request => request;
 
-    /// <summary>Timestamp of when its HTTP request began.</summary>
+    /// <summary>The timestamp at which the HTTP request started.</summary>
     public long Start { get; set; }
 
     public abstract void OnEnded(Action continuation);
 
-    /// <summary>Keeps the result for the handler, when the call has ended.</summary>
+    /// <summary>Stores the result of the completed RPC for the handler.</summary>
     public abstract void TakeResult();
 
-    /// <summary>Whether both have ended with the same.</summary>
+    /// <summary>Returns whether both queries completed with the same result.</summary>
     public abstract bool HasResultOf(ParkedQuery other);
 }
 
 /// <inheritdoc cref="ParkedQuery"/>
-/// <param name="isSame">Null where results are not compared.</param>
+/// <param name="isSame">Compares two results; null if results are never compared.</param>
 internal sealed class ParkedQuery<T>(QueryRequest? request, ValueTask<T> call, Func<T, T, bool>? isSame) : ParkedQuery(request)
 {
     public ValueTask<T> Call => call;
@@ -30,7 +30,7 @@ internal sealed class ParkedQuery<T>(QueryRequest? request, ValueTask<T> call, F
 
     public override void TakeResult()
     {
-        // A call gives its result only once; an exception is for the handler.
+        // A ValueTask's result can be read only once. Exceptions are left for the handler.
         if (call.IsCompletedSuccessfully) call = new ValueTask<T>(call.Result);
     }
 

@@ -2,22 +2,24 @@ using Consul.Fast.Daemon.Telemetry.Traffic;
 
 namespace Consul.Fast.Daemon.Http.Routing;
 
-/// <summary>Answers one request. It may complete later but never blocks the calling thread, which serves other connections.</summary>
+/// <summary>
+/// Handles one request. It may complete asynchronously, but must not block the calling thread, which serves other connections.
+/// </summary>
 internal delegate ValueTask HttpHandler(HttpExchange exchange);
 
 /// <summary>
-/// The patterns of the API. A pattern without a trailing slash matches exactly, one with it matches every path below;
-/// the longest match wins. Filled at start, then read by all connections.
+/// The routes of the HTTP API. A pattern without a trailing slash matches exactly; a pattern with one matches every path under it. The
+/// longest match wins. Populated at startup, then read by all connections.
 /// </summary>
-/// <param name="watch">Null for one of its own.</param>
+/// <param name="watch">Null to create a new request watch.</param>
 internal sealed class RouteTable(RequestWatch? watch = null)
 {
     private readonly List<Route> _all = [];
 
-    // Routes by the length of their pattern: a lookup compares a handful of candidates and hashes nothing.
+    // Routes indexed by pattern length, so a lookup compares only a few candidates and needs no hashing.
     private Route[][] _byLength = [];
 
-    /// <summary>Counts the requests while somebody looks.</summary>
+    /// <summary>Counts requests while a <c>/v1/agent/top</c> request is active.</summary>
     public RequestWatch Watch { get; } = watch ?? new RequestWatch();
 
     /// <summary>All routes, in the order of registration.</summary>
@@ -27,7 +29,7 @@ internal sealed class RouteTable(RequestWatch? watch = null)
     /// <param name="pattern">An absolute path; a trailing slash makes it a prefix pattern.</param>
     /// <param name="methods"> Comma-separated, in the order of the <c>Allow</c> header; empty when the handler itself checks the
     /// method. </param>
-    /// <param name="takesPathAsSent">The handler reads the path itself: it is neither decoded nor cleaned.</param>
+    /// <param name="takesPathAsSent">Whether the handler gets the raw path, neither decoded nor normalized.</param>
     public void Add(string pattern, string methods, HttpHandler handler, bool takesPathAsSent = false)
     {
         if (!pattern.StartsWith('/')) throw new ArgumentException($"pattern {pattern} is not an absolute path", nameof(pattern));
@@ -38,7 +40,7 @@ internal sealed class RouteTable(RequestWatch? watch = null)
         _byLength[pattern.Length] = [.. _byLength[pattern.Length] ?? [], route];
     }
 
-    /// <summary>The longest pattern that matches, or null.</summary>
+    /// <summary>Returns the route with the longest matching pattern, or null.</summary>
     /// <param name="path">The decoded path, one character per byte.</param>
     public Route? Match(ReadOnlySpan<char> path)
     {
@@ -53,7 +55,9 @@ internal sealed class RouteTable(RequestWatch? watch = null)
         }
     }
 
-    /// <summary>True for a path that is a prefix pattern without its slash and no pattern itself: it is redirected.</summary>
+    /// <summary>
+    /// Returns true if the path is a prefix pattern minus its trailing slash, and is not a pattern itself. Such paths are redirected.
+    /// </summary>
     public bool LacksSlash(ReadOnlySpan<char> path)
     {
         if (path.Length + 1 >= _byLength.Length || Find(path) is not null) return false;
@@ -77,7 +81,7 @@ internal sealed class RouteTable(RequestWatch? watch = null)
     }
 }
 
-/// <summary>One registered pattern.</summary>
+/// <summary>A registered route.</summary>
 internal sealed class Route
 {
     private readonly string[] _methods;
@@ -97,10 +101,12 @@ internal sealed class Route
 
     public bool IsPrefix => Pattern[^1] == '/';
 
-    /// <summary>Replies of the API carry its common headers; others only the configured ones.</summary>
+    /// <summary>
+    /// Whether this is an API route. API responses carry the common API headers; other responses carry only the configured headers.
+    /// </summary>
     public bool IsApi { get; }
 
-    /// <summary>Such a path names things that it would not name any more once cleaned.</summary>
+    /// <summary>Whether the handler gets the raw path, because normalizing the path would change its meaning.</summary>
     public bool TakesPathAsSent { get; init; }
 
     /// <summary>Value of the <c>Allow</c> header.</summary>
@@ -109,7 +115,7 @@ internal sealed class Route
     /// <summary>False when the handler checks the method itself.</summary>
     public bool DeclaresMethods => _methods.Length > 0;
 
-    /// <summary>Null without metrics.</summary>
+    /// <summary>Null if metrics are disabled.</summary>
     public RouteTimings? Timings { get; set; }
 
     /// <summary>Null if bodies are decoded before any permission is checked.</summary>

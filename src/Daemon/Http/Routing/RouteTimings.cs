@@ -4,13 +4,13 @@ using Consul.Fast.Net.Metrics;
 namespace Consul.Fast.Daemon.Http.Routing;
 
 /// <summary>
-/// How long the requests of one route take, by method: under the present name with labels, and under the one from before 1.9, which
-/// contains both. Thread safe; recording allocates nothing.
+/// Records the request latency of one route by HTTP method, under both the labeled metric name and the pre-1.9 name, which embeds the
+/// method and path. Thread safe; recording does not allocate.
 /// </summary>
-/// <param name="node">The name of this node.</param>
+/// <param name="node">The local node name.</param>
 internal sealed class RouteTimings(IMetrics metrics, string pattern, string node)
 {
-    /// <summary>Others are not measured: a client could make up any number of them.</summary>
+    /// <summary>Other methods are not measured, because a client could create unbounded metric cardinality.</summary>
     private static readonly string[] s_methods = ["GET", "PUT", "POST", "DELETE", "HEAD", "OPTIONS", "PATCH"];
 
     private readonly CatalogCounters? _catalog = CatalogCounters.Of(pattern, metrics, node);
@@ -21,7 +21,7 @@ internal sealed class RouteTimings(IMetrics metrics, string pattern, string node
         _catalog?.Record(method, isFailed);
         int index = Array.IndexOf(s_methods, method);
         if (index < 0) return;
-        // Two first requests at once find the same series.
+        // The race is benign: concurrent first requests get the same series.
         Pair pair = _byMethod[index] ??= Create(method);
         double milliseconds = Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds;
         pair.Present.Record(milliseconds);
@@ -31,7 +31,7 @@ internal sealed class RouteTimings(IMetrics metrics, string pattern, string node
     private Pair Create(string method)
     {
         string path = pattern[1..].Replace('/', '_');
-        // What comes after a last slash has no name of its own.
+        // The segment after a trailing slash is named "_".
         string parts = string.Join('.', pattern[1..].Split('/').Select(static part => part.Length == 0 ? "_" : part));
         return new Pair(
             metrics.Series(MetricKind.Sample, "api.http", new MetricLabel("method", method), new MetricLabel("path", path)),

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Http.Ui;
 
-/// <summary>What this agent did in the last hour, for the plots of the web interface. Thread safe.</summary>
+/// <summary>Samples of this agent's activity over the last hour, for the charts in the web UI. Thread safe.</summary>
 internal sealed class AgentHistory : IDisposable
 {
     private const int Most = 360;
@@ -17,8 +17,8 @@ internal sealed class AgentHistory : IDisposable
     private readonly ITimer _timer;
     private long _last;
 
-    /// <param name="time">Samples carry its time of day.</param>
-    /// <param name="state">The last entry of the log, and the checks that this agent knows.</param>
+    /// <param name="time">Supplies the samples' timestamps.</param>
+    /// <param name="state">Returns the last Raft log index and the counts of the checks that this agent knows.</param>
     public AgentHistory(TimeProvider time, Func<(ulong LogIndex, CheckCounts Checks)> state)
     {
         _time = time;
@@ -27,10 +27,10 @@ internal sealed class AgentHistory : IDisposable
         _timer = time.CreateTimer(static history => ((AgentHistory)history!).Take(), this, s_interval, s_interval);
     }
 
-    /// <summary>Counts the requests of the HTTP interface.</summary>
+    /// <summary>Counts HTTP API requests.</summary>
     public RequestMeter Requests { get; } = new();
 
-    /// <summary>From the oldest to the newest.</summary>
+    /// <summary>The samples, oldest first.</summary>
     public IReadOnlyList<HistorySample> Samples
     {
         get

@@ -3,12 +3,13 @@ using System.Text;
 namespace Consul.Fast.Daemon.Http.Ui;
 
 /// <summary>
-/// Makes one script of the page's modules, without comments and indentation: one request, and a third smaller than the files compressed
-/// one by one. Each module becomes a function that runs at its first import.
+/// Bundles the web UI's JavaScript modules into one script, without comments or indentation. The bundle takes one request, and is a third
+/// smaller than the individually compressed files. Each module becomes a function that runs on first import.
 /// </summary>
 /// <remarks>
-/// It goes by lines, and knows the forms that the page uses: <c>import { a, b as c } from './x.js';</c>, <c>import './x.js';</c>,
-/// <c>import(…)</c>, and <c>export</c> before one constant, function or class. No text may span lines, no import lead in a circle.
+/// The linker is line based, and supports only the forms that the UI uses: <c>import { a, b as c } from './x.js';</c>, <c>import
+/// './x.js';</c>, <c>import(…)</c>, and <c>export</c> before a single constant, function or class. Multi-line strings and circular imports
+/// are not supported.
 /// </remarks>
 internal static class ModuleLinker
 {
@@ -23,9 +24,9 @@ internal static class ModuleLinker
 
     private static readonly string[] s_exported = ["const ", "function ", "async function ", "class "];
 
-    /// <param name="modules">Texts by their paths.</param>
-    /// <param name="entry">The one that runs; it alone may await outside a function.</param>
-    /// <exception cref="InvalidDataException">A module has another form of import or export.</exception>
+    /// <param name="modules">The module sources, keyed by path.</param>
+    /// <param name="entry">The entry module. Only this module may use top-level await.</param>
+    /// <exception cref="InvalidDataException">A module uses an unsupported form of import or export.</exception>
     public static string Link(IEnumerable<KeyValuePair<string, string>> modules, string entry)
     {
         var script = new StringBuilder(Loader);
@@ -41,7 +42,7 @@ internal static class ModuleLinker
         return script.ToString();
     }
 
-    /// <summary>Without indentation, and without the comments that begin a line.</summary>
+    /// <summary>Returns the lines of a module, without indentation or comments that start a line.</summary>
     private static IEnumerable<string> CodeLines(string text)
     {
         bool isComment = false;

@@ -6,20 +6,20 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Daemon.Http.Ui;
 
 /// <summary>
-/// The frame in which an operator's scripts for metrics run. It has an origin of its own and may load nothing, so that they see neither
-/// the page nor its token, and reach only what the page fetches for them.
+/// The iframe that runs the operator's metrics provider scripts. It has its own origin and may not load anything, so the scripts cannot
+/// access the web UI or its token, and get only the data that the UI fetches for them.
 /// </summary>
-/// <param name="Policy">Lets these very scripts run.</param>
+/// <param name="Policy">The Content Security Policy, which allows exactly these scripts.</param>
 internal sealed record ProviderFrame(string Page, string Policy)
 {
-    /// <summary>Below the root of the page.</summary>
+    /// <summary>The frame's path, relative to the UI root.</summary>
     public const string Address = "~provider";
 
-    /// <summary>The page's own script in the frame, which comes first.</summary>
+    /// <summary>The UI's own script, which runs first in the frame.</summary>
     public const string HostScript = "provider-host.js";
 
-    /// <param name="host">The text of <see cref="HostScript"/>.</param>
-    /// <param name="files">Read anew each time, so that they can be worked on.</param>
+    /// <param name="host">The source of <see cref="HostScript"/>.</param>
+    /// <param name="files">The provider files. They are reread on every request, so that edits take effect immediately.</param>
     public static ProviderFrame Read(string host, IEnumerable<string> files)
     {
         IEnumerable<string> others = files.SelectMany(static file => new[] { Announcing(file), ScriptOf(file) });
@@ -30,12 +30,12 @@ internal sealed record ProviderFrame(string Page, string Policy)
             $"sandbox allow-scripts; default-src 'none'; script-src {hashes}; form-action 'none'; frame-ancestors 'self'");
     }
 
-    /// <summary>So that a fault of the script that follows can be told with its name.</summary>
+    /// <summary>Returns a script that records the next script's file name, for error reports.</summary>
     private static string Announcing(string file) => $"consul.file = {Literal(Path.GetFileName(file))};";
 
     private static string Literal(string text) => $"\"{JavaScriptEncoder.Default.Encode(text)}\"";
 
-    /// <summary>For a file that cannot be read, a script that says so to who looks at the page.</summary>
+    /// <summary>Reads a script file. If the file is unreadable, returns a script that reports the error in the UI.</summary>
     private static string ScriptOf(string file)
     {
         try
@@ -48,7 +48,7 @@ internal sealed record ProviderFrame(string Page, string Policy)
         }
     }
 
-    /// <summary>As the browser will read it, and without what would end its element.</summary>
+    /// <summary>Normalizes line endings as the browser will, and escapes sequences that would end the script element.</summary>
     private static string Embeddable(string script) => script
         .Replace("\r\n", "\n", StringComparison.Ordinal).Replace('\r', '\n')
         .Replace("</script", @"<\/script", StringComparison.OrdinalIgnoreCase).Replace("<!--", @"\x3C!--", StringComparison.Ordinal);

@@ -2,16 +2,16 @@ using System.Security.Cryptography;
 
 namespace Consul.Fast.Daemon.Http.Ui;
 
-/// <summary>A file of the web interface, ready to be sent.</summary>
-/// <param name="ETag">Differs for the compressed form.</param>
+/// <summary>A web UI asset, ready to be sent.</summary>
+/// <param name="ETag">The ETag of the uncompressed content. The gzip response uses a different ETag.</param>
 internal sealed record UiFile(string ContentType, byte[] Text, byte[] Gzip, string ETag)
 {
     private const int TagBytes = 6;
 
-    /// <summary>A short name for a content.</summary>
+    /// <summary>Returns a short hash of the content.</summary>
     public static string TagOf(ReadOnlySpan<byte> content) => Convert.ToHexStringLower(SHA256.HashData(content).AsSpan(0, TagBytes));
 
-    /// <summary>What a name says of its content.</summary>
+    /// <summary>Returns the content type for a file name.</summary>
     public static string TypeOf(string name) => Path.GetExtension(name).ToLowerInvariant() switch
     {
         ".html" => "text/html; charset=utf-8",

@@ -5,8 +5,8 @@ using System.Text;
 namespace Consul.Fast.Daemon.Http.Ui;
 
 /// <summary>
-/// The files of the web interface that are in the program. All but the page itself are named by their common version, so that
-/// browsers keep them for ever.
+/// The web UI files embedded in the binary. All files except the HTML page are served under a shared version hash, so browsers can cache
+/// them indefinitely.
 /// </summary>
 internal sealed class UiFiles
 {
@@ -33,7 +33,7 @@ internal sealed class UiFiles
 
     public string Version { get; }
 
-    /// <summary>The page, without what depends on its address.</summary>
+    /// <summary>The HTML page, without the parts that depend on the request path.</summary>
     public string Page { get; }
 
     /// <inheritdoc cref="ProviderFrame.HostScript"/>
@@ -41,7 +41,7 @@ internal sealed class UiFiles
 
     public IReadOnlyDictionary<string, UiFile> All => _files;
 
-    /// <summary>Reads, links and compresses everything: at the first request, not at the start.</summary>
+    /// <summary>Reads, bundles and compresses all files. Runs on the first request rather than at startup.</summary>
     public static UiFiles Load()
     {
         Assembly program = typeof(UiFiles).Assembly;

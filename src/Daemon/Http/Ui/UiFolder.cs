@@ -2,18 +2,21 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Http.Ui;
 
-/// <summary>A folder that an operator serves instead of the built-in page; read anew each time, so that it can be worked on.</summary>
-/// <param name="path">The folder.</param>
+/// <summary>
+/// A directory that the operator serves instead of the built-in web UI. Files are reread on every request, so edits take effect
+/// immediately.
+/// </summary>
+/// <param name="path">The path of the directory.</param>
 internal sealed class UiFolder(string path)
 {
-    /// <summary>What takes the place of the version: files are not kept by browsers.</summary>
+    /// <summary>A placeholder for the version hash. Browsers do not cache these files.</summary>
     private const string Version = "folder";
 
     private readonly string _root = Path.TrimEndingDirectorySeparator(Path.GetFullPath(path)) + Path.DirectorySeparatorChar;
 
     /// <summary>Reads a file.</summary>
-    /// <param name="address">As sent.</param>
-    /// <returns>Null when there is none of that name, or when it is not in the folder.</returns>
+    /// <param name="address">The raw path from the request.</param>
+    /// <returns>Null if the file does not exist or is outside the directory.</returns>
     public (string Name, byte[] Content)? Read(string address)
     {
         string name = Uri.UnescapeDataString(WithoutVersion(address));
@@ -22,7 +25,7 @@ internal sealed class UiFolder(string path)
         return file.StartsWith(_root, StringComparison.Ordinal) && File.Exists(file) ? (name, File.ReadAllBytes(file)) : null;
     }
 
-    /// <summary>The page for all other addresses; null when the folder has none.</summary>
+    /// <summary>Reads the HTML page that is served for all other paths. Returns null if the directory has none.</summary>
     public string? ReadPage()
     {
         string file = _root + UiPage.FileName;

@@ -8,8 +8,8 @@ using Consul.Fast.Daemon.Rpc.Messages;
 namespace Consul.Fast.Daemon.Http.Ui;
 
 /// <summary>
-/// Fills in the page what its files cannot know. It finds its root by counting the levels of its address, so that it works below
-/// any prefix that a proxy takes away.
+/// Fills in the parts of the web UI's HTML page that are only known at runtime. The base URL is relative and derived from the depth of the
+/// request path, so the UI works behind a proxy that strips any prefix.
 /// </summary>
 internal static class UiPage
 {
@@ -19,12 +19,12 @@ internal static class UiPage
     private const string Base = """<base href="./">""";
     private const string Settings = """<meta name="settings" content="">""";
 
-    /// <summary>Names the version of the files.</summary>
+    /// <summary>Inserts the asset version into the page.</summary>
     public static string Prepare(string page, string version) => page.Replace(Version, "~" + version, StringComparison.Ordinal);
 
-    /// <param name="page">As prepared.</param>
-    /// <param name="address">The asked address below the root of the page.</param>
-    /// <param name="settings">As written by <see cref="WriteSettings"/>.</param>
+    /// <param name="page">The page returned by <c>Prepare</c>.</param>
+    /// <param name="address">The request path, relative to the UI root.</param>
+    /// <param name="settings">The JSON returned by <see cref="WriteSettings"/>.</param>
     public static string Place(string page, string address, string settings)
     {
         int levels = address.AsSpan().Count('/');
@@ -36,7 +36,7 @@ internal static class UiPage
 
     public static string WriteSettings(HttpOptions options, bool hasAccessControl)
     {
-        // From the root of the page to that of the agent.
+        // The relative path from the UI root to the agent's root.
         string root = string.Concat(Enumerable.Repeat("../", (options.UiPath ?? "/").AsSpan().Count('/') - 1));
         UiMetricsConfig metrics = options.UiMetrics;
         var settings = new PageSettings(
