@@ -1,11 +1,11 @@
 namespace Consul.Fast.Gossip.Membership;
 
-/// <summary>A gossip pool as the agent sees it. Thread safe.</summary>
+/// <summary>The agent's view of a gossip pool. Thread safe.</summary>
 public interface IMembership
 {
-    /// <summary>This agent.</summary>
+    /// <summary>The local member.</summary>
     Member Local { get; }
 
-    /// <summary>All members, this agent included; a new list after each change.</summary>
+    /// <summary>All members, including the local one. Each change produces a new list.</summary>
     IReadOnlyList<Member> Members { get; }
 }

@@ -2,12 +2,12 @@ using System.Net;
 
 namespace Consul.Fast.Gossip.Membership;
 
-/// <summary>One agent as the gossip pool shows it. Immutable.</summary>
+/// <summary>A member of a gossip pool. Immutable.</summary>
 /// <param name="Name">Node name, unique in the pool.</param>
-/// <param name="Address">Address it gossips on.</param>
-/// <param name="Port">Port it gossips on.</param>
-/// <param name="Tags">What the agent announces about itself, in byte order of the keys.</param>
-/// <param name="Status">How the pool sees it.</param>
+/// <param name="Address">Gossip address.</param>
+/// <param name="Port">Gossip port.</param>
+/// <param name="Tags">The member's tags, sorted by key in byte order.</param>
+/// <param name="Status">The member's status in the pool.</param>
 public sealed record Member(
     string Name,
     IPAddress Address,
@@ -15,13 +15,13 @@ public sealed record Member(
     IReadOnlyList<KeyValuePair<string, string>> Tags,
     MemberStatus Status)
 {
-    /// <summary>Versions of the membership protocol that it supports and uses.</summary>
+    /// <summary>The memberlist protocol versions that the member supports and uses.</summary>
     public ProtocolVersions Protocol { get; init; } = ProtocolVersions.Membership;
 
-    /// <summary>The same for the layer of events and queries above.</summary>
+    /// <summary>The Serf (delegate) protocol versions that the member supports and uses.</summary>
     public ProtocolVersions Delegate { get; init; } = ProtocolVersions.Events;
 
-    /// <summary>The value of a tag, empty when the member has none of that name.</summary>
+    /// <summary>Returns the value of a tag, or an empty string if the member has no such tag.</summary>
     public string Tag(string name)
     {
         foreach ((string key, string value) in Tags)
@@ -33,7 +33,7 @@ public sealed record Member(
     }
 }
 
-/// <summary>The numbers are on the wire and in the API.</summary>
+/// <summary>Serf member status. The numeric values appear on the wire and in the API.</summary>
 public enum MemberStatus
 {
     None = 0,

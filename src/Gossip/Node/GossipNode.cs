@@ -20,9 +20,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Gossip.Node;
 
 /// <summary>
-/// A member of a gossip pool: sockets, the loop that owns the core, and the snapshot. Thread safe. Disposing stops it without
-/// a farewell, so that others detect a failure, unless <see cref="LeaveAsync"/> came before; commands that still wait are
-/// cancelled.
+/// The local member of a gossip pool: the sockets, the event loop that owns the core, and the Serf snapshot. Thread safe. Disposing without
+/// calling <see cref="LeaveAsync"/> first is not a graceful leave, so other members detect a failure. Disposing cancels pending commands.
 /// </summary>
 public sealed class GossipNode : IGossipPool, IAsyncDisposable
 {
@@ -43,7 +42,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         Advertised = advertised;
     }
 
-    /// <summary>Where others reach this node.</summary>
+    /// <summary>The address advertised to other members.</summary>
     public IPEndPoint Advertised { get; }
 
     public IPEndPoint Bound => _acceptor.LocalEndPoint;
@@ -65,9 +64,9 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
 
     public ChannelReader<PoolEvent> Events => _loop.Events;
 
-    /// <summary>Binds the sockets and starts; with a snapshot it also tries to return to the pool of the last run.</summary>
+    /// <summary>Binds the sockets and starts the node. If there is a snapshot, also tries to rejoin the previously known members.</summary>
     /// <exception cref="IOException">The address cannot be bound, or the snapshot cannot be used.</exception>
-    /// <exception cref="ArgumentException">A setting makes no sense.</exception>
+    /// <exception cref="ArgumentException">An option is invalid.</exception>
     public static async Task<GossipNode> StartAsync(GossipNodeOptions options, ILogger logger)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -221,10 +220,10 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         await _acceptor.DisposeAsync();
     }
 
-    /// <summary>Packets that came in; for tests.</summary>
+    /// <summary>Packet counters, for tests.</summary>
     internal (long Received, long Dropped, long Unsent) PacketCounts => _loop.PacketCounts;
 
-    /// <summary>Packets that went out; for tests.</summary>
+    /// <summary>Number of packets sent, for tests.</summary>
     internal long PacketsSent => _loop.PacketsSent;
 
     private static NodeCoordinate From(in VivaldiCoordinate coordinate)
@@ -243,7 +242,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
 
     private static (TcpAcceptor Acceptor, IDatagramEndpoint Endpoint) Bind(GossipNodeOptions options, StreamServer server, ILogger logger)
     {
-        // A port that is free for streams may be taken for datagrams; where the system chooses, it chooses again.
+        // A port that is free for TCP may be in use for UDP. If the OS picked the port, retry with another.
         for (int attempt = 1; ; attempt++)
         {
             TcpAcceptor acceptor = TcpAcceptor.Listen(options.Bind, server, new ConnectionLimiter(options.StreamsPerSource), logger);
@@ -287,7 +286,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The node was stopped meanwhile.
+            // The node was stopped during the rejoin.
         }
     }
 

@@ -5,67 +5,70 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Gossip.Node;
 
-/// <summary>Everything a node is started with.</summary>
+/// <summary>Startup options of a gossip node.</summary>
 public sealed record GossipNodeOptions
 {
-    /// <summary>Unique in the pool.</summary>
+    /// <summary>Node name, unique in the pool.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Where datagrams and streams are taken; port 0 lets the system choose one that is free for both.</summary>
+    /// <summary>UDP and TCP listen address. With port 0, the OS picks a port that is free for both.</summary>
     public required IPEndPoint Bind { get; init; }
 
     /// <summary>
-    /// Where others reach this node; null for <see cref="Bind"/>, which then is no wildcard. Port 0 means the bound one.
+    /// Address advertised to other members. Null means <see cref="Bind"/>, which must then not be a wildcard address. Port 0 means the
+    /// bound port.
     /// </summary>
     public IPEndPoint? Advertise { get; init; }
 
-    /// <summary>What the node announces about itself; encoded at most 512 bytes.</summary>
+    /// <summary>The node's tags; at most 512 bytes when encoded.</summary>
     public IReadOnlyCollection<KeyValuePair<string, string>> Tags { get; init; } = [];
 
     public SwimOptions Swim { get; init; } = SwimOptions.ConsulLan;
 
     public SerfOptions Serf { get; init; } = SerfOptions.Consul;
 
-    /// <summary>Version of the layer of events that is announced.</summary>
+    /// <summary>The advertised Serf protocol versions.</summary>
     public ProtocolVersions EventVersions { get; init; } = ProtocolVersions.Events;
 
-    /// <summary>Keys of the pool; null for none. Key queries of the pool change it.</summary>
+    /// <summary>Gossip encryption keys; null for none. Key queries modify the keyring.</summary>
     public Keyring? Keyring { get; init; }
 
-    /// <summary>False while encryption is being introduced: plain messages are taken, too.</summary>
+    /// <summary>If false, unencrypted messages are also accepted. Used while rolling out encryption.</summary>
     public bool VerifyIncoming { get; init; } = true;
 
-    /// <summary>False while encryption is being introduced: what is sent stays plain.</summary>
+    /// <summary>If false, outgoing messages are not encrypted. Used while rolling out encryption.</summary>
     public bool VerifyOutgoing { get; init; } = true;
 
-    /// <summary>Called on the node's loop after a key query changed the keyring, to save it. Must be quick and not throw.</summary>
+    /// <summary>
+    /// Called on the node's loop to persist the keyring after a key query has changed it. Must be fast and must not throw.
+    /// </summary>
     public Action<Keyring>? KeyringChanged { get; init; }
 
-    /// <summary>Which nodes may be in the pool; null for all. Called on the node's loop.</summary>
+    /// <summary>Decides which nodes may join the pool; null admits all. Called on the node's loop.</summary>
     public IPoolAdmission? Admission { get; init; }
 
-    /// <summary>File that keeps the members between runs; null for none.</summary>
+    /// <summary>File that persists the member list across restarts; null for none.</summary>
     public string? SnapshotPath { get; init; }
 
-    /// <summary>Return to the pool of the snapshot even if it was left in order.</summary>
+    /// <summary>Whether to rejoin the members in the snapshot even after a graceful leave.</summary>
     public bool RejoinAfterLeave { get; init; }
 
-    /// <summary>Events that wait for a reader; the oldest are dropped beyond it.</summary>
+    /// <summary>Maximum number of unread events. Beyond this, the oldest are dropped.</summary>
     public int EventsMax { get; init; } = 4096;
 
-    /// <summary>Open streams per source address; 0 for no limit.</summary>
+    /// <summary>Maximum open streams per source address; 0 for no limit.</summary>
     public int StreamsPerSource { get; init; } = 128;
 }
 
-/// <summary>Decides which nodes may be in the pool. Pure and quick.</summary>
+/// <summary>Decides which nodes may join the pool. Implementations must be pure and fast.</summary>
 public interface IPoolAdmission
 {
-    /// <summary>Whether a node may be a member. Called for every alive message, those of this node included.</summary>
+    /// <summary>Returns whether a node may be a member. Called for every alive message, including the local node's.</summary>
     bool Admits(Member candidate);
 
-    /// <summary>May the pool of this list be joined with ours?</summary>
+    /// <summary>Returns whether the pool with these members may merge with the local pool.</summary>
     bool AdmitsMerge(IReadOnlyList<Member> members);
 
-    /// <summary>The error for a join with the pool of these members; null when it is allowed.</summary>
+    /// <summary>Returns the error for joining a pool with these members, or null if the join is allowed.</summary>
     string? MergeRefusal(IReadOnlyList<Member> members) => AdmitsMerge(members) ? null : "merge refused";
 }

@@ -2,17 +2,17 @@ using System.Collections.Concurrent;
 
 namespace Consul.Fast.Gossip.Node;
 
-/// <summary>Work of other threads for the loop. Run or cancelled, never both and never neither.</summary>
+/// <summary>A work item that another thread posts to the loop. Exactly one of <c>Run</c> and <c>Cancel</c> is called.</summary>
 internal interface ILoopWork
 {
-    /// <summary>On the loop. Keeps its faults to itself.</summary>
+    /// <summary>Runs on the loop. Must not throw.</summary>
     void Run();
 
-    /// <summary>The loop has ended. Any thread.</summary>
+    /// <summary>Called, on any thread, if the loop has stopped.</summary>
     void Cancel();
 }
 
-/// <summary>A function with a caller that awaits its result or exception.</summary>
+/// <summary>A function run on the loop whose caller awaits the result or exception.</summary>
 internal sealed class LoopCall<T>(Func<T> work) : ILoopWork
 {
     private readonly TaskCompletionSource<T> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -34,37 +34,34 @@ internal sealed class LoopCall<T>(Func<T> work) : ILoopWork
     public void Cancel() => _done.TrySetCanceled();
 }
 
-/// <summary>
-/// The queue between other threads and the loop. Work from peers is bounded at the entrance, by the number of their streams;
-/// commands of the owner are bounded here.
-/// </summary>
+/// <summary>The loop's work queue. Work from peers is bounded by the stream limit; local commands are bounded here.</summary>
 internal sealed class LoopInbox(Action wake)
 {
-    /// <summary>More wait only if the loop hangs, and then an error is better.</summary>
+    /// <summary>Reached only if the loop is stuck, in which case failing is better than queueing.</summary>
     private const int CallsMax = 8192;
 
     private readonly ConcurrentQueue<ILoopWork> _queue = new();
     private volatile bool _isClosed;
 
-    /// <exception cref="IOException">Too much waits already.</exception>
+    /// <exception cref="IOException">The queue is full.</exception>
     public void Call(ILoopWork work)
     {
         if (_queue.Count >= CallsMax) throw new IOException($"{CallsMax} requests wait for the gossip pool already");
         Add(work);
     }
 
-    /// <summary>For work that must not get lost.</summary>
+    /// <summary>Enqueues work that must not be dropped, ignoring the limit.</summary>
     public void Add(ILoopWork work)
     {
         _queue.Enqueue(work);
-        // Either the closing thread sees the work, or the closing is seen here.
+        // Either the closing thread sees the work item, or this thread sees the closed flag.
         if (_isClosed) Close();
         else wake();
     }
 
     public bool TryTake([System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out ILoopWork? work) => _queue.TryDequeue(out work);
 
-    /// <summary>Cancels what waits and whatever will be added.</summary>
+    /// <summary>Cancels all queued and future work.</summary>
     public void Close()
     {
         _isClosed = true;

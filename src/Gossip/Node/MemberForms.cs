@@ -7,7 +7,7 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Gossip.Node;
 
-/// <summary>Makes members for readers out of what the core holds.</summary>
+/// <summary>Converts the core's member state to public <c>Member</c> objects.</summary>
 internal static class MemberForms
 {
     public static Member From(in MemberView view) => From(view.Name, view.Address, view.Meta, view.Vsn, view.Status);
@@ -20,7 +20,7 @@ internal static class MemberForms
             Delegate = new ProtocolVersions(vsn.DMin, vsn.DMax, vsn.DCur),
         };
 
-    /// <summary>Tags of most members are alike: their texts are shared.</summary>
+    /// <summary>Decodes tags. The strings are interned because most members have the same tags.</summary>
     private static KeyValuePair<string, string>[] TagsOf(ReadOnlyMemory<byte> meta)
     {
         List<KeyValuePair<string, string>> tags = [];

@@ -4,16 +4,16 @@ using Consul.Fast.Gossip.Wire.Packets;
 namespace Consul.Fast.Gossip.Node;
 
 /// <summary>
-/// Messages of datagrams that wait until the probes among them are answered, in two bounded lanes: alive messages, refutations
-/// above all, come before suspicions and the messages of the layer above. What does not fit is dropped, as the network would.
-/// Copies bytes, so that datagrams can go on. Empty most of the time, and allocates only to grow.
+/// Defers received messages until the probes in the same batch have been acked. There are two bounded lanes: alive messages, notably
+/// refutations, take priority over suspect and Serf messages. Messages that don't fit are dropped like lost packets. Bytes are copied so
+/// that the datagram buffers can be released. Usually empty, and allocates only to grow.
 /// </summary>
 internal sealed class MessageBacklog
 {
-    /// <summary>Messages a lane holds.</summary>
+    /// <summary>Maximum messages per lane.</summary>
     public const int DepthMax = 1024;
 
-    /// <summary>Bytes of both lanes together; a message may still be as long as a datagram can get.</summary>
+    /// <summary>Maximum total bytes in both lanes. A single message may be as large as a datagram.</summary>
     public const int BytesMax = 1024 * 1024;
 
     private readonly Lane _alive = new();
@@ -39,7 +39,9 @@ internal sealed class MessageBacklog
         _used += length;
     }
 
-    /// <summary>Takes the next message; its memory is valid until one is added. False when there are no more.</summary>
+    /// <summary>
+    /// Dequeues the next message, whose memory is valid until the next <c>Add</c>. Returns false if the backlog is empty.
+    /// </summary>
     public bool TryTake(out PacketMessage message, out GossipAddress from)
     {
         bool found = _alive.TryTake(out Entry entry) || _others.TryTake(out entry);

@@ -8,7 +8,7 @@ using Consul.Fast.Net.Datagrams;
 
 namespace Consul.Fast.Gossip.Node;
 
-// Commands of the owner, key queries of the pool, and the members that change without a notice.
+// Local commands and the handling of key queries from the pool.
 internal sealed partial class NodeLoop
 {
     private static readonly ReadOnlyMemory<byte> s_noKeyring = "No keyring to modify (encryption not enabled)"u8.ToArray();
@@ -28,18 +28,20 @@ internal sealed partial class NodeLoop
 
     public DatagramStatistics Traffic => _endpoint.Statistics;
 
-    /// <summary>Completes when this node is in its own pool, before anything that others sent is looked at.</summary>
+    /// <summary>
+    /// Starts the loop. Completes once the local node is a member of its own pool, before any received message is processed.
+    /// </summary>
     public Task StartAsync()
     {
         Wake();
         return _entry.Task;
     }
 
-    /// <summary>Runs a command of the core to its end.</summary>
-    /// <param name="begin">Gets the token; false when no completion will follow.</param>
+    /// <summary>Runs a core command to completion.</summary>
+    /// <param name="begin">Starts the command with the given token. Returns false if no completion will follow.</param>
     public async Task<Completion> RunAsync(Func<long, bool> begin) => await await OnLoop(() => Begin(_commands, begin, default));
 
-    /// <summary>Joins the addresses one after the other.</summary>
+    /// <summary>Joins the addresses sequentially.</summary>
     public async Task<(Completion Done, IReadOnlyList<JoinFailure> Failures)> JoinAsync(JoinTarget[] targets, bool ignoreOld)
     {
         List<JoinFailure> failures = [];
@@ -66,11 +68,11 @@ internal sealed partial class NodeLoop
         return query;
     });
 
-    /// <summary>Null when the query is too large.</summary>
+    /// <summary>Runs a key query. Returns null if the query is too large.</summary>
     public async Task<KeyCollection?> QueryKeysAsync(KeyOperation operation, ReadOnlyMemory<byte> key, byte relayFactor) =>
         await await OnLoop(() => Begin(_keyRuns, token => _core.TryQueryKeys(Now, operation, key, relayFactor, token), null));
 
-    /// <param name="none">Result when nothing was begun.</param>
+    /// <param name="none">The result if the operation was not started.</param>
     private Task<T> Begin<T>(Dictionary<long, TaskCompletionSource<T>> runs, Func<long, bool> begin, T none)
     {
         long token = ++_lastToken;
@@ -90,7 +92,7 @@ internal sealed partial class NodeLoop
         return done.Task;
     }
 
-    /// <summary>The core will complete nothing any more.</summary>
+    /// <summary>Cancels all pending commands and queries, which the stopped core will never complete.</summary>
     private void CancelAll()
     {
         foreach (TaskCompletionSource<Completion> command in _commands.Values) command.TrySetCanceled();

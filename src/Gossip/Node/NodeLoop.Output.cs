@@ -166,7 +166,7 @@ internal sealed partial class NodeLoop : IGossipOutput
     void IGossipOutput.Warn(in Warning warning)
     {
         if (warning.Kind == WarningKind.NameConflict) TellConflict(warning);
-        else if (warning.Kind is WarningKind.MergeRefused or WarningKind.IncompatibleVersions) return; // Told with the reason.
+        else if (warning.Kind is WarningKind.MergeRefused or WarningKind.IncompatibleVersions) return; // Logged by MergeRefused.
         else if (warning.Kind == WarningKind.Refuted) Log.Refuted(_logger);
         else if (!_logger.IsEnabled(LogLevel.Information)) return;
         else if (warning.Kind == WarningKind.ProbeFailed) Log.Suspected(_logger, Text(warning.Node), warning.Address.ToString());

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Gossip.Node;
 
-// From datagrams to inputs of the core. Whatever cannot be decoded is dropped.
+// Decodes datagrams and feeds the messages to the core. Undecodable input is dropped.
 internal sealed partial class NodeLoop
 {
     private static readonly TimeSpan s_decryptFaultPause = TimeSpan.FromSeconds(1);
@@ -20,8 +20,8 @@ internal sealed partial class NodeLoop
     private TimeSpan _decryptFaultDue;
 
     /// <summary>
-    /// Handles the pings and acks of all datagrams first, sends the results, and only then handles the other messages: a late ack
-    /// makes a live node suspect.
+    /// Processes a batch of datagrams. Pings and acks are handled and their replies sent before any other message, because a late ack makes
+    /// a healthy node suspect.
     /// </summary>
     private void TakeBatch()
     {
@@ -52,7 +52,7 @@ internal sealed partial class NodeLoop
         _packetsDropped++;
         if (status == PacketStatus.Undecryptable && Now >= _decryptFaultDue)
         {
-            // A member with a wrong key sends several a second.
+            // Rate-limit the log: a member with the wrong key sends several packets per second.
             _decryptFaultDue = Now + s_decryptFaultPause;
             Log.DecryptFailed(_logger, Text(StreamErrors.TextOf(StreamStatus.Undecryptable)), from.ToString());
         }
@@ -60,7 +60,7 @@ internal sealed partial class NodeLoop
         if (_logger.IsEnabled(LogLevel.Debug)) Log.PacketDropped(_logger, status.ToString(), from.ToString());
     }
 
-    /// <returns>False when it is no message of a probe.</returns>
+    /// <returns>False if the message is not a probe message.</returns>
     private bool TryDispatchProbe(in PacketMessage message, GossipAddress from, TimeSpan receivedAt)
     {
         switch (message.Type)
@@ -101,7 +101,7 @@ internal sealed partial class NodeLoop
         }
     }
 
-    /// <param name="raw">Serf type byte and structure.</param>
+    /// <param name="raw">The Serf type byte and message body.</param>
     private void DispatchUser(ReadOnlyMemory<byte> raw)
     {
         switch ((SerfMessageType)raw.Span[0])

@@ -9,7 +9,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Gossip.Node;
 
-// Streams run on the thread pool; the messages that they read and write pass through the loop.
+// TCP streams. Their I/O runs on the thread pool; their messages are processed on the loop.
 internal sealed partial class NodeLoop
 {
     private const int PushPullsMax = 128;
@@ -17,7 +17,7 @@ internal sealed partial class NodeLoop
     private OutgoingStream? _merging;
     private IPEndPoint? _mergingFrom;
 
-    /// <summary>Reads the one request of a stream and answers it. Throws what a lost connection throws.</summary>
+    /// <summary>Reads a stream's single request and replies to it. Connection errors propagate to the caller.</summary>
     public async Task ServeStreamAsync(TcpConnection connection)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
@@ -43,7 +43,7 @@ internal sealed partial class NodeLoop
         await connection.Stream.WriteAsync(answer, limit.Token);
     }
 
-    /// <returns>Null also when too many exchanges wait already.</returns>
+    /// <returns>The reply, or null if the request is malformed or too many push/pulls are pending.</returns>
     private async Task<byte[]?> ServePushPullAsync(StreamMessageReader reader, IPEndPoint from)
     {
         try
@@ -79,21 +79,21 @@ internal sealed partial class NodeLoop
         return own;
     }
 
-    /// <summary>Runs an outgoing stream to its end and gives the core the result. Throws nothing.</summary>
+    /// <summary>Runs an outgoing stream to completion and passes the result to the core. Never throws.</summary>
     private async Task RunStreamAsync(OutgoingStream stream)
     {
         string? error;
         try
         {
             using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
-            // The dialer has a limit of its own, the one of an exchange, and words for it.
+            // Only pings need a timeout here: the dialer applies the stream timeout itself, with its own error message.
             if (stream.Kind == StreamKind.Ping) limit.CancelAfter(stream.Timeout);
             DialResult dial = await _dialer.DialPlainAsync(stream.Target, limit.Token);
             error = dial.Connection is { } connection ? await ExchangeAsync(stream, connection, limit) : dial.Error;
         }
         catch (Exception exception)
         {
-            // Also a fault of ours: the core waits for the end of the stream.
+            // Catch internal errors too, because the core is waiting for the stream's result.
             if (!CloseReason.IsLoss(exception)) Log.LoopFailed(_logger, exception);
             error = CloseReason.FromException(exception).Text;
         }
@@ -103,7 +103,7 @@ internal sealed partial class NodeLoop
         if (error is not null && stream.Kind == StreamKind.PushPull) _inbox.Add(new LoopCall<bool>(() => Fail(stream, error)));
     }
 
-    /// <returns>Null when it went well, otherwise why not.</returns>
+    /// <returns>An error message, or null on success.</returns>
     private async Task<string?> ExchangeAsync(OutgoingStream stream, TcpConnection connection, CancellationTokenSource limit)
     {
         await using (connection)
@@ -139,7 +139,7 @@ internal sealed partial class NodeLoop
         }
     }
 
-    /// <returns>Null when it went well, otherwise why not.</returns>
+    /// <returns>An error message, or null on success.</returns>
     private string? Take(OutgoingStream stream, StreamMessageReader reader)
     {
         switch (reader.Type)

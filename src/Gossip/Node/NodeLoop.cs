@@ -18,9 +18,9 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Gossip.Node;
 
 /// <summary>
-/// The one loop that owns a core: it runs when datagrams arrive, another thread queues work, or a deadline is due. The loop, its UDP
-/// socket and its timer share a dedicated poller thread, so probes and acks never wait for the thread pool.
-/// Everything in the Node folder that says "on the loop" runs inside <see cref="Execute"/>.
+/// The event loop that owns the gossip core. It runs when datagrams arrive, another thread queues work, or a deadline expires. The loop,
+/// its UDP socket and its timer share a dedicated poller thread, so probes and acks never wait for the thread pool. In this folder, "on the
+/// loop" means inside <see cref="Execute"/>.
 /// </summary>
 internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
 {
@@ -28,10 +28,10 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     private const int Pending = 1;
     private const int Running = 2;
 
-    /// <summary>Batches received in a row before queued work and deadlines are handled.</summary>
+    /// <summary>Maximum consecutive batches received before queued work and deadlines are handled.</summary>
     private const int BatchesPerTurn = 8;
 
-    /// <summary>Pause of the loop after a fault of ours, which may come again at once.</summary>
+    /// <summary>Backoff after an unexpected exception, which may recur immediately.</summary>
     private static readonly TimeSpan FaultPause = TimeSpan.FromMilliseconds(100);
 
     private readonly GossipNodeOptions _options;
@@ -96,27 +96,29 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         _entry = new LoopCall<bool>(Enter);
         _poller = new SocketPoller("gossip");
         _timer = _poller.CreateTimer(OnTimer);
-        // Last: the loop may run as soon as the socket is watched.
+        // Must come last: the loop may run as soon as the socket is watched.
         _arrivals = endpoint.Watch(_poller, _wake);
     }
 
     public TimeSpan Now => Stopwatch.GetElapsedTime(_start);
 
-    /// <summary>All members by name, as of the last change. Readable by any thread.</summary>
+    /// <summary>All members by name, as of the last change. Safe to read from any thread.</summary>
     public ImmutableDictionary<string, Member> Members
     {
         get => Volatile.Read(ref _members);
         private set => Volatile.Write(ref _members, value);
     }
 
-    /// <summary>Makes the loop run soon. Any thread.</summary>
+    /// <summary>Schedules the loop to run. Thread safe.</summary>
     public void Wake()
     {
         if (Interlocked.Exchange(ref _runState, Pending) != Idle) return;
         if (SocketPoller.Current != _poller || !WorkBatch.TryDefer(this)) _poller.Post(this);
     }
 
-    /// <summary>Runs work on the loop and gives its result, or its fault; cancelled when the node stops before. Any thread.</summary>
+    /// <summary>
+    /// Runs a function on the loop and returns its result or exception. The task is cancelled if the node stops first. Thread safe.
+    /// </summary>
     /// <exception cref="IOException">The node is overloaded.</exception>
     public Task<T> OnLoop<T>(Func<T> work)
     {
@@ -135,7 +137,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         }
         catch (Exception exception) when (!_stopped)
         {
-            // A fault of ours in one message must not silence the node for good, nor keep a core busy.
+            // A bug triggered by one message must not stop the node permanently or make the loop spin.
             Log.LoopFailed(_logger, exception);
             _timerDue = TimeSpan.Zero;
             _timer.Change(FaultPause, Timeout.InfiniteTimeSpan);
@@ -144,7 +146,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         if (Interlocked.CompareExchange(ref _runState, Idle, Running) != Running) _poller.Post(this);
     }
 
-    /// <summary>Ends the loop and waits until it has left the core; commands that still wait are cancelled.</summary>
+    /// <summary>Stops the loop and waits until it is no longer running the core. Pending commands are cancelled.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0) return;
@@ -176,7 +178,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
 
     private void Turn()
     {
-        // Packets may wait in the socket already. This node must be its own first member before they are handled.
+        // Packets may already be queued in the socket. The local node must become the first member before they are handled.
         if (!_entry.Task.IsCompleted) _entry.Run();
         Receive();
         RunInbox();
@@ -192,7 +194,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     {
         for (int i = 0; i < BatchesPerTurn; i++)
         {
-            // A batch that is not full has emptied the socket, and the poller reports the next datagram.
+            // A partial batch means the socket is drained; the poller will signal the next datagram.
             if (ReceiveBatch() < _batch.Capacity) return;
         }
 
@@ -209,7 +211,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         return count;
     }
 
-    /// <summary>Runs queued work, but handles datagrams first that have arrived meanwhile: some need an answer in time.</summary>
+    /// <summary>Runs queued work, yielding to newly arrived datagrams because some need a timely reply.</summary>
     private void RunInbox()
     {
         while (!_stopped && _inbox.TryTake(out ILoopWork? work))
@@ -221,7 +223,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
         }
     }
 
-    /// <summary>Sends what waits. Calls the core, which may have more to send then.</summary>
+    /// <summary>Sends the queued packets and reports failed pings to the core, which may queue more packets.</summary>
     private void Flush()
     {
         _sender.Flush();
@@ -239,8 +241,8 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     }
 
     /// <summary>
-    /// Sets the timer when it would fire too late. One that fires too early, by rounding or because its deadline is gone, is set
-    /// again then.
+    /// Moves the timer forward if it would fire too late. A timer that fires early, due to rounding or a removed deadline, is rearmed when
+    /// it fires.
     /// </summary>
     private void PlanTimer()
     {

@@ -9,7 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Gossip.Node;
 
-/// <summary>The core's questions in the words of the node's owner. Expressions run without backtracking, in linear time.</summary>
+/// <summary>
+/// Adapts <c>IPoolAdmission</c> and Consul's tags to the core's policy interface. Regular expressions run in linear time, without
+/// backtracking.
+/// </summary>
 internal sealed class PoolPolicy(IPoolAdmission? admission, ILogger logger) : IPoolPolicy
 {
     private const int ExpressionBytesMax = 1024;
@@ -42,7 +45,7 @@ internal sealed class PoolPolicy(IPoolAdmission? admission, ILogger logger) : IP
     public string MergeRefusal { get; private set; } = "";
 
     /// <inheritdoc/>
-    /// <remarks>Agents announce their id, which outlives a change of address.</remarks>
+    /// <remarks>Compares the node ID tags, which stay the same when an agent changes its address.</remarks>
     public bool IsSameNode(ReadOnlyMemory<byte> meta, ReadOnlyMemory<byte> other) =>
         TagCodec.TryFind(meta, "id"u8, out ReadOnlyMemory<byte> id) && !id.IsEmpty
         && TagCodec.TryFind(other, "id"u8, out ReadOnlyMemory<byte> otherId) && id.Span.SequenceEqual(otherId.Span);

@@ -5,28 +5,28 @@ namespace Consul.Fast.Gossip.Node;
 /// <summary>A query: its name, payload and filters.</summary>
 public sealed record PoolQueryRequest(string Name, ReadOnlyMemory<byte> Payload)
 {
-    /// <summary>Only these nodes; empty for no restriction.</summary>
+    /// <summary>Restricts the query to these nodes; empty for no restriction.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
-    /// <summary>Only nodes whose tags match these regular expressions.</summary>
+    /// <summary>Restricts the query to nodes whose tags match these regular expressions.</summary>
     public IReadOnlyCollection<KeyValuePair<string, string>> Tags { get; init; } = [];
 
     public bool WantsAck { get; init; }
 
-    /// <summary>Helpers that relay each answer once more.</summary>
+    /// <summary>Number of members that relay a duplicate of each response.</summary>
     public byte RelayFactor { get; init; }
 
-    /// <summary>Zero for the default, which grows with the pool.</summary>
+    /// <summary>Zero selects the default timeout, which scales with the pool size.</summary>
     public TimeSpan Timeout { get; init; }
 }
 
-/// <param name="From">Name of the node that answered.</param>
+/// <param name="From">Name of the responding node.</param>
 public readonly record struct PoolAnswer(string From, ReadOnlyMemory<byte> Payload);
 
-/// <summary>A query on its way. Both streams end when its time is over.</summary>
+/// <summary>A query in flight. Both channels complete when the query times out.</summary>
 public sealed class PoolQuery
 {
-    /// <summary>More than a pool has members; forged names take no more memory.</summary>
+    /// <summary>Larger than any real pool; bounds the memory that forged node names can consume.</summary>
     private const int AnswersMax = 65536;
 
     private readonly Channel<string> _acks = Channel.CreateBounded<string>(AnswersMax);
@@ -48,11 +48,11 @@ public sealed class PoolQuery
     }
 }
 
-/// <summary>How a key operation went in the pool.</summary>
-/// <param name="Nodes">Members asked.</param>
-/// <param name="Messages">Remarks and errors by node.</param>
-/// <param name="Keys">Number of nodes by key in base64.</param>
-/// <param name="PrimaryKeys">Number of nodes by primary key.</param>
+/// <summary>The result of a key operation across the pool.</summary>
+/// <param name="Nodes">Number of members queried.</param>
+/// <param name="Messages">Messages and errors by node name.</param>
+/// <param name="Keys">Number of nodes per base64-encoded key.</param>
+/// <param name="PrimaryKeys">Number of nodes per primary key.</param>
 public sealed record KeyReport(
     int Nodes,
     int Answers,
@@ -61,5 +61,5 @@ public sealed record KeyReport(
     IReadOnlyDictionary<string, int> Keys,
     IReadOnlyDictionary<string, int> PrimaryKeys);
 
-/// <summary>Place of a node in the space whose distances are round-trip times; seconds, the error has no unit.</summary>
+/// <summary>A node's network coordinate; distances estimate RTTs. Values are in seconds, except the error, which is unitless.</summary>
 public sealed record NodeCoordinate(IReadOnlyList<double> Vec, double Error, double Adjustment, double Height);

@@ -3,8 +3,8 @@ using System.Text;
 namespace Consul.Fast.Gossip.Node;
 
 /// <summary>
-/// Short texts that come again and again as one object: a pool of ten thousand members has ten thousand times the same tags. Keeps
-/// a bounded number and evicts one for another. Thread safe.
+/// Interns short, frequently repeated strings, because the members of a large pool mostly have the same tags. The cache is bounded; a new
+/// string evicts the one in its slot. Thread safe.
 /// </summary>
 internal static class SharedTexts
 {

@@ -7,9 +7,9 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Gossip.Node;
 
 /// <summary>
-/// The file that keeps members and clocks between runs: a line for each change, written twice a second, and rewritten when it has
-/// become too long. Methods are called on the loop and only record the change; a work queue writes the file. A failed write
-/// is logged and retried.
+/// The Serf snapshot, which persists members and Lamport clocks across restarts. Each change appends a line; the file is flushed twice a
+/// second and compacted when it grows too large. Methods are called on the loop and only record the change; a work queue writes the file. A
+/// failed write is logged and retried.
 /// </summary>
 internal sealed class Snapshot : IAsyncDisposable
 {
@@ -17,17 +17,17 @@ internal sealed class Snapshot : IAsyncDisposable
     private const int BytesPerNode = 2 * 128;
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Pause before the whole file is written again after an error.</summary>
+    /// <summary>Backoff before the file is rewritten after an error.</summary>
     private static readonly TimeSpan s_repairInterval = TimeSpan.FromSeconds(30);
 
     private readonly string _path;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
 
-    /// <summary>Guards what is noted; held for moments only, because the loop waits for it.</summary>
+    /// <summary>Guards the recorded changes. Must be held only briefly, because it blocks the loop.</summary>
     private readonly Lock _noteGate = new();
 
-    /// <summary>Owns the file.</summary>
+    /// <summary>Serializes all access to the file.</summary>
     private readonly WorkQueue _queue = new("gossip-snapshot");
     private readonly CoalescedWork _write;
 
@@ -60,16 +60,16 @@ internal sealed class Snapshot : IAsyncDisposable
         _timer = time.CreateTimer(static snapshot => ((Snapshot)snapshot!).OnTimer(), this, s_interval, s_interval);
     }
 
-    /// <summary>Clocks of the run before; zero without one.</summary>
+    /// <summary>Lamport clocks from the previous run; zero if there was none.</summary>
     public LamportTimes Clocks { get; }
 
-    /// <summary>Members of the run before.</summary>
+    /// <summary>Members known in the previous run.</summary>
     public IReadOnlyList<KeyValuePair<string, IPEndPoint>> Previous { get; }
 
     private bool IsRepairDue => _refusedAt is not { } refusedAt || _time.GetElapsedTime(refusedAt) >= s_repairInterval;
 
-    /// <summary>Reads the file, if there is one, and goes on with it.</summary>
-    /// <param name="rejoinAfterLeave">A departure in the file does not count.</param>
+    /// <summary>Replays the snapshot file, if it exists, and opens it for appending.</summary>
+    /// <param name="rejoinAfterLeave">Whether to ignore a leave recorded in the file.</param>
     /// <exception cref="IOException">The file cannot be read or written.</exception>
     public static Snapshot Open(string path, bool rejoinAfterLeave, ILogger logger, TimeProvider? time = null) =>
         new(path, rejoinAfterLeave, logger, time ?? TimeProvider.System);
@@ -84,16 +84,14 @@ internal sealed class Snapshot : IAsyncDisposable
         lock (_noteGate) Note(_content.SetNotAlive(name));
     }
 
-    /// <summary>Notes the clocks; those that have grown are written.</summary>
+    /// <summary>Records the clocks. Only those that have advanced are written.</summary>
     public void NoteClocks(LamportTimes clocks)
     {
         if (clocks == _clocks) return;
         lock (_noteGate) _clocks = clocks;
     }
 
-    /// <summary>
-    /// The pool was left gracefully: members are dropped, and only clocks are written from now on. Completes after the sync.
-    /// </summary>
+    /// <summary>Records a graceful leave, which drops the members; only clocks are written afterwards. Completes after the fsync.</summary>
     public Task LeaveAsync()
     {
         lock (_noteGate)
@@ -105,7 +103,7 @@ internal sealed class Snapshot : IAsyncDisposable
         return _queue.RunAsync(() => Write(sync: true));
     }
 
-    /// <summary>Completes when the writes that are queued now have ended.</summary>
+    /// <summary>Completes when all currently queued writes have finished.</summary>
     public Task WaitForWritesAsync() => _queue.RunAsync(static () => true);
 
     public async ValueTask DisposeAsync()
@@ -121,7 +119,7 @@ internal sealed class Snapshot : IAsyncDisposable
 
     private void Note(string line)
     {
-        // After a failed write the whole file is written again later, and only a leave has to wait for that.
+        // If the buffer is full, drop the line and rewrite the whole file later. Only a leave is always buffered.
         if (!_hasLeft && (_pending.Length < BytesMin || line is "leave\n")) _pending.Append(line);
         else if (!_hasLeft) _isBroken = true;
     }
@@ -143,7 +141,7 @@ internal sealed class Snapshot : IAsyncDisposable
         {
             if (_isBroken)
             {
-                // A sync cannot repair the file, so a caller that needs one does not wait for the backoff.
+                // An fsync alone cannot repair the file, so a caller that needs durability skips the backoff.
                 if (sync || IsRepairDue) Repair();
                 return;
             }
@@ -178,7 +176,7 @@ internal sealed class Snapshot : IAsyncDisposable
         if (!hasLeft && _file.Length > Math.Max(BytesMin, (long)BytesPerNode * alive)) Rewrite();
     }
 
-    /// <summary>Lines are missing in the file, so the whole file is rewritten and synced.</summary>
+    /// <summary>Rewrites and syncs the whole file after lines were lost.</summary>
     private void Repair()
     {
         Rewrite();

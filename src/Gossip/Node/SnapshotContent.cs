@@ -6,12 +6,12 @@ using Consul.Fast.Gossip.Core.Options;
 
 namespace Consul.Fast.Gossip.Node;
 
-/// <summary>The state that the lines of a snapshot give: the members alive, and the clocks. Not thread safe.</summary>
+/// <summary>The state recorded in a Serf snapshot: the alive members and the Lamport clocks. Not thread safe.</summary>
 internal sealed class SnapshotContent
 {
     private readonly Dictionary<string, IPEndPoint> _alive = new(StringComparer.Ordinal);
 
-    /// <summary>Members that were alive at the last line.</summary>
+    /// <summary>Members that are alive as of the last line.</summary>
     public IReadOnlyCollection<KeyValuePair<string, IPEndPoint>> Alive => _alive;
 
     public LamportTimes Clocks { get; private set; }
@@ -30,7 +30,7 @@ internal sealed class SnapshotContent
         return $"not-alive: {name}\n";
     }
 
-    /// <returns>The lines to append for the clocks that have grown.</returns>
+    /// <returns>The lines to append for the clocks that have advanced.</returns>
     public string SetClocks(LamportTimes clocks)
     {
         StringBuilder lines = new();
@@ -41,7 +41,7 @@ internal sealed class SnapshotContent
         return lines.ToString();
     }
 
-    /// <summary>The shortest lines for this state.</summary>
+    /// <summary>Returns the compacted snapshot for this state.</summary>
     public override string ToString()
     {
         StringBuilder lines = new();
@@ -51,9 +51,9 @@ internal sealed class SnapshotContent
         return lines.ToString();
     }
 
-    /// <summary>Takes a line without its end.</summary>
-    /// <param name="rejoinAfterLeave">A departure does not count.</param>
-    /// <returns>False when it makes no sense.</returns>
+    /// <summary>Applies one snapshot line, given without its newline.</summary>
+    /// <param name="rejoinAfterLeave">Whether to ignore a leave line.</param>
+    /// <returns>False if the line is malformed.</returns>
     public bool TryTake(ReadOnlySpan<char> line, bool rejoinAfterLeave)
     {
         if (line is "leave")

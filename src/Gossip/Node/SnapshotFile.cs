@@ -3,7 +3,7 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Gossip.Node;
 
-/// <summary>The lines of a snapshot on disk. Not thread safe. Every method may throw what file systems throw.</summary>
+/// <summary>The Serf snapshot file. Not thread safe. Any method may throw file system exceptions.</summary>
 internal sealed class SnapshotFile : IDisposable
 {
     private readonly string _path;
@@ -17,8 +17,8 @@ internal sealed class SnapshotFile : IDisposable
 
     public long Length => _stream.Length;
 
-    /// <summary>Opens the file, or makes it, with its folder, and reads its lines. A last line that was not finished is cut off.</summary>
-    /// <param name="take">Gets each line that is not empty, without its end.</param>
+    /// <summary>Opens or creates the file and its directory, and reads its lines. An incomplete last line is truncated.</summary>
+    /// <param name="take">Called for each non-empty line, without the newline.</param>
     /// <exception cref="IOException">The file cannot be read or written.</exception>
     public static SnapshotFile Open(string path, Action<string> take)
     {
@@ -57,10 +57,10 @@ internal sealed class SnapshotFile : IDisposable
         _stream.Flush();
     }
 
-    /// <summary>Waits until everything is on the disk.</summary>
+    /// <summary>Flushes the file to disk.</summary>
     public void Sync() => DiskSync.SyncFile(_stream);
 
-    /// <summary>Puts other lines in the place of all; the old ones stay until the new ones are safe.</summary>
+    /// <summary>Atomically replaces the file's contents. The old contents remain until the new ones are durable.</summary>
     public void Replace(string lines)
     {
         string fresh = _path + ".compact";
@@ -84,7 +84,7 @@ internal sealed class SnapshotFile : IDisposable
 
     public void Dispose() => _stream.Dispose();
 
-    /// <summary>Where the last line that has an end ends.</summary>
+    /// <summary>Returns the offset just past the last newline.</summary>
     private static long EndOfLines(FileStream stream)
     {
         byte[] block = new byte[4096];

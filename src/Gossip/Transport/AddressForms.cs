@@ -4,7 +4,7 @@ using Consul.Fast.Net.Datagrams;
 
 namespace Consul.Fast.Gossip.Transport;
 
-/// <summary>Addresses as messages, sockets and the agent write them.</summary>
+/// <summary>Converts between the address types used by gossip messages, sockets and the agent.</summary>
 internal static class AddressForms
 {
     public static GossipAddress From(PeerAddress peer)
@@ -17,7 +17,7 @@ internal static class AddressForms
 
     public static GossipAddress From(IPEndPoint endPoint) => From(PeerAddress.From(endPoint));
 
-    /// <summary>False for an address without bytes or port: nothing can be sent there.</summary>
+    /// <summary>Converts to a socket address. Returns false if the IP address or port is missing.</summary>
     public static bool TryToPeer(GossipAddress address, out PeerAddress peer)
     {
         Span<byte> bytes = stackalloc byte[PeerAddress.AddressBytesMax];
@@ -26,10 +26,10 @@ internal static class AddressForms
         return length > 0 && address.Port != 0 && PeerAddress.TryFromBytes(bytes[..length], address.Port, out peer);
     }
 
-    /// <summary>The address for sockets and texts; the wildcard where there is none.</summary>
+    /// <summary>Converts to an endpoint for dialing and display. A missing IP address becomes the wildcard address.</summary>
     public static IPEndPoint ToShownEndPoint(GossipAddress address) => new(ToAddress(address), address.Port);
 
-    /// <summary>The address without port; the wildcard where there is none.</summary>
+    /// <summary>Returns the IP address, or the wildcard address if there is none.</summary>
     public static IPAddress ToAddress(GossipAddress address)
     {
         Span<byte> bytes = stackalloc byte[PeerAddress.AddressBytesMax];

@@ -5,8 +5,8 @@ using Consul.Fast.Net.Datagrams;
 namespace Consul.Fast.Gossip.Transport;
 
 /// <summary>
-/// Sends packets in batches. While the system takes none, they wait in two bounded lanes: answers, refutations and probes
-/// leave before everything else, and what does not fit is dropped, as the network would. One owner, its loop.
+/// Sends packets in batches. While the socket is not writable, packets queue in two bounded lanes; replies, refutations and probes take
+/// priority. Packets that don't fit are dropped. Used only on the owning loop.
 /// </summary>
 internal sealed class PacketSender : IDisposable
 {
@@ -21,7 +21,7 @@ internal sealed class PacketSender : IDisposable
     private ValueTask<int> _flight;
     private bool _isFlying;
 
-    /// <param name="wake">Called on any thread when <see cref="Flush"/> can go on.</param>
+    /// <param name="wake">Called on any thread when <see cref="Flush"/> can continue.</param>
     public PacketSender(IDatagramEndpoint endpoint, Action wake)
     {
         _endpoint = endpoint;
@@ -34,7 +34,7 @@ internal sealed class PacketSender : IDisposable
     /// <summary>Packets that were dropped because a lane was full.</summary>
     public long Dropped { get; private set; }
 
-    /// <param name="pingSeqNo">Number of the ping in it, whose fate is of interest; 0 for none.</param>
+    /// <param name="pingSeqNo">Sequence number of the packet's ping, used to report a send failure; 0 for none.</param>
     public void Add(Urgency urgency, PeerAddress to, ReadOnlySpan<byte> datagram, uint pingSeqNo = 0)
     {
         if (datagram.Length > SlotBytes)
@@ -52,14 +52,14 @@ internal sealed class PacketSender : IDisposable
         NoteUnsent(pingSeqNo, isLocalFault: true);
     }
 
-    /// <summary>A ping did not leave.</summary>
-    /// <param name="isLocalFault">The fault is this node's, not the target's.</param>
+    /// <summary>Records that a ping could not be sent.</summary>
+    /// <param name="isLocalFault">True if the error was caused by the local node rather than the target.</param>
     public void NoteUnsent(uint pingSeqNo, bool isLocalFault)
     {
         if (pingSeqNo != 0 && _unsent.Count < UnsentMax) _unsent.Enqueue((pingSeqNo, isLocalFault));
     }
 
-    /// <summary>The next ping that did not leave.</summary>
+    /// <summary>Dequeues the next ping that could not be sent.</summary>
     public bool TryTakeUnsentPing(out uint seqNo, out bool isLocalFault)
     {
         bool found = _unsent.TryDequeue(out (uint SeqNo, bool IsLocalFault) unsent);
@@ -67,7 +67,7 @@ internal sealed class PacketSender : IDisposable
         return found;
     }
 
-    /// <summary>Sends what waits, as far as the system takes it.</summary>
+    /// <summary>Sends as many queued packets as the socket accepts.</summary>
     public void Flush()
     {
         while (true)
@@ -110,13 +110,13 @@ internal sealed class PacketSender : IDisposable
         }
     }
 
-    /// <summary>One batch that is filled while the other is on its way.</summary>
+    /// <summary>A double buffer: one batch is filled while the other is in flight.</summary>
     private sealed class Lane(int capacity) : IDisposable
     {
         private uint[] _pings = new uint[capacity];
         private uint[] _flownPings = new uint[capacity];
 
-        /// <summary>What was swapped out last.</summary>
+        /// <summary>The batch most recently swapped out for sending.</summary>
         public DatagramBatch Flown { get; private set; } = new(PinnedBlockPool.Large, capacity, SlotBytes);
 
         public DatagramBatch Filling { get; private set; } = new(PinnedBlockPool.Large, capacity, SlotBytes);
@@ -127,7 +127,7 @@ internal sealed class PacketSender : IDisposable
             return Filling.TryAppend(to, datagram);
         }
 
-        /// <summary>Number of the ping in a datagram that was swapped out.</summary>
+        /// <summary>Returns the ping sequence number of a datagram in the swapped-out batch.</summary>
         public uint PingOf(int index) => _flownPings[index];
 
         public DatagramBatch Swap()

@@ -4,8 +4,8 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Gossip.Transport;
 
-/// <summary>Serves the streams of the gossip port, a bounded number at a time; the others are closed at once.</summary>
-/// <param name="serve">Reads the request and answers; may throw what a lost connection throws.</param>
+/// <summary>Serves a bounded number of concurrent TCP streams on the gossip port. Excess connections are closed immediately.</summary>
+/// <param name="serve">Reads the request and replies. May throw on connection errors.</param>
 internal sealed class StreamServer(Func<TcpConnection, Task> serve) : ITcpServer
 {
     private const int StreamsMax = 512;
@@ -31,6 +31,6 @@ internal sealed class StreamServer(Func<TcpConnection, Task> serve) : ITcpServer
 
     public void AbortAll(CloseReason reason)
     {
-        // The node stops its loop first, and that ends what is served.
+        // Nothing to do: the node stops its loop first, which cancels the open streams.
     }
 }

@@ -4,10 +4,10 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Gossip.Transport;
 
-/// <summary>Moves one message over a connection. The caller sets the time-out and catches the loss.</summary>
+/// <summary>Transfers one message over a connection. The caller sets the timeout and handles connection errors.</summary>
 internal static class StreamTransfer
 {
-    /// <summary>Reads until the message is complete or cannot become so any more.</summary>
+    /// <summary>Reads until the message is complete or the read fails.</summary>
     public static async Task<StreamStatus> ReadAsync(TcpConnection connection, StreamMessageReader reader, CancellationToken cancellation)
     {
         while (true)

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>The structure around compressed bytes: type byte, algorithm 0, and the bytes.</summary>
+/// <summary>The envelope of a compressed message: type byte, algorithm (0), and the compressed data.</summary>
 internal static class Compression
 {
-    /// <summary>Most bytes before the compressed ones.</summary>
+    /// <summary>Maximum size of the header before the compressed data.</summary>
     public const int HeadBytesMax = HeadBytes + 5;
 
     private const int HeadBytes = 12;
@@ -15,10 +15,10 @@ internal static class Compression
     private static ReadOnlySpan<byte> Head =>
         [0x09, 0x82, 0xa4, (byte)'A', (byte)'l', (byte)'g', (byte)'o', LzwAlgorithm, 0xa3, (byte)'B', (byte)'u', (byte)'f'];
 
-    /// <summary>Size of a whole compressed message.</summary>
+    /// <summary>Returns the size of a compressed message, including its header.</summary>
     public static int SizeOf(int compressedBytes) => HeadBytes + WireSize.OfRaw(compressedBytes);
 
-    /// <summary>Puts the head before the compressed bytes, for which the buffer has left room.</summary>
+    /// <summary>Prepends the header to the compressed data. The buffer must have enough headroom.</summary>
     public static void PrependHead(WireBuffer buffer, int compressedBytes)
     {
         Span<byte> head = buffer.Prepend(SizeOf(compressedBytes) - compressedBytes);
@@ -40,7 +40,7 @@ internal static class Compression
         }
     }
 
-    /// <summary>False when malformed or of another algorithm.</summary>
+    /// <summary>Extracts the compressed data. Returns false if the message is malformed or uses another algorithm.</summary>
     public static bool TryRead(ReadOnlyMemory<byte> message, out ReadOnlyMemory<byte> compressed)
     {
         compressed = default;

@@ -5,13 +5,13 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>What an agent fires through the event API, as the payload of a Serf user event.</summary>
+/// <summary>A Consul user event, fired through the event API and carried as the payload of a Serf user event.</summary>
 /// <param name="Id">UUID of the event.</param>
-/// <param name="Name">Name without the prefix that the Serf event has.</param>
+/// <param name="Name">Event name, without the Serf event's prefix.</param>
 /// <param name="NodeFilter">Regular expression on the node name; empty for all.</param>
-/// <param name="ServiceFilter">Regular expression on names of services at the agent; empty for all.</param>
-/// <param name="TagFilter">Regular expression on the tags of such services; empty for all.</param>
-/// <param name="Version">1; later ones are delivered with a warning.</param>
+/// <param name="ServiceFilter">Regular expression on the names of the agent's services; empty for all.</param>
+/// <param name="TagFilter">Regular expression on the tags of the matching services; empty for all.</param>
+/// <param name="Version">Always 1. Events with a later version are delivered with a warning.</param>
 public sealed record ConsulEventPayload(
     string Id,
     string Name,
@@ -23,7 +23,7 @@ public sealed record ConsulEventPayload(
 {
     private static readonly FieldTable s_fields = new("ID", "n", "p", "nf", "sf", "tf", "v");
 
-    /// <summary>Encodes it in the newer msgpack dialect, which only this structure uses. Pure.</summary>
+    /// <summary>Encodes the event in the newer msgpack format, which only this structure uses. Pure.</summary>
     public byte[] Encode()
     {
         ArrayBufferWriter<byte> output = new();
@@ -47,7 +47,7 @@ public sealed record ConsulEventPayload(
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads either dialect. Null when it is malformed. Copies what it keeps.</summary>
+    /// <summary>Decodes either msgpack format, copying the data. Returns null if the input is malformed.</summary>
     public static ConsulEventPayload? Decode(ReadOnlyMemory<byte> encoded)
     {
         MessageReader reader = new(encoded);
@@ -80,7 +80,7 @@ public sealed record ConsulEventPayload(
         output.Write(text);
     }
 
-    /// <summary>The newer dialect has a form with one length byte, and forms of their own for bytes.</summary>
+    /// <summary>Writes a length header in the newer msgpack format, which adds str8 and the bin types.</summary>
     private static void WriteLength(ArrayBufferWriter<byte> output, int length, byte fixCode, int fixMax, byte code8)
     {
         Span<byte> head = stackalloc byte[5];

@@ -3,8 +3,8 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// The lists of decoded messages, kept between messages so that decoding them allocates nothing once warm. What was decoded is
-/// valid until the next message is decoded with the same scratch. One owner, one thread.
+/// Reusable lists that let message decoding run without allocations once warm. A decoded message is valid until the next decode with the
+/// same scratch. Not thread safe.
 /// </summary>
 internal sealed class DecodeScratch
 {
@@ -16,10 +16,10 @@ internal sealed class DecodeScratch
     public ScratchList<ReadOnlyMemory<byte>> Filters;
 }
 
-/// <summary>A list that is filled, handed out as memory, and filled again.</summary>
+/// <summary>A reusable list whose contents are exposed as memory.</summary>
 internal struct ScratchList<T>
 {
-    /// <summary>A list that grew beyond this for one message is given up afterwards.</summary>
+    /// <summary>An array that grew beyond this size is released when the list is cleared.</summary>
     private const int KeptMax = 16384;
 
     private T[]? _items;
@@ -36,11 +36,11 @@ internal struct ScratchList<T>
 
     public void Add(T item)
     {
-        // Grown by what is there, never by a count that a message claims.
+        // Grow based on the actual items, never on a count declared in the message.
         if (_items is null || Count == _items.Length) Array.Resize(ref _items, Math.Max(8, Count * 2));
         _items[Count++] = item;
     }
 
-    /// <summary>The items from <paramref name="start"/> on.</summary>
+    /// <summary>Returns the items starting at <paramref name="start"/>.</summary>
     public readonly ReadOnlyMemory<T> From(int start) => _items.AsMemory(start, Count - start);
 }

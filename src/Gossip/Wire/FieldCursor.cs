@@ -3,8 +3,8 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// Walks the fields of one structure: a map in any order with unknown keys skipped, or an array in order of declaration.
-/// Nil is a structure of zero values.
+/// Iterates over the fields of a struct encoded either as a map (any order; unknown keys are skipped) or as an array in declaration order.
+/// Nil decodes as a struct of zero values.
 /// </summary>
 internal struct FieldCursor
 {
@@ -22,9 +22,9 @@ internal struct FieldCursor
     }
 
     /// <summary>
-    /// Goes to the next known field; the caller reads its value. False at the end of the structure and after a fault.
+    /// Advances to the next known field, whose value the caller must read. Returns false at the end of the struct or after an error.
     /// </summary>
-    /// <param name="field">Number in the order of declaration.</param>
+    /// <param name="field">The field's index in declaration order.</param>
     public bool TryNext(scoped ref MessageReader reader, out int field)
     {
         while (_read < _count && !reader.Failed)

@@ -1,15 +1,15 @@
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// Field names of one structure in the order of its declaration, which is how array-encoded structures list them. Maps come
-/// sorted by key, so a look-up begins with the name after the last one found and usually needs one comparison.
+/// The field names of a struct in declaration order, which array-encoded structs use. Maps arrive sorted by key, so a lookup starts after
+/// the previous match and usually needs one comparison.
 /// </summary>
 internal sealed class FieldTable
 {
     private readonly byte[][] _sorted;
     private readonly int[] _numbers;
 
-    /// <param name="names">In order of declaration; ASCII.</param>
+    /// <param name="names">ASCII field names in declaration order.</param>
     public FieldTable(params ReadOnlySpan<string> names)
     {
         string[] sorted = [.. names];
@@ -21,8 +21,8 @@ internal sealed class FieldTable
 
     public int Count => _sorted.Length;
 
-    /// <summary>Number of a field in the order of declaration; -1 when the structure has none of this name.</summary>
-    /// <param name="hint">Where to begin, kept by the caller between look-ups.</param>
+    /// <summary>Returns a field's index in declaration order, or -1 if the struct has no such field.</summary>
+    /// <param name="hint">The position to start from, retained by the caller between lookups.</param>
     public int Find(ReadOnlySpan<byte> name, ref int hint)
     {
         for (int i = 0; i < _sorted.Length; i++)

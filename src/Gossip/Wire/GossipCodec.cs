@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>The encoding of the peers, as the core uses it. Stateless and safe on any thread.</summary>
+/// <summary>Implements the core's codec with the memberlist and Serf wire format. Stateless and thread safe.</summary>
 internal sealed class GossipCodec : IGossipCodec
 {
     public static readonly GossipCodec Instance = new();

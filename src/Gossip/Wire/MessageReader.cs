@@ -4,8 +4,8 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// Reads fields of gossip messages; text and bytes come as slices of the message, not as copies. The first fault makes
-/// <see cref="Failed"/> true for good and every later read give a zero value.
+/// Reads the fields of gossip messages. Strings and bytes are returned as slices of the message, not copies. After the first error,
+/// <see cref="Failed"/> stays true and every read returns a zero value.
 /// </summary>
 internal ref struct MessageReader
 {
@@ -20,7 +20,7 @@ internal ref struct MessageReader
         _reader = new MsgPackReader(_span);
     }
 
-    /// <summary>For structures of numbers alone: text and bytes cannot be read this way.</summary>
+    /// <summary>Creates a reader for numeric-only structs. It cannot read strings or bytes.</summary>
     public MessageReader(ReadOnlySpan<byte> input)
     {
         _span = input;
@@ -56,7 +56,7 @@ internal ref struct MessageReader
 
     public byte Byte() => (byte)Unsigned(byte.MaxValue);
 
-    /// <summary>A count or length: negative ones are malformed, large ones give <see cref="int.MaxValue"/>.</summary>
+    /// <summary>Reads a count or length. Negative values are malformed; large values are clamped to <see cref="int.MaxValue"/>.</summary>
     public int Count()
     {
         long value = _reader.ReadInt64();
@@ -64,41 +64,41 @@ internal ref struct MessageReader
         return Failed ? 0 : (int)Math.Min(value, int.MaxValue);
     }
 
-    /// <summary>Text; the bin forms are malformed here, as for peers.</summary>
+    /// <summary>Reads a string. As in the Go implementation, the bin types are malformed here.</summary>
     public ReadOnlyMemory<byte> Text() => Slice(_reader.ReadKey());
 
-    /// <summary>A byte string in any form; nil is empty.</summary>
+    /// <summary>Reads a byte string in any encoding; nil yields an empty result.</summary>
     public ReadOnlyMemory<byte> Bytes() => Slice(_reader.ReadBytesInPlace(out _));
 
-    /// <summary>As <see cref="Bytes"/>, for what is looked at only.</summary>
+    /// <summary>Like <see cref="Bytes"/>, but returns a span, for data that is not retained.</summary>
     public ReadOnlySpan<byte> BytesInPlace() => _reader.ReadBytesInPlace(out _);
 
     public ReadOnlySpan<byte> Key() => _reader.ReadKey();
 
-    /// <summary>Number of items; 0 for nil. More than <paramref name="max"/> is malformed.</summary>
+    /// <summary>Reads an array length; 0 for nil. A length above <paramref name="max"/> is malformed.</summary>
     public int ArrayHeader(int max) => Bounded(_reader.ReadArrayHeader(), max);
 
-    /// <summary>Number of pairs; 0 for nil. More than <paramref name="max"/> is malformed.</summary>
+    /// <summary>Reads a map length; 0 for nil. A length above <paramref name="max"/> is malformed.</summary>
     public int MapHeader(int max) => Bounded(_reader.ReadMapHeader(), max);
 
-    /// <summary>The six version bytes; nil and empty give an absent vector.</summary>
+    /// <summary>Reads the six version bytes. Nil or empty input yields an absent vector.</summary>
     public VersionVector Versions()
     {
         if (!VersionVector.TryFrom(_reader.ReadBytesInPlace(out _), out VersionVector vector)) _reader.Fail();
         return vector;
     }
 
-    /// <summary>Skips one object and gives its bytes.</summary>
+    /// <summary>Skips one object and returns its encoded bytes.</summary>
     public ReadOnlyMemory<byte> Encoded() => Slice(_reader.ReadEncoded());
 
-    /// <summary>The address of the bytes read earlier; malformed unless there are 0, 4 or 16.</summary>
+    /// <summary>Builds an address from previously read bytes. Any length other than 0, 4 or 16 is malformed.</summary>
     public GossipAddress Address(ReadOnlySpan<byte> bytes, ushort port)
     {
         if (!GossipAddress.TryFrom(bytes, port, out GossipAddress address)) _reader.Fail();
         return address;
     }
 
-    /// <summary>The rest of the input, unread.</summary>
+    /// <summary>Returns the unread input.</summary>
     public readonly ReadOnlyMemory<byte> Rest() => _input[_reader.Consumed..];
 
     private readonly ReadOnlyMemory<byte> Slice(ReadOnlySpan<byte> read) =>

@@ -3,12 +3,12 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// Decodes state exchanges: the stream message with its nodes, and the user state of the Serf layer. The lists live in a
-/// <see cref="DecodeScratch"/>. False for anything malformed or beyond <see cref="WireLimits"/>.
+/// Decodes push/pull messages: the node list and Serf's user state. Lists are stored in a <see cref="DecodeScratch"/>. Methods return false
+/// if the input is malformed or exceeds <see cref="WireLimits"/>.
 /// </summary>
 internal static class PushPullDecoder
 {
-    /// <summary>The smallest node: seven values as an array.</summary>
+    /// <summary>Minimum encoded size of a node: an array of seven values.</summary>
     private const int NodeBytesMin = 8;
 
     /// <param name="message">Type byte, header, nodes and user state.</param>
@@ -35,7 +35,7 @@ internal static class PushPullDecoder
         return true;
     }
 
-    /// <summary>Decodes the user state: type byte and structure.</summary>
+    /// <summary>Decodes Serf's user state: type byte and body.</summary>
     public static bool TryDecode(ReadOnlyMemory<byte> message, DecodeScratch scratch, out SerfPushPull decoded)
     {
         decoded = default;
@@ -91,7 +91,7 @@ internal static class PushPullDecoder
         return new UserMsgHeader(length);
     }
 
-    /// <summary>False for a state that does not exist: nothing is known of what such a node would be.</summary>
+    /// <summary>Reads a node. Returns false if its state value is unknown, because such a node cannot be interpreted.</summary>
     private static bool TryReadNode(ref MessageReader reader, out PushNodeState node)
     {
         ReadOnlyMemory<byte> name = default, meta = default;
@@ -143,7 +143,7 @@ internal static class PushPullDecoder
         }
     }
 
-    /// <summary>The buffer of the sender, in which unused slots are nil.</summary>
+    /// <summary>Reads the sender's event buffer, in which unused slots are nil.</summary>
     private static void ReadEvents(ref MessageReader reader, DecodeScratch scratch)
     {
         scratch.Events.Clear();

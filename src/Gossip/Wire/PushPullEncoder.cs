@@ -3,10 +3,10 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Encodes state exchanges and user messages as they go on streams. Pure; allocates nothing itself.</summary>
+/// <summary>Encodes push/pull and user messages for TCP streams. Pure and allocation-free.</summary>
 internal static class PushPullEncoder
 {
-    /// <param name="userState">Encoded user state; empty for none. What the state holds decoded is not looked at.</param>
+    /// <param name="userState">Encoded user state; empty for none. The decoded user state in <c>state</c> is ignored.</param>
     public static void Encode(in PushPullState state, ReadOnlySpan<byte> userState, IBufferWriter<byte> output)
     {
         StructWriter header = new(output, MessageType.PushPull, 3);

@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>What travels in the payloads of queries and their answers.</summary>
+/// <summary>Decoders for the payloads of queries and their responses.</summary>
 internal static partial class SerfDecoder
 {
     public static bool TryDecode(ReadOnlyMemory<byte> message, out SerfKeyRequest decoded)
@@ -17,7 +17,7 @@ internal static partial class SerfDecoder
         return !reader.Failed;
     }
 
-    /// <summary>Allocates the list of keys.</summary>
+    /// <summary>Decodes a key response. Allocates the key list.</summary>
     public static bool TryDecode(ReadOnlyMemory<byte> message, out SerfKeyResponse decoded)
     {
         decoded = default;
@@ -41,7 +41,7 @@ internal static partial class SerfDecoder
         return !reader.Failed;
     }
 
-    /// <summary>Allocates the metadata.</summary>
+    /// <summary>Decodes a name conflict response. Allocates the metadata.</summary>
     public static bool TryDecode(ReadOnlyMemory<byte> message, out ConflictResponse decoded)
     {
         decoded = default;
@@ -72,7 +72,9 @@ internal static partial class SerfDecoder
         return !reader.Failed;
     }
 
-    /// <summary>False for unknown types too, which match no node. Allocates the list of names.</summary>
+    /// <summary>
+    /// Decodes a query filter. Also returns false for an unknown filter type, which matches no node. Allocates the name list.
+    /// </summary>
     public static bool TryDecodeFilter(ReadOnlyMemory<byte> filter, out QueryFilter decoded)
     {
         decoded = default;
@@ -99,7 +101,7 @@ internal static partial class SerfDecoder
         }
     }
 
-    /// <summary>Version byte and coordinate, as acknowledgements carry it. False for other versions and other dimensions.</summary>
+    /// <summary>Decodes an ack payload: version byte and coordinate. Returns false if the version or dimensionality differs.</summary>
     public static bool TryDecodePingPayload(ReadOnlySpan<byte> payload, out VivaldiCoordinate coordinate)
     {
         coordinate = default;

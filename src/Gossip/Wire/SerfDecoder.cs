@@ -3,8 +3,8 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// Decodes Serf messages: type byte and structure. Text and bytes are slices of the message. False for anything malformed.
-/// Allocates nothing, but for lists, which live in a <see cref="DecodeScratch"/> or, in rare messages, in arrays of their own.
+/// Decodes Serf messages (type byte and body). Strings and bytes are slices of the message. Methods return false for malformed input.
+/// Allocates only for lists, which are stored in a <see cref="DecodeScratch"/> or, for rare messages, in new arrays.
 /// </summary>
 internal static partial class SerfDecoder
 {
@@ -129,7 +129,7 @@ internal static partial class SerfDecoder
         return !reader.Failed;
     }
 
-    /// <summary>The header is decoded; the message in it is whatever follows.</summary>
+    /// <summary>Decodes the relay header. The remaining bytes are the relayed message.</summary>
     public static bool TryDecode(ReadOnlyMemory<byte> message, out Relay decoded)
     {
         decoded = default;
@@ -148,7 +148,7 @@ internal static partial class SerfDecoder
         return true;
     }
 
-    /// <summary>Opens a message of the given type behind its type byte.</summary>
+    /// <summary>Checks the type byte and creates a reader for the message body.</summary>
     private static bool TryOpen(ReadOnlyMemory<byte> message, SerfMessageType type, out MessageReader reader)
     {
         bool opened = message.Length > 1 && message.Span[0] == (byte)type;

@@ -4,7 +4,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Encodes Serf messages: type byte and structure. Pure; allocates nothing itself.</summary>
+/// <summary>Encodes Serf messages (type byte and body). Pure and allocation-free.</summary>
 internal static class SerfEncoder
 {
     public const byte PingPayloadVersion = 1;
@@ -25,7 +25,7 @@ internal static class SerfEncoder
         writer.Raw("Node"u8, message.Node);
     }
 
-    /// <summary>User state of a push/pull. The event buffer holds the used slots only.</summary>
+    /// <summary>Encodes the user state of a push/pull. The event buffer contains only the used slots.</summary>
     public static void Encode(in SerfPushPull message, IBufferWriter<byte> output)
     {
         StructWriter writer = new(output, SerfMessageType.PushPull, 6);
@@ -150,7 +150,7 @@ internal static class SerfEncoder
         TagCodec.WriteMap(writer.Value("Tags"u8), message.Meta);
     }
 
-    /// <summary>Filter by node names.</summary>
+    /// <summary>Encodes a node name filter.</summary>
     public static void EncodeFilter(ReadOnlySpan<ReadOnlyMemory<byte>> nodes, IBufferWriter<byte> output)
     {
         output.Write([(byte)QueryFilterType.Node]);
@@ -159,7 +159,7 @@ internal static class SerfEncoder
         foreach (ReadOnlyMemory<byte> node in nodes) writer.WriteBytes(node.Span);
     }
 
-    /// <summary>Filter by an expression on a tag.</summary>
+    /// <summary>Encodes a tag filter with a regular expression.</summary>
     public static void EncodeFilter(ReadOnlySpan<byte> tag, ReadOnlySpan<byte> expression, IBufferWriter<byte> output)
     {
         output.Write([(byte)QueryFilterType.Tag]);
@@ -168,7 +168,7 @@ internal static class SerfEncoder
         writer.Value("Tag"u8).WriteBytes(tag);
     }
 
-    /// <summary>Payload of acknowledgements: version byte and coordinate.</summary>
+    /// <summary>Encodes an ack payload: version byte and coordinate.</summary>
     public static void EncodePingPayload(in VivaldiCoordinate coordinate, IBufferWriter<byte> output)
     {
         output.Write([PingPayloadVersion]);
@@ -181,7 +181,7 @@ internal static class SerfEncoder
         foreach (double component in coordinate.Vec) vector.WriteFloat64(component);
     }
 
-    /// <summary>As long as fits: a peer's int64 holds 292 years.</summary>
+    /// <summary>Converts to nanoseconds, clamped to the int64 range (292 years).</summary>
     private static long ToNanoseconds(TimeSpan time) =>
         Math.Clamp(time.Ticks, long.MinValue / NanosecondsPerTick, long.MaxValue / NanosecondsPerTick) * NanosecondsPerTick;
 

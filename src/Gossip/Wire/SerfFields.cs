@@ -1,6 +1,6 @@
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Structures of the Serf layer.</summary>
+/// <summary>Field tables of the Serf messages.</summary>
 internal static class SerfFields
 {
     public static readonly FieldTable Leave = new("LTime", "Node", "Prune");
@@ -9,7 +9,7 @@ internal static class SerfFields
     public static readonly FieldTable PushPull =
         new("LTime", "StatusLTimes", "LeftMembers", "EventLTime", "Events", "QueryLTime");
 
-    /// <summary>The events of one Lamport time in the buffer.</summary>
+    /// <summary>The buffered events that share one Lamport time.</summary>
     public static readonly FieldTable BufferedEvents = new("LTime", "Events");
 
     public static readonly FieldTable BufferedEvent = new("Name", "Payload");

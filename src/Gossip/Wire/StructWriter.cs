@@ -5,12 +5,14 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Writes fields of gossip messages in the dialect of the peers. Keys must come sorted; that is the caller's part.</summary>
+/// <summary>
+/// Writes the fields of gossip messages in the msgpack format that Go peers use. The caller must write keys in sorted order.
+/// </summary>
 internal readonly ref struct StructWriter
 {
     private readonly MsgPackWriter _writer;
 
-    /// <summary>Begins a structure without a type byte.</summary>
+    /// <summary>Begins a struct without a type byte.</summary>
     public StructWriter(IBufferWriter<byte> output, int fields)
     {
         _writer = new MsgPackWriter(output);
@@ -59,14 +61,14 @@ internal readonly ref struct StructWriter
         _writer.WriteFloat64(value);
     }
 
-    /// <summary>A text, or a byte string that is never nil.</summary>
+    /// <summary>Writes a string, or a byte string that is never nil.</summary>
     public void Raw(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
     {
         _writer.WriteKey(key);
         _writer.WriteBytes(value.Span);
     }
 
-    /// <summary>A byte string that is nil when empty.</summary>
+    /// <summary>Writes a byte string, or nil if it is empty.</summary>
     public void Optional(ReadOnlySpan<byte> key, ReadOnlyMemory<byte> value)
     {
         _writer.WriteKey(key);
@@ -74,7 +76,7 @@ internal readonly ref struct StructWriter
         else _writer.WriteBytes(value.Span);
     }
 
-    /// <summary>The bytes of an address; nil when there are none.</summary>
+    /// <summary>Writes the bytes of an IP address, or nil if it is empty.</summary>
     [SkipLocalsInit]
     public void Address(ReadOnlySpan<byte> key, GossipAddress value)
     {
@@ -95,7 +97,7 @@ internal readonly ref struct StructWriter
         else _writer.WriteNil();
     }
 
-    /// <summary>A key whose value the caller writes with the writer given.</summary>
+    /// <summary>Writes a key and returns the writer for its value.</summary>
     public MsgPackWriter Value(ReadOnlySpan<byte> key)
     {
         _writer.WriteKey(key);

@@ -3,8 +3,8 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// Decodes messages of the membership protocol: type byte and structure; bytes after the structure are ignored, as peers do.
-/// Pure and allocation-free; text and bytes are slices of the message. False for anything malformed.
+/// Decodes memberlist messages (type byte and body). Trailing bytes are ignored, as in memberlist. Pure and allocation-free; strings and
+/// bytes are slices of the message. Methods return false for malformed input.
 /// </summary>
 internal static class SwimDecoder
 {
@@ -133,7 +133,7 @@ internal static class SwimDecoder
         return !reader.Failed;
     }
 
-    /// <summary>Opens a message of the given type behind its type byte.</summary>
+    /// <summary>Checks the type byte and creates a reader for the message body.</summary>
     private static bool TryOpen(ReadOnlyMemory<byte> message, MessageType type, out MessageReader reader)
     {
         bool opened = message.Length > 1 && message.Span[0] == (byte)type;

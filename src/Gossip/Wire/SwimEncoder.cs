@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Encodes messages of the membership protocol: type byte and structure. Pure; allocates nothing itself.</summary>
+/// <summary>Encodes memberlist messages (type byte and body). Pure and allocation-free.</summary>
 internal static class SwimEncoder
 {
     public static void Encode(in Ping message, IBufferWriter<byte> output)

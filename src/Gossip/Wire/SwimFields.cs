@@ -1,6 +1,6 @@
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Structures of the membership protocol.</summary>
+/// <summary>Field tables of the memberlist messages.</summary>
 internal static class SwimFields
 {
     public static readonly FieldTable Ping = new("SeqNo", "Node", "SourceAddr", "SourcePort", "SourceNode");

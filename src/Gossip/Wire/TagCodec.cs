@@ -5,14 +5,14 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// Tags as node metadata: a magic byte and a map of text to text. Metadata without the magic byte is a bare role. Peers compare
-/// metadata byte for byte, so own tags are encoded once and the bytes kept.
+/// Encodes tags as node metadata: a magic byte followed by a string map. Metadata without the magic byte is a bare role. Peers compare
+/// metadata byte for byte, so the local tags are encoded once and cached.
 /// </summary>
 internal static class TagCodec
 {
     public const byte Magic = 0xff;
 
-    /// <summary>Encodes tags in the order given. False when they are longer than metadata may be.</summary>
+    /// <summary>Encodes tags in the given order. Returns false if they exceed the metadata size limit.</summary>
     public static bool TryEncode(IReadOnlyCollection<KeyValuePair<string, string>> tags, out byte[] meta)
     {
         ArrayBufferWriter<byte> output = new(Alive.MetaMax);
@@ -29,7 +29,7 @@ internal static class TagCodec
         return meta.Length <= Alive.MetaMax;
     }
 
-    /// <summary>Finds the value of a tag. False when it is absent or the metadata is malformed.</summary>
+    /// <summary>Finds the value of a tag. Returns false if the tag is absent or the metadata is malformed.</summary>
     public static bool TryFind(ReadOnlyMemory<byte> meta, ReadOnlySpan<byte> tag, out ReadOnlyMemory<byte> value)
     {
         value = default;
@@ -45,7 +45,7 @@ internal static class TagCodec
         return found && !reader.IsMalformed;
     }
 
-    /// <summary>Writes the tags of metadata as the map that a member record holds; none when the metadata is malformed.</summary>
+    /// <summary>Writes the tags as the map of a member record. Writes an empty map if the metadata is malformed.</summary>
     public static void WriteMap(MsgPackWriter writer, ReadOnlyMemory<byte> meta)
     {
         int count = 0;
@@ -61,7 +61,9 @@ internal static class TagCodec
         }
     }
 
-    /// <summary>Makes metadata of an encoded map of tags; nil and nothing are no tags. False when it is no such map.</summary>
+    /// <summary>
+    /// Converts an encoded tag map to metadata; nil or empty input means no tags. Returns false if the input is not a string map.
+    /// </summary>
     public static bool TryFromMap(ReadOnlyMemory<byte> map, out byte[] meta)
     {
         bool isNone = map.IsEmpty || map.Span[0] == 0xc0;
@@ -75,7 +77,7 @@ internal static class TagCodec
     }
 }
 
-/// <summary>Walks the tags in metadata.</summary>
+/// <summary>Iterates over the tags in node metadata.</summary>
 internal ref struct TagReader
 {
     private static readonly ReadOnlyMemory<byte> s_role = "role"u8.ToArray();
@@ -92,7 +94,7 @@ internal ref struct TagReader
         _left = _isBareRole ? 1 : _reader.MapHeader(int.MaxValue);
     }
 
-    /// <summary>True when the walk ended early because the rest is no map of texts.</summary>
+    /// <summary>True if iteration stopped early because the metadata is not a valid string map.</summary>
     public readonly bool IsMalformed => !_isBareRole && _reader.Failed;
 
     public bool TryNext(out ReadOnlyMemory<byte> name, out ReadOnlyMemory<byte> value)

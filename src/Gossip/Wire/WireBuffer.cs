@@ -3,12 +3,11 @@ using System.Buffers;
 namespace Consul.Fast.Gossip.Wire;
 
 /// <summary>
-/// A growing block of bytes with room in front, so that headers whose size depends on what follows are put before it without
-/// moving anything. One owner, one thread.
+/// A growable buffer with headroom, so that headers whose size depends on the content can be prepended without copying. Not thread safe.
 /// </summary>
 internal sealed class WireBuffer : IBufferWriter<byte>
 {
-    /// <summary>A buffer that grew beyond this for one message is given up afterwards.</summary>
+    /// <summary>A buffer that grew beyond this size is released on reset.</summary>
     private const int KeptBytesMax = 512 * 1024;
 
     private readonly int _initialBytes;
@@ -26,10 +25,10 @@ internal sealed class WireBuffer : IBufferWriter<byte>
 
     public ReadOnlySpan<byte> Span => _bytes.AsSpan(_start, Length);
 
-    /// <summary>What was written; valid until the next write or reset.</summary>
+    /// <summary>The written bytes; valid until the next write or reset.</summary>
     public ReadOnlyMemory<byte> Memory => _bytes.AsMemory(_start, Length);
 
-    /// <summary>Empties the buffer and leaves room before what is written next.</summary>
+    /// <summary>Clears the buffer and reserves the given headroom.</summary>
     public void Reset(int headroom)
     {
         if (_bytes.Length > Math.Max(KeptBytesMax, _initialBytes)) _bytes = new byte[Math.Max(_initialBytes, headroom)];
@@ -38,7 +37,7 @@ internal sealed class WireBuffer : IBufferWriter<byte>
         _end = headroom;
     }
 
-    /// <summary>Puts bytes before everything written so far; the headroom must have been left.</summary>
+    /// <summary>Returns space in front of the written bytes. Enough headroom must have been reserved.</summary>
     public Span<byte> Prepend(int count)
     {
         _start -= count;

@@ -1,31 +1,31 @@
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Bounds of what is accepted from peers. Nothing is allocated beyond them, whatever a message claims.</summary>
+/// <summary>Limits on input from peers. Allocations never exceed them, regardless of the sizes that a message declares.</summary>
 internal static class WireLimits
 {
     /// <summary>Largest payload of a UDP datagram over IPv4.</summary>
     public const int DatagramBytesMax = 65507;
 
-    /// <summary>Bytes that all compressed parts of one datagram may expand to together; real ones stay below 64 KiB.</summary>
+    /// <summary>Maximum total decompressed size of a datagram's parts. Legitimate datagrams stay below 64 KiB.</summary>
     public const int DatagramExpandedBytesMax = 128 * 1024;
 
-    /// <summary>Compound and compressed messages inside one another; peers write two levels.</summary>
+    /// <summary>Maximum nesting depth of compound and compressed messages. Peers use two levels.</summary>
     public const int DatagramDepthMax = 4;
 
-    /// <summary>Largest message on a stream, as received and again when expanded. Peers refuse longer encrypted ones.</summary>
+    /// <summary>Maximum size of a stream message, both before and after decompression. Peers reject larger encrypted messages.</summary>
     public const int StreamBytesMax = 20 * 1024 * 1024;
 
-    /// <summary>Entries of one list in a state exchange: nodes, member times, names of those that left.</summary>
+    /// <summary>Maximum entries in each push/pull list: nodes, member status times and left members.</summary>
     public const int MembersMax = 1 << 19;
 
-    /// <summary>Lamport times, and events, in the event buffer of a state exchange; peers keep 512 times.</summary>
+    /// <summary>Maximum Lamport times, and maximum events, in a push/pull's event buffer. Peers buffer 512 Lamport times.</summary>
     public const int EventsMax = 1 << 16;
 
-    /// <summary>Filters of a query, names in a filter, and keys in a key list.</summary>
+    /// <summary>Maximum filters per query, names per filter, and keys per key list.</summary>
     public const int ListMax = 4096;
 
     public const int LabelBytesMax = 255;
 
-    /// <summary>Parts of one compound message: the count is a byte.</summary>
+    /// <summary>Maximum parts of a compound message; the count is a single byte.</summary>
     public const int CompoundPartsMax = 255;
 }

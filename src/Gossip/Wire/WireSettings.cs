@@ -2,31 +2,31 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>How messages of a pool are wrapped. Immutable but for the keys in the ring.</summary>
+/// <summary>A pool's encryption, compression and label settings. Immutable except for the keyring's contents.</summary>
 internal sealed record WireSettings
 {
-    /// <summary>Null: no encryption, and encrypted messages are refused. An empty ring counts as none.</summary>
+    /// <summary>If null or empty, encryption is disabled and encrypted messages are rejected.</summary>
     public Keyring? Keyring { get; init; }
 
-    /// <summary>False while encryption is being introduced: what cannot be decrypted is taken as plain.</summary>
+    /// <summary>If false, messages that cannot be decrypted are treated as plaintext. Used while rolling out encryption.</summary>
     public bool VerifyIncoming { get; init; } = true;
 
-    /// <summary>False while encryption is being introduced: what is sent stays plain.</summary>
+    /// <summary>If false, outgoing messages are not encrypted. Used while rolling out encryption.</summary>
     public bool VerifyOutgoing { get; init; } = true;
 
-    /// <summary>Streams are compressed always, datagrams when that makes them shorter.</summary>
+    /// <summary>If true, streams are always compressed, and datagrams only if that makes them smaller.</summary>
     public bool Compress { get; init; } = true;
 
-    /// <summary>Every message must carry it; empty for none. At most <see cref="WireLimits.LabelBytesMax"/> bytes.</summary>
+    /// <summary>The label that every message must carry; empty for none. At most <see cref="WireLimits.LabelBytesMax"/> bytes.</summary>
     public ReadOnlyMemory<byte> Label { get; init; }
 
-    /// <summary>True when what is sent now is encrypted.</summary>
+    /// <summary>True if outgoing messages are currently encrypted.</summary>
     public bool EncryptsOutgoing => VerifyOutgoing && Keyring is { IsEmpty: false };
 
-    /// <summary>Bytes of the label header.</summary>
+    /// <summary>Size of the label header.</summary>
     public int LabelBytes => Label.IsEmpty ? 0 : 2 + Label.Length;
 
-    /// <summary>Bytes that label and encryption add to a datagram, for the room of broadcasts.</summary>
+    /// <summary>Bytes that the label and encryption add to a datagram. Used to compute the space left for broadcasts.</summary>
     public int PacketOverhead => LabelBytes + (EncryptsOutgoing ? GossipCipher.Overhead : 0);
 
     public void Validate()

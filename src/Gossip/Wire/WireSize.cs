@@ -2,7 +2,9 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Wire;
 
-/// <summary>Encoded sizes of the membership messages, with type byte; equal to what <see cref="SwimEncoder"/> writes.</summary>
+/// <summary>
+/// Computes the encoded sizes of memberlist messages, including the type byte. Matches the output of <see cref="SwimEncoder"/>.
+/// </summary>
 internal static class WireSize
 {
     private const int TypeAndHeader = 2;
@@ -51,7 +53,7 @@ internal static class WireSize
         _ => 9,
     };
 
-    /// <summary>A text or byte string of this many bytes.</summary>
+    /// <summary>Returns the encoded size of a string or byte string of the given length.</summary>
     public static int OfRaw(int length) => length switch
     {
         < 32 => 1 + length,
@@ -59,7 +61,7 @@ internal static class WireSize
         _ => 5 + length,
     };
 
-    /// <summary>A byte string that is nil when empty.</summary>
+    /// <summary>Returns the encoded size of a byte string that is nil when empty.</summary>
     private static int OfOptional(int length) => length == 0 ? 1 : OfRaw(length);
 
     private static int OfAccusation(uint incarnation, int nodeLength, int fromLength) =>

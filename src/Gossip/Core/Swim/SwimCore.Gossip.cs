@@ -5,11 +5,11 @@ namespace Consul.Fast.Gossip.Core.Swim;
 
 internal sealed partial class SwimCore
 {
-    /// <summary>Most nodes reached by one gossip round, whatever is configured.</summary>
+    /// <summary>Upper bound on the fan-out of a gossip round, regardless of configuration.</summary>
     private const int FanOutMax = 64;
 
     /// <summary>
-    /// One round: sends the queued broadcasts to a few random nodes, including those that died recently, which may be alive.
+    /// Runs a gossip round: sends the queued broadcasts to a few random nodes, including recently dead nodes, which may still be alive.
     /// </summary>
     public void OnGossipTick()
     {

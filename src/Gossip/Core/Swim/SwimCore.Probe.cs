@@ -11,7 +11,9 @@ internal sealed partial class SwimCore
     private bool _isProbePlanned;
     private int _probeCursor;
 
-    /// <summary>Ticks that fall due while a probe still runs are skipped, so a node in doubt of itself probes less often.</summary>
+    /// <summary>
+    /// Starts the next probe. Ticks are skipped while a probe is in flight, so a node with degraded local health probes less often.
+    /// </summary>
     public void OnProbeTick()
     {
         _isProbePlanned = false;
@@ -20,7 +22,8 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>
-    /// Probes keep to a grid with a phase of their own. A node without other members has no timer; the grid goes on without it.
+    /// Schedules the next probe tick at a fixed interval with a per-node phase. No timer is set while there are no other members, but the
+    /// phase is preserved.
     /// </summary>
     private void PlanProbe()
     {
@@ -38,7 +41,7 @@ internal sealed partial class SwimCore
         else if (_probe.Stage == ProbeStage.Indirect) Conclude();
     }
 
-    /// <param name="receivedAt">When the datagram came in; the round trip ends there.</param>
+    /// <param name="receivedAt">Arrival time of the datagram, used to measure the RTT.</param>
     public void OnAckResp(in AckResp ack, TimeSpan receivedAt)
     {
         if (_probe.Stage == ProbeStage.Idle || ack.SeqNo != _probe.SeqNo)
@@ -60,14 +63,14 @@ internal sealed partial class SwimCore
         _probe.NacksReceived = Math.Min(_probe.NacksReceived + 1, _probe.NacksExpected);
     }
 
-    /// <summary>The target of the stream ping answered with the right number.</summary>
+    /// <summary>Records that the target acked the TCP fallback ping with the expected sequence number.</summary>
     public void OnStreamPingAnswered(uint seqNo)
     {
         if (_probe.Stage == ProbeStage.Indirect && seqNo == _probe.SeqNo) _probe.StreamAnswered = true;
     }
 
-    /// <summary>The ping of the running probe could not be sent.</summary>
-    /// <param name="isLocalFault">Nothing is known about the target then, and no verdict falls.</param>
+    /// <summary>Handles a failure to send the ping of the current probe.</summary>
+    /// <param name="isLocalFault">True if the error is local. It says nothing about the target, so the probe ends without a result.</param>
     public void OnPingNotSent(uint seqNo, bool isLocalFault)
     {
         if (_probe.Stage != ProbeStage.Direct || seqNo != _probe.SeqNo) return;
@@ -83,14 +86,14 @@ internal sealed partial class SwimCore
 
     private bool TryNextTarget(out int slot)
     {
-        // Whoever is said to have moved comes first: the claim counts once the old address is silent.
+        // Probe nodes with a pending address change first: the new address is accepted only once the old one stops responding.
         while (_claims.TryCheck(out ReadOnlyMemory<byte> name))
         {
             slot = _members.Find(name.Span);
             if (slot != MemberSlot.None && _members[slot] is { IsListed: true, State: NodeState.Alive }) return true;
         }
 
-        // A wrap counts as an entry considered, so that the search ends when there is no member to probe.
+        // A wrap-around counts as an entry, so the search terminates when there is no member to probe.
         for (int considered = 0; considered < _members.ListCount; considered++)
         {
             if (_probeCursor >= _members.ListCount)
@@ -107,7 +110,7 @@ internal sealed partial class SwimCore
         return false;
     }
 
-    /// <summary>Forgets those that have been dead for long, and puts the others into a new random order.</summary>
+    /// <summary>Reaps nodes that have been dead for too long and shuffles the rest.</summary>
     private void BeginRound()
     {
         Span<int> list = _members.List;
@@ -167,7 +170,7 @@ internal sealed partial class SwimCore
         EndPacket(rides);
     }
 
-    /// <summary>The accusation rides on the ping, so that a node that does get it can refute at once.</summary>
+    /// <summary>Piggybacks the suspect message on the ping so that the target can refute it immediately.</summary>
     private void SendPingToSuspect(in MemberSlot member, in Ping ping)
     {
         NodeIdentity target = member.Identity;
@@ -207,7 +210,7 @@ internal sealed partial class SwimCore
         OpenStreamPing(target, PingTo(target, _probe.SeqNo), _probe.Deadline);
     }
 
-    /// <summary>No answer came in time, neither directly nor through helpers.</summary>
+    /// <summary>Ends a probe that received neither a direct nor an indirect ack in time.</summary>
     private void Conclude()
     {
         bool isThere = IsTargetThere();
@@ -219,8 +222,8 @@ internal sealed partial class SwimCore
             return;
         }
 
-        // Working helpers send an ack or a nack. When neither comes, the fault is more likely here than at the target.
-        // A target that has told its new address is silent for that reason.
+        // Healthy helpers send an ack or a nack, so missing nacks point to a local problem rather than to the target. A target with a
+        // pending address change is expected not to respond.
         int healthDelta = _probe.NacksExpected > 0 ? _probe.NacksExpected - _probe.NacksReceived : 1;
         EndProbe(_claims.Has(_probe.Name) ? 0 : healthDelta);
         _context.Warn(WarningKind.ProbeFailed, _probe.Name, address);

@@ -7,7 +7,7 @@ internal sealed partial class SwimCore
 {
     private long _lastToken;
 
-    /// <summary>Time for the periodic exchange with a random node.</summary>
+    /// <summary>Starts the periodic push/pull with a random node.</summary>
     public void OnPushPullTick()
     {
         TimeSpan interval = Formulas.PushPullInterval(_context.Swim.PushPullInterval, _members.ListCount);
@@ -18,7 +18,7 @@ internal sealed partial class SwimCore
         OpenPushPull(peer.Address, peer.Name, isJoin: false);
     }
 
-    /// <param name="command">Token of the join it belongs to; 0 for none.</param>
+    /// <param name="command">Token of the join command that opens the stream; 0 for none.</param>
     /// <returns>Token of the stream.</returns>
     public long OpenPushPull(GossipAddress address, ReadOnlyMemory<byte> node, bool isJoin, long command = 0)
     {
@@ -27,7 +27,7 @@ internal sealed partial class SwimCore
         return token;
     }
 
-    /// <summary>Writes all known nodes in list order and returns their number.</summary>
+    /// <summary>Copies all known nodes in list order and returns the count.</summary>
     public int CopyNodes(ref PushNodeState[] nodes)
     {
         if (nodes.Length < _members.ListCount) nodes = new PushNodeState[_members.ListCount + (_members.ListCount / 8)];
@@ -42,7 +42,7 @@ internal sealed partial class SwimCore
         return list.Length;
     }
 
-    /// <summary>Takes over what another node knows. Nothing is changed unless the result is merged.</summary>
+    /// <summary>Merges a remote node's state. Nothing changes unless the result is <c>Merged</c>.</summary>
     public MergeResult Merge(ReadOnlySpan<PushNodeState> nodes, bool isJoin)
     {
         if (!VersionRules.AreCompatible(nodes, _members, out VersionConflict conflict))
@@ -76,7 +76,7 @@ internal sealed partial class SwimCore
                 OnDead(new Dead(node.Incarnation, node.Name, node.Name));
                 break;
             default:
-                // Also for the dead: what is old news there may have been refuted since.
+                // Dead nodes are only suspected: the remote state may be stale and already refuted.
                 OnSuspect(new Suspect(node.Incarnation, node.Name, _context.Name));
                 break;
         }

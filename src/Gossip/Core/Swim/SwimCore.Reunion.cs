@@ -3,20 +3,20 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Core.Swim;
 
-// A node that comes back at another address learns the old addresses of all who moved with it, and they learn its own: their news
-// of each other goes where nobody is, and the next periodic exchange would come too late to keep them from being taken for dead.
+// Runs extra push/pulls after a node restarts at a new address. Nodes that moved together learn only each other's old addresses, so their
+// gossip to each other is lost, and they would be declared dead before the next periodic push/pull.
 internal sealed partial class SwimCore
 {
-    /// <summary>Each pause is twice the one before, so that the last round is 15 probe intervals after the return.</summary>
+    /// <summary>The interval doubles each round, so the last round runs 15 probe intervals after the rejoin.</summary>
     private const int ReunionRounds = 4;
 
-    /// <summary>Of a small pool the whole may have moved but one; in a large one any member will do.</summary>
+    /// <summary>In a small pool, all members but one may have moved; in a large pool, a single peer is enough.</summary>
     private const int ReunionPeersMax = 3;
 
     private bool _isReunited;
     private int _reunionRound;
 
-    /// <summary>Time to exchange states with some members, any of which may have moved.</summary>
+    /// <summary>Starts a push/pull with a few members, any of which may have moved.</summary>
     public void OnReunionTick()
     {
         Span<int> picks = stackalloc int[Formulas.IsLarge(_members.ListCount) ? 1 : ReunionPeersMax];
@@ -31,8 +31,8 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>
-    /// Others hold this node at an address that it had before. It overrules them, and looks for the others; once in its life, for a
-    /// second node with its name and identity would never give in.
+    /// Detects that a peer still has this node's previous address, refutes it and schedules extra push/pulls. Does so only once per run,
+    /// because a second node with the same name and identity would keep refuting back.
     /// </summary>
     private void CheckOwnAddress(in PushNodeState node, GossipAddress address)
     {

@@ -6,10 +6,10 @@ internal sealed partial class SwimCore
 {
     private readonly RelayedPings _relayed = new();
 
-    /// <summary>True when the name is empty or ours: others get no answer, on datagrams and streams alike.</summary>
+    /// <summary>Returns true if the name is empty or the local node's. UDP and TCP pings for any other name are not acked.</summary>
     public bool IsMeant(ReadOnlyMemory<byte> node) => node.Length == 0 || _context.IsMyName(node);
 
-    /// <param name="from">Where the datagram came from.</param>
+    /// <param name="from">Source address of the datagram.</param>
     public void OnPing(in Ping ping, GossipAddress from)
     {
         if (!IsMeant(ping.Node)) return;
@@ -35,7 +35,7 @@ internal sealed partial class SwimCore
         EndPacket(rides);
     }
 
-    /// <summary>The oldest indirect probes timed out: sends a nack to the requesters that want one.</summary>
+    /// <summary>Expires indirect probes that have timed out and sends a nack to the requesters that asked for one.</summary>
     public void OnRelayedPingTimeout()
     {
         while (_relayed.Count > 0 && _relayed.First is var first && (RelayedPings.IsAnswered(first) || first.Deadline <= _context.Now))
@@ -60,7 +60,7 @@ internal sealed partial class SwimCore
         EndPacket(rides);
     }
 
-    /// <summary>Answers go to the address inside the message, for the datagram's may be that of a translator on the way.</summary>
+    /// <summary>Addresses a reply to the source given in the message, because the datagram's source address may belong to a NAT.</summary>
     private static PacketHead AnswerTo(GossipAddress inside, GossipAddress from, ReadOnlyMemory<byte> node) =>
         new(inside is { IsEmpty: false, Port: > 0 } ? inside : from, node, Urgency.Answer, HasChecksum: false);
 }

@@ -5,12 +5,12 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Core.Swim;
 
 /// <summary>
-/// Membership and failure detection (SWIM with Lifeguard). The rules for alive, suspect and dead messages are in the parts Alive
-/// and Accusation, finding failures in Probe, spreading news in Gossip, whole states in PushPull.
+/// Membership and failure detection (SWIM with Lifeguard). Alive, suspect and dead messages are handled in the Alive and Accusation partial
+/// files, failure detection in Probe, dissemination in Gossip, and full state sync in PushPull.
 /// </summary>
 internal sealed partial class SwimCore
 {
-    /// <summary>This node is the first in its own table and never leaves it.</summary>
+    /// <summary>The local node always occupies the first slot of the member table.</summary>
     public const int SelfSlot = 0;
 
     private const byte HelperNackVersion = 4;
@@ -48,14 +48,14 @@ internal sealed partial class SwimCore
 
     private GossipAddress OwnAddress => _context.Settings.Address;
 
-    /// <summary>Adds this node itself and starts the periodic work.</summary>
+    /// <summary>Adds the local node and starts the periodic timers.</summary>
     public void Start()
     {
         Announce(_context.Settings.Meta, default);
         StartTimers();
     }
 
-    /// <summary>Starts with a complete list of nodes, this one in slot 0.</summary>
+    /// <summary>Starts from a complete member table with the local node in slot 0.</summary>
     public void StartFrom(MemberTable view)
     {
         _members.TakeOver(view);
@@ -64,21 +64,21 @@ internal sealed partial class SwimCore
         StartTimers();
     }
 
-    /// <summary>Broadcasts new tags, under a new incarnation.</summary>
+    /// <summary>Broadcasts new tags with a new incarnation number.</summary>
     public void Announce(ReadOnlyMemory<byte> meta, Notice notice)
     {
         _incarnation = Next(_incarnation);
         OnAlive(new Alive(_incarnation, _context.Name, OwnAddress, meta, _context.Settings.Vsn), isOwn: true, notice);
     }
 
-    /// <summary>Broadcasts that this node leaves; the notice follows when that has been sent its full number of times.</summary>
+    /// <summary>Broadcasts that this node is leaving. The notice fires once the message has reached its retransmit limit.</summary>
     public void Leave()
     {
         _isLeaving = true;
         OnDead(new Dead(_members[SelfSlot].Incarnation, _context.Name, _context.Name));
     }
 
-    /// <summary>True when some other node is alive or suspect.</summary>
+    /// <summary>Returns true if any other node is alive or suspect.</summary>
     public bool AnyOtherAlive()
     {
         foreach (int slot in _members.List)
@@ -89,7 +89,7 @@ internal sealed partial class SwimCore
         return false;
     }
 
-    /// <summary>Nodes alive or suspect, this one included.</summary>
+    /// <summary>Counts the alive and suspect nodes, including the local node.</summary>
     public int CountAlive()
     {
         int alive = 0;
@@ -101,7 +101,7 @@ internal sealed partial class SwimCore
         return alive;
     }
 
-    /// <summary>Random members that can relay a response.</summary>
+    /// <summary>Picks random members that can relay a query response.</summary>
     public int PickHelpers(Span<int> picks) => PickRandom(picks, default(CanRelay));
 
     private static uint Next(uint number) => number == uint.MaxValue ? number : number + 1;
@@ -116,8 +116,8 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>
-    /// Picks up to <paramref name="picks"/>.Length different nodes that qualify, by drawing at random up to three times the
-    /// length of the list: in a small pool that finds nearly all, in a large one it costs nothing.
+    /// Picks up to <paramref name="picks"/>.Length distinct nodes that pass the filter, using at most 3n random draws. This finds nearly
+    /// all candidates in a small pool and finishes quickly in a large one.
     /// </summary>
     private int PickRandom<TFilter>(Span<int> picks, TFilter filter)
         where TFilter : struct, INodeFilter
@@ -144,7 +144,7 @@ internal sealed partial class SwimCore
         public bool Accepts(in MemberSlot member) => member.State == NodeState.Alive;
     }
 
-    /// <summary>The version of the failure detector counts here, not that of the layer that relays.</summary>
+    /// <summary>Checks the memberlist protocol version, even though Serf is the layer that relays.</summary>
     private readonly struct CanRelay : INodeFilter
     {
         public bool Accepts(in MemberSlot member) => member.Status == StatusByte.Alive && member.Identity.Vsn.PMax >= RelayVersion;

@@ -4,16 +4,18 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Core.Swim;
 
-/// <summary>A node whose version some member does not support.</summary>
-/// <param name="Layer">Empty, or "delegate " for the layer of events.</param>
+/// <summary>A node whose protocol version is not supported by some member.</summary>
+/// <param name="Layer">Empty for memberlist, or "delegate " for Serf.</param>
 internal readonly record struct VersionConflict(ReadOnlyMemory<byte> Node, string Layer, byte Version, byte Min, byte Max)
 {
-    /// <summary>In memberlist's words.</summary>
+    /// <summary>Returns memberlist's error message.</summary>
     public override string ToString() =>
         $"Node '{Encoding.UTF8.GetString(Node.Span)}' {Layer}protocol version ({Version}) is incompatible: [{Min}, {Max}]";
 }
 
-/// <summary>Whether two pools can merge: each member's version must be supported by all members alive, in both layers.</summary>
+/// <summary>
+/// Checks whether two pools can merge: every member's memberlist and Serf protocol versions must be supported by all alive members.
+/// </summary>
 internal static class VersionRules
 {
     public static bool AreCompatible(ReadOnlySpan<PushNodeState> remote, MemberTable local, out VersionConflict conflict)
@@ -50,7 +52,7 @@ internal static class VersionRules
         return false;
     }
 
-    /// <summary>Versions that all nodes alive understand.</summary>
+    /// <summary>The version range that all alive nodes support.</summary>
     private struct Range
     {
         public static readonly Range Full = new() { _pMax = byte.MaxValue, _dMax = byte.MaxValue };

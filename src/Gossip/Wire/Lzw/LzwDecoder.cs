@@ -1,27 +1,27 @@
 namespace Consul.Fast.Gossip.Wire.Lzw;
 
-/// <summary>How expanding ended.</summary>
+/// <summary>The result of decompression.</summary>
 internal enum LzwStatus : byte
 {
     Done,
 
-    /// <summary>A code that does not exist yet, or no end code.</summary>
+    /// <summary>The input has an undefined code or no end code.</summary>
     Malformed,
 
-    /// <summary>The result is longer than allowed.</summary>
+    /// <summary>The output exceeds the limit.</summary>
     TooLarge,
 }
 
 /// <summary>
-/// Expands what peers compressed. Keeps its tables between calls: one owner, one thread. Every string of the table is the
-/// previous one and the byte after it, so it stands in the output already and expanding is copying.
+/// LZW decompressor. Reuses its tables between calls, so it is not thread safe. Every table entry is the previous string plus the following
+/// byte, so it already appears in the output and can be copied from there.
 /// </summary>
 internal sealed class LzwDecoder
 {
     private readonly int[] _offsets = new int[LzwCode.Count];
     private readonly int[] _lengths = new int[LzwCode.Count];
 
-    /// <summary>Finds the expanded length without expanding, so that the output can be sized.</summary>
+    /// <summary>Computes the decompressed length without decompressing, so that the output can be sized.</summary>
     public LzwStatus Measure(ReadOnlySpan<byte> input, int max, out int length)
     {
         CodeReader codes = new(input);
@@ -53,7 +53,7 @@ internal sealed class LzwDecoder
         return LzwStatus.Malformed;
     }
 
-    /// <summary>Expands into <paramref name="output"/>, which is also the limit.</summary>
+    /// <summary>Decompresses into <paramref name="output"/>, whose length is the size limit.</summary>
     public LzwStatus Decode(ReadOnlySpan<byte> input, Span<byte> output, out int written)
     {
         CodeReader codes = new(input);
@@ -89,7 +89,9 @@ internal sealed class LzwDecoder
         return LzwStatus.Malformed;
     }
 
-    /// <summary>The newest string may reach one byte into its own copy: that byte is the copy's first.</summary>
+    /// <summary>
+    /// Copies an earlier string. The newest entry may overlap the destination by one byte, which is then the first byte of the copy.
+    /// </summary>
     private static void Copy(Span<byte> output, int from, int to, int length)
     {
         if (from + length <= to)
@@ -104,7 +106,7 @@ internal sealed class LzwDecoder
 
     private int LengthOf(int code) => code < LzwCode.Clear ? 1 : _lengths[code];
 
-    /// <summary>Codes of growing width, and the newest entry of the table.</summary>
+    /// <summary>Reads variable-width codes and tracks the newest table entry.</summary>
     private ref struct CodeReader(ReadOnlySpan<byte> input)
     {
         private readonly ReadOnlySpan<byte> _input = input;
@@ -116,7 +118,7 @@ internal sealed class LzwDecoder
         /// <summary>The code being defined.</summary>
         public int Last { get; private set; } = LzwCode.End;
 
-        /// <summary>No more codes are defined until a clear; the last one exists already.</summary>
+        /// <summary>True if the table is full. The last code is already defined, and no more are added until a clear code.</summary>
         public bool IsFull { get; private set; }
 
         public void Clear()
@@ -126,7 +128,7 @@ internal sealed class LzwDecoder
             IsFull = false;
         }
 
-        /// <summary>False when the table is full and the string just read begins no entry.</summary>
+        /// <summary>Advances to the next code. Returns false if the table is full, so the string just read starts no entry.</summary>
         public bool Advance()
         {
             Last++;

@@ -3,17 +3,17 @@ using System.Numerics;
 
 namespace Consul.Fast.Gossip.Wire.Lzw;
 
-/// <summary>Compresses to the very bytes peers produce. Keeps its table between calls: one owner, one thread.</summary>
+/// <summary>LZW compressor whose output is byte-identical to Go's. Reuses its table between calls, so it is not thread safe.</summary>
 internal sealed class LzwEncoder
 {
     private const int SlotsMax = 4 * LzwCode.Count;
     private const int SlotsMin = 64;
     private const int CodeBits = LzwCode.WidthMax;
 
-    /// <summary>Open addressing; a slot is the pair of string code and byte, and the code they have together. 0 is free.</summary>
+    /// <summary>Open-addressing hash table. A slot packs a (prefix code, byte) pair and the code assigned to it; 0 means empty.</summary>
     private readonly uint[] _slots = new uint[SlotsMax];
 
-    /// <summary>Gives up, with -1, as soon as the result does not fit into <paramref name="output"/>.</summary>
+    /// <summary>Compresses the input. Returns -1 as soon as the result does not fit in <paramref name="output"/>.</summary>
     /// <returns>Bytes written.</returns>
     public int Encode(ReadOnlySpan<byte> input, Span<byte> output)
     {
@@ -56,7 +56,7 @@ internal sealed class LzwEncoder
         return bits.Finish();
     }
 
-    /// <summary>Takes the next code into use; false when the table is full and everything begins anew.</summary>
+    /// <summary>Allocates the next code. Returns false if the table was full and has been reset.</summary>
     private static bool Advance(ref BitWriter bits, ref int last, ref int width, ref int limit)
     {
         last++;
@@ -82,7 +82,7 @@ internal sealed class LzwEncoder
         private int _position;
         private bool _full;
 
-        /// <summary>False when the output is full.</summary>
+        /// <summary>Writes a code. Returns false if the output is full.</summary>
         public bool Write(int code, int width)
         {
             _bits |= (ulong)(uint)code << _count;

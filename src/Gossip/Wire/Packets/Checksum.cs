@@ -4,7 +4,7 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Gossip.Wire.Packets;
 
-/// <summary>CRC-32 with the IEEE polynomial, reflected, as zlib computes it; eight bytes at a time.</summary>
+/// <summary>Reflected CRC-32 with the IEEE polynomial, as in zlib. Uses slicing-by-8.</summary>
 internal static class Checksum
 {
     private const uint Polynomial = 0xedb88320;
@@ -13,7 +13,7 @@ internal static class Checksum
 
     public static uint Compute(ReadOnlySpan<byte> data)
     {
-        // A byte never points outside its table of 256, so the lookups need no checks.
+        // A byte index cannot exceed a 256-entry table, so bounds checks are skipped.
         ref uint tables = ref MemoryMarshal.GetArrayDataReference(s_tables);
         uint crc = uint.MaxValue;
         for (; data.Length >= Slices; data = data[Slices..])

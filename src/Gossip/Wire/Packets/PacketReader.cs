@@ -8,53 +8,52 @@ namespace Consul.Fast.Gossip.Wire.Packets;
 /// <summary>The result of reading a datagram.</summary>
 internal enum PacketStatus : byte
 {
-    /// <summary>Opened; its messages can be taken.</summary>
+    /// <summary>The datagram is valid and its messages can be read.</summary>
     Open,
 
-    /// <summary>No bytes.</summary>
+    /// <summary>The datagram is empty.</summary>
     Empty,
 
-    /// <summary>Another label than ours, none, an unexpected one, or a damaged one.</summary>
+    /// <summary>The label is wrong, missing, unexpected or malformed.</summary>
     WrongLabel,
 
-    /// <summary>No key fits, and only encrypted datagrams are taken.</summary>
+    /// <summary>No key can decrypt the datagram, and encryption is required.</summary>
     Undecryptable,
 
     WrongChecksum,
 }
 
-/// <summary>Parts of a datagram that were dropped while the others were taken.</summary>
+/// <summary>Reasons why individual parts of an otherwise accepted datagram were dropped.</summary>
 [Flags]
 internal enum PacketFaults : byte
 {
     None = 0,
 
-    /// <summary>A part without bytes.</summary>
+    /// <summary>An empty part.</summary>
     EmptyPart = 1,
 
-    /// <summary>A compound that is shorter than its lengths say.</summary>
+    /// <summary>A compound message that is shorter than its declared lengths.</summary>
     Truncated = 2,
 
-    /// <summary>A type that does not exist or does not come by datagram.</summary>
+    /// <summary>A message type that is unknown or not allowed over UDP.</summary>
     WrongType = 4,
 
-    /// <summary>A compressed part that cannot be expanded.</summary>
+    /// <summary>A compressed part that cannot be decompressed.</summary>
     Uncompressible = 8,
 
-    /// <summary>Compressed parts that expand to more than is allowed.</summary>
+    /// <summary>Compressed parts that exceed the decompressed size limit.</summary>
     TooLarge = 16,
 
-    /// <summary>Compounds and compressed parts inside one another, too often.</summary>
+    /// <summary>Compound or compressed parts that are nested too deeply.</summary>
     TooDeep = 32,
 }
 
-/// <param name="Bytes">Type byte and what follows it; for a user message, a Serf message from its second byte.</param>
+/// <param name="Bytes">The type byte and body. In a user message, the Serf message starts at the second byte.</param>
 internal readonly record struct PacketMessage(MessageType Type, ReadOnlyMemory<byte> Bytes);
 
 /// <summary>
-/// Takes datagrams apart: label, decryption, checksum, then compounds and compressed parts until single messages are left.
-/// Every bound of <see cref="WireLimits"/> holds whatever was sent; nothing is thrown and, once warm, nothing allocated. One
-/// owner, one thread.
+/// Unpacks datagrams into individual messages: strips the label, decrypts, verifies the checksum, then unwraps compound and compressed
+/// parts. Enforces <see cref="WireLimits"/> for any input, never throws, and does not allocate once warm. Not thread safe.
 /// </summary>
 internal sealed class PacketReader
 {
@@ -70,7 +69,7 @@ internal sealed class PacketReader
     private int _frameCount;
     private int _expandedBytes;
 
-    /// <param name="cipher">Over the keyring of the settings; null when they have none.</param>
+    /// <param name="cipher">The cipher for the settings' keyring; null if there is no keyring.</param>
     public PacketReader(WireSettings settings, GossipCipher? cipher)
     {
         settings.Validate();
@@ -78,11 +77,11 @@ internal sealed class PacketReader
         _cipher = cipher;
     }
 
-    /// <summary>What was dropped of the open datagram so far.</summary>
+    /// <summary>The errors found so far in the current datagram.</summary>
     public PacketFaults Faults { get; private set; }
 
-    /// <summary>Opens a datagram and closes the one before. Messages refer to its memory.</summary>
-    /// <param name="datagram">Decrypting uses it as working space, but leaves its bytes as they are.</param>
+    /// <summary>Starts reading a datagram, discarding the previous one. The returned messages reference its memory.</summary>
+    /// <param name="datagram">Used as scratch space during decryption, but left unchanged.</param>
     public PacketStatus Open(Memory<byte> datagram)
     {
         Faults = PacketFaults.None;
@@ -110,7 +109,7 @@ internal sealed class PacketReader
         return PacketStatus.Open;
     }
 
-    /// <summary>Takes the next message, in the order in which they stand in the datagram. False when there are no more.</summary>
+    /// <summary>Reads the next message in datagram order. Returns false if there are no more.</summary>
     public bool TryNext(out PacketMessage message)
     {
         while (TryTake(out ReadOnlyMemory<byte> bytes, out int depth))
@@ -160,7 +159,7 @@ internal sealed class PacketReader
         return decrypted;
     }
 
-    /// <summary>Takes the datagram itself, then the parts of the innermost compound that has any left.</summary>
+    /// <summary>Returns the datagram itself first, then the parts of the innermost unfinished compound message.</summary>
     private bool TryTake(out ReadOnlyMemory<byte> bytes, out int depth)
     {
         if (_hasRoot)
@@ -184,7 +183,7 @@ internal sealed class PacketReader
         return false;
     }
 
-    /// <summary>Expands a part as long as it is compressed. False when nothing is left of it.</summary>
+    /// <summary>Decompresses a part repeatedly until it is uncompressed. Returns false if the part is dropped.</summary>
     private bool TryExpand(ref ReadOnlyMemory<byte> bytes, ref int depth)
     {
         while (!bytes.IsEmpty && bytes.Span[0] == (byte)MessageType.Compress)
@@ -214,7 +213,7 @@ internal sealed class PacketReader
         return false;
     }
 
-    /// <summary>A compound with the parts that were not taken yet.</summary>
+    /// <summary>A partially read compound message.</summary>
     private struct Frame
     {
         private ReadOnlyMemory<byte> _compound;
@@ -226,7 +225,7 @@ internal sealed class PacketReader
 
         public bool IsTruncated { get; private set; }
 
-        /// <summary>False when the lengths themselves are cut off.</summary>
+        /// <summary>Creates a frame. Returns false if the length table is truncated.</summary>
         public static bool TryMake(ReadOnlyMemory<byte> compound, int depth, out Frame frame)
         {
             int parts = compound.Length < 2 ? 0 : compound.Span[1];

@@ -6,8 +6,8 @@ using Consul.Fast.Gossip.Wire.Security;
 namespace Consul.Fast.Gossip.Wire.Packets;
 
 /// <summary>
-/// Builds datagrams: one message or a compound, compressed if that is shorter, then checksum, encryption and label. Reuses its
-/// buffers, so it allocates nothing once warm. One owner, one thread; the cipher may be shared with others on that thread.
+/// Builds datagrams from a single or compound message: compresses it if that saves space, then adds the checksum, encryption and label.
+/// Reuses its buffers and does not allocate once warm. Not thread safe; the cipher may be shared within the same thread.
 /// </summary>
 internal sealed class PacketWriter
 {
@@ -25,7 +25,7 @@ internal sealed class PacketWriter
     private readonly int[] _ends = new int[WireLimits.CompoundPartsMax];
     private int _parts;
 
-    /// <param name="cipher">Over the keyring of the settings; null when they have none.</param>
+    /// <param name="cipher">The cipher for the settings' keyring; null if there is no keyring.</param>
     public PacketWriter(WireSettings settings, GossipCipher? cipher)
     {
         settings.Validate();
@@ -36,7 +36,7 @@ internal sealed class PacketWriter
     /// <summary>Messages in the packet so far.</summary>
     public int Parts => _parts;
 
-    /// <summary>Begins a packet; one that was not ended is forgotten.</summary>
+    /// <summary>Begins a packet, discarding any unfinished one.</summary>
     public void Begin()
     {
         _plain.Reset(Headroom);
@@ -85,7 +85,7 @@ internal sealed class PacketWriter
         EndPart();
     }
 
-    /// <param name="message">Serf type byte and structure; the user type byte goes before it.</param>
+    /// <param name="message">The Serf type byte and body. The user message type byte is prepended.</param>
     public void AddUser(ReadOnlySpan<byte> message)
     {
         Span<byte> span = _plain.GetSpan(message.Length + 1);
@@ -95,8 +95,8 @@ internal sealed class PacketWriter
         EndPart();
     }
 
-    /// <summary>Ends the packet. False when nothing was added, or more than a datagram can carry.</summary>
-    /// <param name="checksum">Put the checksum header in: the target understands it.</param>
+    /// <summary>Finishes the packet. Returns false if it is empty or too large for a datagram.</summary>
+    /// <param name="checksum">Whether to add the checksum header, which the target must support.</param>
     /// <param name="datagram">Valid until the next <see cref="Begin"/>.</param>
     public bool TryEnd(bool checksum, out ReadOnlyMemory<byte> datagram)
     {

@@ -4,15 +4,13 @@ using System.Security.Cryptography;
 namespace Consul.Fast.Gossip.Wire.Security;
 
 /// <summary>
-/// Encrypts and decrypts with the keys of a <see cref="Keyring"/>: version byte, nonce of 12 bytes, ciphertext, tag of 16.
-/// Keeps one cipher per key and takes over changes of the ring by itself. Allocates nothing between such changes.
+/// Encrypts and decrypts with the keys of a <see cref="Keyring"/>. The format is version byte, 12-byte nonce, ciphertext, 16-byte tag.
+/// Caches one cipher per key and picks up keyring changes automatically; allocates only on such changes.
 /// </summary>
-/// <remarks>
-/// The ciphers have state: one cipher object serves one thread at a time. Several may share a ring.
-/// </remarks>
+/// <remarks>Not thread safe, because the ciphers are stateful. Multiple instances may share a keyring.</remarks>
 internal sealed class GossipCipher(Keyring keyring) : IDisposable
 {
-    /// <summary>Version with padding, as only nodes of the first protocol version write it.</summary>
+    /// <summary>The padded encryption version, written only by nodes that speak protocol version 1.</summary>
     public const byte PaddedVersion = 0;
 
     public const byte CurrentVersion = 1;
@@ -22,12 +20,12 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
     /// <summary>Bytes before the ciphertext.</summary>
     public const int HeadBytes = 1 + NonceBytes;
 
-    /// <summary>What encryption adds to a message in the current version.</summary>
+    /// <summary>Bytes that encryption adds to a message in the current version.</summary>
     public const int Overhead = HeadBytes + TagBytes;
 
     private const int Block = 16;
 
-    /// <summary>Nonces are drawn many at a time: asking the system for twelve bytes costs as much as for a thousand.</summary>
+    /// <summary>Nonces are generated in batches, because getting 12 random bytes from the OS costs as much as getting a thousand.</summary>
     private const int NoncesPerDraw = 64;
 
     private readonly byte[] _nonces = new byte[NoncesPerDraw * NonceBytes];
@@ -35,15 +33,15 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
     private ImmutableArray<GossipKey> _keys = [];
     private AesGcm[] _ciphers = [];
 
-    /// <summary>False without keys: nothing can be encrypted or decrypted.</summary>
+    /// <summary>False if the keyring is empty, so nothing can be encrypted or decrypted.</summary>
     public bool HasKeys => !keyring.IsEmpty;
 
-    /// <summary>Encrypted size of a message.</summary>
+    /// <summary>Returns the encrypted size of a message.</summary>
     public static int SizeOf(int messageBytes, byte version) =>
         Overhead + messageBytes + (version == PaddedVersion ? Block - (messageBytes % Block) : 0);
 
-    /// <summary>Encrypts under the primary key with a random nonce. The ring must have keys.</summary>
-    /// <param name="output">Takes <see cref="SizeOf"/> bytes and does not overlap the message.</param>
+    /// <summary>Encrypts with the primary key and a random nonce. The keyring must not be empty.</summary>
+    /// <param name="output">Must hold <see cref="SizeOf"/> bytes and must not overlap the message.</param>
     /// <returns>Bytes written.</returns>
     public int Encrypt(ReadOnlySpan<byte> message, ReadOnlySpan<byte> associated, byte version, Span<byte> output)
     {
@@ -58,7 +56,7 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
         return Encrypt(message, associated, version, nonce, output);
     }
 
-    /// <summary>As above with a given nonce, which must never be used twice under one key.</summary>
+    /// <summary>Encrypts with the primary key and the given nonce, which must never be reused with the same key.</summary>
     public int Encrypt(
         ReadOnlySpan<byte> message, ReadOnlySpan<byte> associated, byte version, ReadOnlySpan<byte> nonce, Span<byte> output)
     {
@@ -84,11 +82,11 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
     }
 
     /// <summary>
-    /// Decrypts with whichever key fits. False when none does, and for an unknown version, a payload too short, or wrong
-    /// padding. Nothing is thrown, so that a flood of foreign packets stays cheap.
+    /// Decrypts by trying each key. Returns false if no key works, the version is unknown, the payload is too short or the padding is
+    /// invalid. Never throws, so a flood of foreign packets stays cheap.
     /// </summary>
-    /// <param name="payload">From the version byte to the tag. It is written to, but its bytes stay what they are.</param>
-    /// <param name="output">Takes as many bytes as the ciphertext has; holds garbage afterwards when the result is false.</param>
+    /// <param name="payload">The version byte through the tag. Used as scratch space, but left unchanged.</param>
+    /// <param name="output">Must be at least as long as the ciphertext. Its contents are undefined on failure.</param>
     public bool TryDecrypt(Span<byte> payload, ReadOnlySpan<byte> associated, Span<byte> output, out int length)
     {
         Synchronize();
@@ -118,8 +116,8 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
     }
 
     /// <summary>
-    /// The library's decryption throws on a wrong tag. GCM only adds a key stream, so encrypting the ciphertext gives the
-    /// plaintext, and encrypting that gives the ciphertext again, over itself, and the tag to compare.
+    /// Decrypts without <c>AesGcm.Decrypt</c>, which throws on a tag mismatch. GCM XORs a key stream, so encrypting the ciphertext yields
+    /// the plaintext, and encrypting the plaintext rewrites the same ciphertext and yields the tag to compare.
     /// </summary>
     private static bool TryOpen(
         AesGcm cipher, ReadOnlySpan<byte> nonce, Span<byte> body, ReadOnlySpan<byte> tag, ReadOnlySpan<byte> associated, Span<byte> plain)
@@ -130,7 +128,7 @@ internal sealed class GossipCipher(Keyring keyring) : IDisposable
         return CryptographicOperations.FixedTimeEquals(computed, tag);
     }
 
-    /// <summary>Length without padding; -1 when that is no padding.</summary>
+    /// <summary>Returns the length without padding, or -1 if the padding is invalid.</summary>
     private static int Unpadded(ReadOnlySpan<byte> plain)
     {
         int padding = plain.IsEmpty ? 0 : plain[^1];

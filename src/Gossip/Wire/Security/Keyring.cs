@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Gossip.Wire.Security;
 
-/// <summary>How a change of the keyring ended.</summary>
+/// <summary>The result of a keyring change.</summary>
 public enum KeyringResult
 {
     Done,
 
-    /// <summary>A key has 16, 24 or 32 bytes.</summary>
+    /// <summary>The key is not 16, 24 or 32 bytes long.</summary>
     WrongSize,
 
-    /// <summary>Only a key that is there can become the primary one.</summary>
+    /// <summary>The key must be installed before it can become the primary key.</summary>
     NotThere,
 
     /// <summary>The primary key cannot be removed.</summary>
@@ -19,14 +19,14 @@ public enum KeyringResult
 }
 
 /// <summary>
-/// The keys of a pool: the first, primary one encrypts, all of them are tried to decrypt. Every change replaces an immutable
-/// list, so any thread may read; changes come from one thread at a time.
+/// A pool's encryption keys. The first (primary) key encrypts; all keys are tried for decryption. The list is copy-on-write, so reads are
+/// thread safe, but changes must be serialized.
 /// </summary>
 public sealed class Keyring
 {
     private volatile GossipKey[] _keys;
 
-    /// <param name="keys">Primary first; repeated ones count once.</param>
+    /// <param name="keys">The keys, primary first. Duplicates are ignored.</param>
     public Keyring(params ReadOnlySpan<GossipKey> keys)
     {
         List<GossipKey> distinct = new(keys.Length);
@@ -41,13 +41,13 @@ public sealed class Keyring
     /// <summary>All keys, primary first.</summary>
     public ImmutableArray<GossipKey> Keys => ImmutableCollectionsMarshal.AsImmutableArray(_keys);
 
-    /// <summary>The key that encrypts; null when there is none.</summary>
+    /// <summary>The key used for encryption; null if the keyring is empty.</summary>
     public GossipKey? Primary => Keys is [GossipKey first, ..] ? first : null;
 
-    /// <summary>Without keys nothing is encrypted.</summary>
+    /// <summary>True if there are no keys, in which case nothing is encrypted.</summary>
     public bool IsEmpty => Keys.IsEmpty;
 
-    /// <summary>What an operator reads when a change failed; empty when it did not.</summary>
+    /// <summary>Returns the error message for a result, or an empty string on success.</summary>
     public static string TextOf(KeyringResult result) => result switch
     {
         KeyringResult.WrongSize => "key size must be 16, 24 or 32 bytes",
@@ -56,7 +56,7 @@ public sealed class Keyring
         _ => string.Empty,
     };
 
-    /// <summary>Adds a key behind the others; one that is there already changes nothing. The first one becomes primary.</summary>
+    /// <summary>Appends a key unless it is already installed. The first key added becomes the primary key.</summary>
     public KeyringResult Add(ReadOnlySpan<byte> key)
     {
         if (!GossipKey.TryFrom(key, out GossipKey? added)) return KeyringResult.WrongSize;
@@ -64,7 +64,7 @@ public sealed class Keyring
         return KeyringResult.Done;
     }
 
-    /// <summary>Makes a key the primary one.</summary>
+    /// <summary>Makes an installed key the primary key.</summary>
     public KeyringResult Use(ReadOnlySpan<byte> key)
     {
         if (!GossipKey.TryFrom(key, out GossipKey? used) || !_keys.Contains(used)) return KeyringResult.NotThere;
@@ -72,7 +72,7 @@ public sealed class Keyring
         return KeyringResult.Done;
     }
 
-    /// <summary>Removes a key; one that is not there changes nothing.</summary>
+    /// <summary>Removes a key. Does nothing if the key is not installed.</summary>
     public KeyringResult Remove(ReadOnlySpan<byte> key)
     {
         if (!GossipKey.TryFrom(key, out GossipKey? removed)) return KeyringResult.Done;

@@ -4,8 +4,8 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Gossip.Wire.Streams;
 
 /// <summary>
-/// Finds the end of an unwrapped stream message while its bytes come in. Remembers its place, so all calls together are one
-/// pass; refuses what a header announces beyond <see cref="WireLimits"/> as soon as the header is there.
+/// Incrementally finds the end of an unwrapped stream message as its bytes arrive, scanning each byte only once. Rejects the message as
+/// soon as its header declares sizes beyond <see cref="WireLimits"/>.
 /// </summary>
 internal struct ContentMeasure
 {
@@ -16,10 +16,10 @@ internal struct ContentMeasure
     private int _rawBytes;
     private int _offset;
 
-    /// <summary>Bytes of the whole message, once complete.</summary>
+    /// <summary>Total size of the message, once complete.</summary>
     public readonly int Length => _offset + _rawBytes;
 
-    /// <param name="content">All bytes that are there, from the type byte on; at least that one.</param>
+    /// <param name="content">All bytes received so far, starting with the type byte. Must not be empty.</param>
     public StreamStatus Advance(ReadOnlyMemory<byte> content)
     {
         MessageType type = (MessageType)content.Span[0];

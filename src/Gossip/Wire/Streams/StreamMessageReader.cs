@@ -8,12 +8,12 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Gossip.Wire.Streams;
 
 /// <summary>
-/// Reads the one message that a peer sends on a stream: label, decryption, expansion, and where the message ends. Takes bytes
-/// as they come. Memory grows with what has arrived, never with what was announced, up to <see cref="WireLimits"/>.
+/// Incrementally reads the single message that a peer sends on a stream: strips the label, decrypts, decompresses, and finds the end of the
+/// message. Memory grows with the bytes received, never with a declared size, up to <see cref="WireLimits"/>.
 /// </summary>
 /// <remarks>
-/// One reader per direction of a stream, used by one thread at a time, as is the cipher. Dispose returns the memory, and with it
-/// the message.
+/// Use one reader per stream direction. Neither the reader nor its cipher is thread safe. Disposing returns the buffers to the pool and
+/// invalidates the message.
 /// </remarks>
 internal sealed class StreamMessageReader : IDisposable
 {
@@ -32,8 +32,8 @@ internal sealed class StreamMessageReader : IDisposable
     private MsgPackMeasure _wrapper;
     private ContentMeasure _content;
 
-    /// <param name="cipher">Over the keyring of the settings; null when they have none.</param>
-    /// <param name="isReply">The stream was opened here: the answer bears no label.</param>
+    /// <param name="cipher">The cipher for the settings' keyring; null if there is no keyring.</param>
+    /// <param name="isReply">True if the stream was opened locally. Replies carry no label.</param>
     public StreamMessageReader(WireSettings settings, GossipCipher? cipher, bool isReply)
     {
         settings.Validate();
@@ -56,7 +56,7 @@ internal sealed class StreamMessageReader : IDisposable
     /// <summary>Type of the message, once complete: ping, ackResp, pushPull, user or err.</summary>
     public MessageType Type => (MessageType)Message.Span[0];
 
-    /// <summary>Type byte and what follows, once complete; valid until the reader is disposed.</summary>
+    /// <summary>The type byte and body, once complete. Valid until the reader is disposed.</summary>
     public ReadOnlyMemory<byte> Message { get; private set; }
 
     /// <summary>The Serf message in a user message, once complete.</summary>
@@ -70,7 +70,7 @@ internal sealed class StreamMessageReader : IDisposable
         }
     }
 
-    /// <summary>Takes bytes that have arrived; all of them are copied or, after the end of the message, ignored.</summary>
+    /// <summary>Copies received bytes into the reader. Bytes after the end of the message are ignored.</summary>
     public StreamStatus Append(in ReadOnlySequence<byte> data)
     {
         foreach (ReadOnlyMemory<byte> segment in data)
@@ -96,7 +96,7 @@ internal sealed class StreamMessageReader : IDisposable
         return Status;
     }
 
-    /// <summary>The peer will send no more.</summary>
+    /// <summary>Signals that the peer has finished sending.</summary>
     public StreamStatus End()
     {
         if (Status != StreamStatus.NeedMore) return Status;
@@ -118,7 +118,7 @@ internal sealed class StreamMessageReader : IDisposable
         if (Status == StreamStatus.NeedMore) Status = StreamStatus.Nothing;
     }
 
-    /// <summary>Goes through one layer; false when it needs more bytes or the reader has come to an end.</summary>
+    /// <summary>Unwraps one layer. Returns false if more bytes are needed or the reader has finished.</summary>
     private bool TryStep() => _stage switch
     {
         Stage.Label => TryPassLabel(),
@@ -204,7 +204,7 @@ internal sealed class StreamMessageReader : IDisposable
         return TryFinish(_expanded.AsMemory(0, length), isAll: true);
     }
 
-    /// <param name="isAll">The content cannot grow any more.</param>
+    /// <param name="isAll">True if no more content will arrive.</param>
     private bool TryFinish(ReadOnlyMemory<byte> content, bool isAll)
     {
         StreamStatus status = _content.Advance(content);

@@ -6,9 +6,8 @@ using Consul.Fast.Gossip.Wire.Security;
 namespace Consul.Fast.Gossip.Wire.Streams;
 
 /// <summary>
-/// Builds the messages that go on streams: compressed whenever that is enabled, then encrypted, then behind the label. What a
-/// method gives is valid until the next call. Reuses its buffers, unless a message was very large. One owner, one thread; the
-/// cipher may be shared with others on that thread.
+/// Builds stream messages: compresses them if enabled, encrypts them and prepends the label. A result is valid until the next call. Reuses
+/// its buffers, except after a very large message. Not thread safe; the cipher may be shared within the same thread.
 /// </summary>
 internal sealed class StreamMessageWriter
 {
@@ -24,7 +23,7 @@ internal sealed class StreamMessageWriter
     private readonly WireBuffer _compressed = new(InitialBytes);
     private readonly WireBuffer _encrypted = new(InitialBytes);
 
-    /// <param name="cipher">Over the keyring of the settings; null when they have none.</param>
+    /// <param name="cipher">The cipher for the settings' keyring; null if there is no keyring.</param>
     public StreamMessageWriter(WireSettings settings, GossipCipher? cipher)
     {
         settings.Validate();
@@ -53,7 +52,7 @@ internal sealed class StreamMessageWriter
         return Wrap(isReply: true);
     }
 
-    /// <param name="isReply">Answers bear no label.</param>
+    /// <param name="isReply">True for a reply, which carries no label.</param>
     public ReadOnlyMemory<byte> Write(in PushPullState state, bool isReply)
     {
         _userState.Reset(0);
@@ -63,7 +62,7 @@ internal sealed class StreamMessageWriter
         return Wrap(isReply);
     }
 
-    /// <param name="message">Serf type byte and structure.</param>
+    /// <param name="message">The Serf type byte and body.</param>
     public ReadOnlyMemory<byte> WriteUser(ReadOnlySpan<byte> message)
     {
         _plain.Reset(Headroom);
@@ -89,7 +88,7 @@ internal sealed class StreamMessageWriter
     private WireBuffer Compress()
     {
         _compressed.Reset(Headroom + Compression.HeadBytesMax);
-        // Few messages grow, and none by more than half; the large ones never do, and need no buffer for it.
+        // Try a buffer of the input size first. Few messages grow when compressed (by at most half), and large ones never do.
         int written = _lzw.Encode(_plain.Span, _compressed.GetSpan(_plain.Length));
         if (written < 0) written = _lzw.Encode(_plain.Span, _compressed.GetSpan(LzwCode.EncodedBytesMax(_plain.Length)));
         _compressed.Advance(written);

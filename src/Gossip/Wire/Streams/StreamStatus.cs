@@ -2,47 +2,47 @@ using System.Text;
 
 namespace Consul.Fast.Gossip.Wire.Streams;
 
-/// <summary>How far a message on a stream is, or why there will be none.</summary>
+/// <summary>The progress of reading a stream message, or the reason it failed.</summary>
 internal enum StreamStatus : byte
 {
-    /// <summary>More bytes must come.</summary>
+    /// <summary>More bytes are needed.</summary>
     NeedMore,
 
-    /// <summary>The message is there.</summary>
+    /// <summary>The message is complete.</summary>
     Complete,
 
-    /// <summary>The peer closed without having sent a byte.</summary>
+    /// <summary>The peer closed the stream without sending anything.</summary>
     Nothing,
 
-    /// <summary>Another label than ours, none, an unexpected one, or a damaged one. Closed without an answer.</summary>
+    /// <summary>The label is wrong, missing, unexpected or malformed. The stream is closed without a reply.</summary>
     WrongLabel,
 
-    /// <summary>Plain, but only encrypted streams are taken.</summary>
+    /// <summary>The stream is not encrypted, but encryption is required.</summary>
     NotEncrypted,
 
-    /// <summary>Encrypted, but there are no keys.</summary>
+    /// <summary>The stream is encrypted, but the keyring is empty.</summary>
     NoKeys,
 
-    /// <summary>No key fits.</summary>
+    /// <summary>No key can decrypt the message.</summary>
     Undecryptable,
 
-    /// <summary>Larger than <see cref="WireLimits.StreamBytesMax"/>, before or after expanding.</summary>
+    /// <summary>The message exceeds <see cref="WireLimits.StreamBytesMax"/>, before or after decompression.</summary>
     TooLarge,
 
-    /// <summary>What is around the message is damaged, or was cut off.</summary>
+    /// <summary>The message's envelope is malformed or truncated.</summary>
     BadWrapping,
 
-    /// <summary>A type that does not come by stream. Closed without a word.</summary>
+    /// <summary>The message type is not allowed on streams. The stream is closed without a reply.</summary>
     WrongType,
 
-    /// <summary>The message itself is damaged, or was cut off. Closed without a word.</summary>
+    /// <summary>The message itself is malformed or truncated. The stream is closed without a reply.</summary>
     Malformed,
 }
 
-/// <summary>The error that a peer gets when its stream could not be read.</summary>
+/// <summary>Error messages for streams that could not be read.</summary>
 internal static class StreamErrors
 {
-    /// <summary>Text for an error message; empty when the stream is closed without one.</summary>
+    /// <summary>Returns the error to send to the peer; empty if the stream is closed without a reply.</summary>
     public static ReadOnlyMemory<byte> TextOf(StreamStatus status) => status switch
     {
         StreamStatus.NotEncrypted => s_notEncrypted,
@@ -53,7 +53,7 @@ internal static class StreamErrors
         _ => default,
     };
 
-    /// <summary>Its text in the log.</summary>
+    /// <summary>Returns the log message for a status.</summary>
     public static string Describe(StreamStatus status) => status switch
     {
         StreamStatus.WrongLabel => "Label of another pool, or a damaged one",
