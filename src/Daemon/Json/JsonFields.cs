@@ -8,9 +8,9 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Json;
 
 /// <summary>
-/// The fields of one JSON object, read by name without regard to case. Of a repeated key the last value counts, and <c>null</c>
-/// counts as absent. A getter never throws: the first fault in document order, be it a value of the wrong type or an unknown field,
-/// is what <see cref="Finish"/> reports. Names after the first are accepted aliases.
+/// Reads the fields of one JSON object by case-insensitive name. If a key is repeated the last value wins, and <c>null</c> is treated as
+/// absent. Getters never throw: <see cref="Finish"/> reports the first error in document order, whether a type mismatch or an unknown
+/// field. Any names passed after the first are aliases.
 /// </summary>
 internal sealed class JsonFields
 {
@@ -27,8 +27,8 @@ internal sealed class JsonFields
     private bool _strictDurations;
     private int _faultAt = int.MaxValue;
 
-    /// <param name="value">An object; <c>null</c> has no fields, anything else is a fault.</param>
-    /// <param name="typeName">Named in error texts, such as <c>structs.RegisterRequest</c>.</param>
+    /// <param name="value">A JSON object. <c>null</c> is treated as an empty object, and any other value is an error.</param>
+    /// <param name="typeName">The Go type name used in error messages, such as <c>structs.RegisterRequest</c>.</param>
     public JsonFields(JsonElement value, string typeName)
         : this(value, new GoFieldPath(typeName, null, ""))
     {
@@ -54,24 +54,24 @@ internal sealed class JsonFields
         _asked = new bool[_properties.Count];
     }
 
-    /// <summary>The earliest fault among the fields read so far, or null.</summary>
+    /// <summary>The first error, in document order, among the fields read so far; null if there is none.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>Unknown fields are dropped instead of refused.</summary>
+    /// <summary>Ignores unknown fields instead of rejecting them.</summary>
     public JsonFields Lenient()
     {
         _lenient = true;
         return this;
     }
 
-    /// <summary>A duration that is neither text nor number is a fault.</summary>
+    /// <summary>Rejects durations that are neither a string nor a number.</summary>
     public JsonFields StrictDurations()
     {
         _strictDurations = true;
         return this;
     }
 
-    /// <summary>Call when every known field was asked for. Null when all is well, otherwise the error text.</summary>
+    /// <summary>Checks for unknown fields, and returns the first error or null. Call it after reading all known fields.</summary>
     public string? Finish()
     {
         for (int i = 0; !_lenient && i < _asked.Length && i < _faultAt; i++)
@@ -84,7 +84,7 @@ internal sealed class JsonFields
 
     public bool Has(params ReadOnlySpan<string> names) => TryFind(names, out _, out _);
 
-    /// <summary>Whether the field is given as <c>null</c>, for the few where that is not the same as absent.</summary>
+    /// <summary>Returns whether the field is explicitly <c>null</c>, for the few fields where that differs from absent.</summary>
     public bool IsNull(params ReadOnlySpan<string> names)
     {
         int at = LastIndex(names);
@@ -97,7 +97,7 @@ internal sealed class JsonFields
         return value.ValueKind == JsonValueKind.String ? value.GetString()! : WrongType(at, value, names, "string", "");
     }
 
-    /// <summary>A text whose type has a name of its own in Consul.</summary>
+    /// <summary>Reads a string whose Go type in Consul is a named string type.</summary>
     public string Named(string typeName, params ReadOnlySpan<string> names)
     {
         if (!TryFind(names, out JsonElement value, out int at)) return "";
@@ -118,12 +118,12 @@ internal sealed class JsonFields
             ? number : WrongNumber(at, value, names, "int", 0L);
     }
 
-    /// <summary>An integer of fields that are kept in 32 bits; beyond them the nearest counts.</summary>
+    /// <summary>Reads an integer, clamping it to the 32-bit range.</summary>
     public int Int32(params ReadOnlySpan<string> names) => (int)Math.Clamp(Int(names), int.MinValue, int.MaxValue);
 
     public ulong UInt64(params ReadOnlySpan<string> names) => Unsigned(names, "uint64");
 
-    /// <summary>The same for fields whose type has another name in Consul.</summary>
+    /// <summary>Reads an unsigned integer whose Go type in Consul is <c>uint</c>.</summary>
     public ulong UInt(params ReadOnlySpan<string> names) => Unsigned(names, "uint");
 
     public double Double(params ReadOnlySpan<string> names)
@@ -132,7 +132,7 @@ internal sealed class JsonFields
         return TryDouble(value, out double number) ? number : WrongNumber(at, value, names, "float64", 0.0);
     }
 
-    /// <summary>Null when absent; a <c>null</c> item is 0.</summary>
+    /// <summary>Reads a list of floats. Returns null if absent; a <c>null</c> item becomes 0.</summary>
     public IReadOnlyList<double>? Doubles(params ReadOnlySpan<string> names)
     {
         if (!TryFind(names, out JsonElement value, out int at)) return null;
@@ -149,8 +149,8 @@ internal sealed class JsonFields
     }
 
     /// <summary>
-    /// A duration text such as <c>10s</c>, or a number of nanoseconds. A value of another kind counts as zero, unless
-    /// durations are strict.
+    /// Reads a duration string such as <c>10s</c>, or a number of nanoseconds. Any other JSON type yields zero, or an error if durations
+    /// are strict.
     /// </summary>
     public long DurationNs(params ReadOnlySpan<string> names)
     {
@@ -169,7 +169,7 @@ internal sealed class JsonFields
         }
     }
 
-    /// <summary>A time in RFC 3339; zero when absent.</summary>
+    /// <summary>Reads an RFC 3339 time. Returns the zero time if absent.</summary>
     public GoTime GoTime(params ReadOnlySpan<string> names)
     {
         if (!TryFind(names, out JsonElement value, out int at)) return default;
@@ -178,7 +178,7 @@ internal sealed class JsonFields
         return default;
     }
 
-    /// <summary>Bytes from standard padded base64.</summary>
+    /// <summary>Reads bytes encoded as standard padded base64.</summary>
     public byte[]? Bytes(params ReadOnlySpan<string> names)
     {
         if (!TryFind(names, out JsonElement value, out int at)) return null;
@@ -188,7 +188,7 @@ internal sealed class JsonFields
         return null;
     }
 
-    /// <summary>Null when absent, which differs from empty.</summary>
+    /// <summary>Reads a list of strings. Returns null, not an empty list, if absent.</summary>
     public IReadOnlyList<string>? Strings(params ReadOnlySpan<string> names)
     {
         if (!TryFind(names, out JsonElement value, out int at)) return null;
@@ -205,7 +205,7 @@ internal sealed class JsonFields
         return SortedMap<string>.Create(pairs);
     }
 
-    /// <summary>A map to lists of text, such as the headers of an HTTP check.</summary>
+    /// <summary>Reads a map of string lists, such as the headers of an HTTP check.</summary>
     public SortedMap<IReadOnlyList<string>?>? StringListMap(params ReadOnlySpan<string> names)
     {
         if (OfKind(names, JsonValueKind.Object, static (_, type) => type, "map[string][]string") is not { } map) return null;
@@ -225,14 +225,14 @@ internal sealed class JsonFields
         return SortedMap<IReadOnlyList<string>?>.Create(pairs);
     }
 
-    /// <summary>A map of text to anything.</summary>
+    /// <summary>Reads a map of strings to arbitrary values.</summary>
     public FreeMap? FreeMap(params ReadOnlySpan<string> names) =>
         OfKind(names, JsonValueKind.Object, static (_, type) => type, "map[string]interface {}") is { } map ? JsonFreeMap.Read(map) : null;
 
-    /// <summary>The value as it stands, for fields with rules of their own.</summary>
+    /// <summary>Returns the raw value, for fields that need custom decoding.</summary>
     public JsonElement? Any(params ReadOnlySpan<string> names) => TryFind(names, out JsonElement value, out _) ? value : null;
 
-    /// <summary>Reads a nested object with <paramref name="decode"/>; its faults become this object's.</summary>
+    /// <summary>Reads a nested object with <paramref name="decode"/>. Its errors are propagated to this object.</summary>
     public T? Nested<T>(string typeName, Func<JsonFields, T> decode, params ReadOnlySpan<string> names)
         where T : class => OfKind(names, JsonValueKind.Object, static (path, type) => path.FullName(type), typeName) is { } value
         ? Decode(value, typeName, decode, LastIndex(names), names) : null;
@@ -252,11 +252,11 @@ internal sealed class JsonFields
         return list;
     }
 
-    /// <summary>The same for lists in which an item that is <c>null</c> means nothing: it is dropped.</summary>
+    /// <summary>Reads a list of objects, dropping <c>null</c> items.</summary>
     public IReadOnlyList<T>? Rows<T>(string typeName, Func<JsonFields, T> decode, params ReadOnlySpan<string> names)
         where T : class => List(typeName, decode, names) is { } list ? [.. list.OfType<T>()] : null;
 
-    /// <summary>Reads a map to objects.</summary>
+    /// <summary>Reads a map of objects.</summary>
     public SortedMap<T>? Map<T>(string typeName, Func<JsonFields, T> decode, params ReadOnlySpan<string> names)
     {
         if (OfKind(names, JsonValueKind.Object, static (path, type) => $"map[string]{path.FullName(type)}", typeName) is not { } map)
@@ -271,7 +271,7 @@ internal sealed class JsonFields
         return SortedMap<T>.Create(pairs);
     }
 
-    /// <summary>Records a fault of a field that was read with <see cref="Any"/>.</summary>
+    /// <summary>Records an error for a field that was read with <see cref="Any"/>.</summary>
     public void Fail(string error, params ReadOnlySpan<string> names) => Fail(LastIndex(names), error);
 
     private ulong Unsigned(ReadOnlySpan<string> names, string type)
@@ -295,7 +295,7 @@ internal sealed class JsonFields
         return decoded;
     }
 
-    /// <param name="typeText">What errors call the type; asked for only then.</param>
+    /// <param name="typeText">Returns the type name for error messages. Only called on error.</param>
     private JsonElement? OfKind(ReadOnlySpan<string> names, JsonValueKind kind, Func<GoFieldPath, string, string> typeText, string typeName)
     {
         if (!TryFind(names, out JsonElement value, out int at)) return null;
@@ -324,7 +324,7 @@ internal sealed class JsonFields
         return at >= 0 && value.ValueKind != JsonValueKind.Null;
     }
 
-    /// <summary>Where the counting occurrence of a field stands, or -1; marks all its occurrences as known.</summary>
+    /// <summary>Returns the index of the field's effective occurrence, or -1. Marks all of its occurrences as known.</summary>
     private int LastIndex(ReadOnlySpan<string> names)
     {
         int found = -1;
@@ -344,7 +344,9 @@ internal sealed class JsonFields
         return found;
     }
 
-    /// <summary>Every getter compares all names, so a plain name is compared without creating a string.</summary>
+    /// <summary>
+    /// Compares a property name. Every getter scans all properties, so unescaped ASCII names are compared without allocating.
+    /// </summary>
     private static bool IsNamed(JsonProperty property, string name)
     {
         ReadOnlySpan<byte> raw = JsonMarshal.GetRawUtf8PropertyName(property);
@@ -353,7 +355,7 @@ internal sealed class JsonFields
             ? Ascii.EqualsIgnoreCase(raw, name) : property.Name.Equals(name, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>A number that is too large is none.</summary>
+    /// <summary>Reads a double, rejecting numbers that overflow.</summary>
     private static bool TryDouble(JsonElement value, out double number)
     {
         number = 0;
@@ -370,7 +372,7 @@ internal sealed class JsonFields
     private T WrongType<T>(int at, JsonElement value, ReadOnlySpan<string> names, string type, T fallback) =>
         WrongType(at, KindName(value), names, type, fallback);
 
-    /// <param name="names">Errors name the one that was used.</param>
+    /// <param name="names">The field's name and aliases. The error names whichever the input used.</param>
     private T WrongType<T>(int at, string kind, ReadOnlySpan<string> names, string type, T fallback)
     {
         Fail(at, $"json: cannot unmarshal {kind} into Go struct field {_path.Of(Used(at, names))} of type {type}");
@@ -394,7 +396,7 @@ internal sealed class JsonFields
         Error = error;
     }
 
-    /// <summary>What errors call the type of a value.</summary>
+    /// <summary>Returns the name that Go's errors use for a value's JSON type.</summary>
     internal static string KindName(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Object => "object",

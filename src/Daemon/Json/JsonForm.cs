@@ -1,14 +1,14 @@
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Consul shows the same structure differently in some places.</summary>
+/// <summary>Selects a JSON encoding, because Consul encodes the same struct differently in different endpoints.</summary>
 internal enum JsonForm
 {
-    /// <summary>Of the catalog: some lists are never null.</summary>
+    /// <summary>The catalog format, in which some lists are never null.</summary>
     Catalog,
 
-    /// <summary>Of transactions and files: lists as they are.</summary>
+    /// <summary>The format for transactions and files, in which null lists stay null.</summary>
     NullLists,
 
-    /// <summary>Of an agent's own services, which leaves out more that is empty.</summary>
+    /// <summary>The format for the agent's local services, which omits more empty fields.</summary>
     Api,
 }

@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Json;
 /// <summary>Free-form JSON objects. Numbers become doubles, as in Consul.</summary>
 internal static class JsonFreeMap
 {
-    /// <param name="value">An object.</param>
+    /// <param name="value">A JSON object.</param>
     public static FreeMap Read(JsonElement value)
     {
         var reader = new Utf8JsonReader(JsonMarshal.GetRawUtf8Value(value), new JsonReaderOptions { MaxDepth = JsonScanner.MaxDepth + 1 });

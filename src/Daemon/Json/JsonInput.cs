@@ -4,13 +4,13 @@ using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Reads request bodies as Consul does: the first JSON value counts, whatever follows it is ignored.</summary>
+/// <summary>Parses request bodies as Consul does: only the first JSON value is read, and anything after it is ignored.</summary>
 internal static class JsonInput
 {
     private static readonly JsonDocumentOptions s_options = new() { MaxDepth = JsonScanner.MaxDepth + 2 };
 
-    /// <summary>Reads the text of a file. It must be one JSON value and nothing else.</summary>
-    /// <param name="error">The place and the fault.</param>
+    /// <summary>Parses the contents of a file, which must be exactly one JSON value.</summary>
+    /// <param name="error">The error and its position.</param>
     public static bool TryParseWhole(ReadOnlyMemory<byte> saved, out JsonElement root, out string error)
     {
         root = default;
@@ -21,7 +21,7 @@ internal static class JsonInput
     }
 
     /// <param name="root">Owns its memory; valid independently of <paramref name="body"/>.</param>
-    /// <param name="error"><c>EOF</c> for an empty body, <c>unexpected EOF</c> for a truncated one, otherwise what is wrong.</param>
+    /// <param name="error"><c>EOF</c> for an empty body, <c>unexpected EOF</c> for a truncated one, otherwise the syntax error.</param>
     public static bool TryParse(ReadOnlyMemory<byte> body, out JsonElement root, out string error)
     {
         ReadOnlySpan<byte> text = body.Span;

@@ -3,10 +3,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>The two layouts of JSON answers.</summary>
+/// <summary>Writer options for compact and indented JSON responses.</summary>
 internal static class JsonLayout
 {
-    /// <summary>Stored settings may be nested as deep as somebody liked; what holds them needs some levels of its own.</summary>
+    /// <summary>Stored free-form configuration may be nested arbitrarily deep, and the enclosing structs add further levels.</summary>
     public const int MaxDepth = 1 << 20;
 
     public static readonly JsonWriterOptions Compact = new()

@@ -4,12 +4,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Values inside structures, as Go writes them. A null list or map is <c>null</c>.</summary>
+/// <summary>Writes field values the way Go does. A null list or map is written as <c>null</c>.</summary>
 internal static class JsonParts
 {
     public delegate void ItemWriter<in T>(Utf8JsonWriter writer, T item, JsonForm form);
 
-    /// <summary>The answer to a creation.</summary>
+    /// <summary>Writes the response to a create request: an object with the new ID.</summary>
     public static void WriteId(Utf8JsonWriter writer, string id)
     {
         writer.WriteStartObject();
@@ -59,7 +59,7 @@ internal static class JsonParts
         writer.WriteEndObject();
     }
 
-    /// <summary>A value of a kind that cannot be null by itself.</summary>
+    /// <summary>Writes a nullable value type.</summary>
     public static void WriteOptional<T>(Utf8JsonWriter writer, JsonEncodedText name, T? value, JsonForm form, ItemWriter<T> write)
         where T : struct
     {
@@ -104,7 +104,7 @@ internal static class JsonParts
     public static void WriteFloat(Utf8JsonWriter writer, double value) =>
         writer.WriteRawValue(GoFloat.Format(value), skipInputValidation: true);
 
-    /// <summary>A number in an array, where the writer does not indent raw values.</summary>
+    /// <summary>Writes a float as an array item. The indentation is added here because the writer does not indent raw values.</summary>
     public static void WriteFloat(Utf8JsonWriter writer, double value, JsonForm form)
     {
         string text = GoFloat.Format(value);

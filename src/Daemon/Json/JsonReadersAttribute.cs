@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Json;
 
 /// <summary>
-/// Asks for methods that read structures and their parts from JSON, each with the name of its structure. Where the class has
-/// such a method itself, the generated one is called <c>…Fields</c>.
+/// Generates a JSON decoding method for each given type and its nested types. Each method is named after its type; if the class already
+/// defines that method, the generated one is named <c>…Fields</c>.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class JsonReadersAttribute(params Type[] types) : Attribute

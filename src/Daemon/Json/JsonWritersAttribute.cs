@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Asks for methods <c>Write</c> that show structures and their parts in JSON. One of the class itself stands.</summary>
+/// <summary>Generates a JSON <c>Write</c> method for each given type and its nested types, unless the class already defines one.</summary>
 [AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
 internal sealed class JsonWritersAttribute(params Type[] types) : Attribute
 {

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>The settings of the mesh as the API shows them, with the kind that is no part of the entry.</summary>
+/// <summary>The mesh config entry in the HTTP API's format, which adds the <c>Kind</c> field that the entry lacks.</summary>
 [ConsulStruct]
 public sealed record MeshEntry
 {

@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Json;
 
 /// <summary>
-/// Reads records and definitions from JSON, as the HTTP API takes them and as they are kept in files. The methods are used with
-/// <see cref="JsonFields.Nested"/> or followed by <see cref="JsonFields.Finish"/>, which carries every fault.
+/// Decodes records and definitions from the JSON used by the HTTP API and by persisted files. Pass these methods to
+/// <see cref="JsonFields.Nested"/>, or call <see cref="JsonFields.Finish"/> afterwards to get any error.
 /// </summary>
 [JsonReaders(
     typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(ServiceDefinition), typeof(PreparedQuery), typeof(AclToken),
@@ -16,8 +16,8 @@ namespace Consul.Fast.Daemon.Json;
 internal static partial class RecordInput
 {
     /// <summary>
-    /// A check; of the two names for its id, <c>ID</c> wins. The shell text <c>Script</c> of old clients is taken as a script run by
-    /// the shell, which the rules for script checks then allow or refuse, instead of breaking the whole registration.
+    /// Decodes a check. <c>ID</c> takes precedence over <c>CheckID</c>. Instead of failing the whole registration, the legacy <c>Script</c>
+    /// field is converted to a shell command, which the script check settings then allow or reject.
     /// </summary>
     public static CheckType CheckType(JsonFields fields)
     {
@@ -29,8 +29,8 @@ internal static partial class RecordInput
     }
 
     /// <summary>
-    /// Where a prepared query looks next. Libraries of later versions always send <c>Targets</c>, a list of datacenters and cluster
-    /// peers; there are no peers here.
+    /// Decodes a prepared query's failover policy. Newer client libraries always send <c>Targets</c>, a list of datacenters and cluster
+    /// peers; peers are not supported.
     /// </summary>
     public static QueryFailover QueryFailover(JsonFields fields)
     {
@@ -45,7 +45,7 @@ internal static partial class RecordInput
             : failover with { Datacenters = [.. failover.Datacenters ?? [], .. targets.Select(static target => target.Datacenter)] };
     }
 
-    /// <summary>A token; one that never expires may say so with the zero time.</summary>
+    /// <summary>Decodes a token. A zero expiration time means that the token never expires.</summary>
     public static AclToken AclToken(JsonFields fields)
     {
         AclToken token = AclTokenFields(fields);

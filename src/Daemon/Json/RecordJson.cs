@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Records as Consul's HTTP API shows them.</summary>
+/// <summary>Encodes records in the JSON format of Consul's HTTP API.</summary>
 [JsonWriters(typeof(CheckServiceNode), typeof(ServiceInstance), typeof(NodeServices), typeof(NodeServiceList), typeof(Session))]
 [JsonWriters(typeof(AgentService), typeof(AgentServiceRegistration))]
 [JsonWriters(typeof(DatacenterMap), typeof(TxnResponse), typeof(KeyringResponse))]

@@ -4,10 +4,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Json;
 
-/// <summary>Fields that no reader asked for. Those of later versions of Consul pass as long as they ask for nothing.</summary>
+/// <summary>Handles fields that no decoder read. Fields from newer Consul versions are accepted if they have their default value.</summary>
 internal static class UnknownField
 {
-    /// <summary>Null when the field means what happens anyway.</summary>
+    /// <summary>Returns the error for an unknown field, or null if the field only requests the default behavior.</summary>
     public static string? Fault(JsonProperty field)
     {
         string fault = $"json: unknown field {GoText.Quote(field.Name)}";

@@ -1,4 +1,4 @@
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>A certificate cannot be made. The message is for the user.</summary>
+/// <summary>Thrown when a certificate cannot be created or parsed. The message is shown to the user.</summary>
 internal sealed class CertificateException(string message) : Exception(message);

@@ -3,13 +3,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>Certificates as texts, and the ids that Consul makes of them.</summary>
+/// <summary>PEM encoding of certificates, and the IDs that Consul derives from them.</summary>
 internal static class CertificateText
 {
     public const string NoPem = "no PEM-encoded data found";
 
-    /// <summary>The first certificate of a text.</summary>
-    /// <exception cref="CertificateException">It begins with none.</exception>
+    /// <summary>Parses the first certificate in a PEM string.</summary>
+    /// <exception cref="CertificateException">The string does not start with a valid certificate.</exception>
     public static X509Certificate2 Read(string pem)
     {
         Expect(pem, "CERTIFICATE");
@@ -23,33 +23,33 @@ internal static class CertificateText
         }
     }
 
-    /// <exception cref="CertificateException">The text does not begin with a block of this label.</exception>
+    /// <exception cref="CertificateException">The first PEM block is missing or has a different label.</exception>
     public static void Expect(string pem, string label)
     {
         if (!PemEncoding.TryFind(pem, out PemFields first)) throw new CertificateException(NoPem);
         if (!pem.AsSpan()[first.Label].SequenceEqual(label)) throw new CertificateException($"first PEM-block should be {label} type");
     }
 
-    /// <summary>With a line end behind it, so that several make a chain.</summary>
+    /// <summary>Encodes a certificate as PEM with a trailing newline, so that certificates can be concatenated into a chain.</summary>
     public static string Write(X509Certificate2 certificate) => certificate.ExportCertificatePem() + "\n";
 
-    /// <summary>The id of a root.</summary>
+    /// <summary>Returns the certificate's fingerprint, which is used as the ID of a CA root.</summary>
     public static string Fingerprint(X509Certificate2 certificate) => Hex(certificate.GetCertHash());
 
     public static string SerialNumber(X509Certificate2 certificate) => Hex(certificate.SerialNumberBytes.Span.TrimStart((byte)0));
 
-    /// <summary>The id of the key that a certificate is for, as it says itself.</summary>
+    /// <summary>Returns the certificate's subject key identifier.</summary>
     public static ReadOnlyMemory<byte> KeyId(X509Certificate2 certificate) =>
         certificate.Extensions.OfType<X509SubjectKeyIdentifierExtension>().FirstOrDefault()?.SubjectKeyIdentifierBytes ?? default;
 
-    /// <summary>The id of the key that signed a certificate, in hex.</summary>
+    /// <summary>Returns the certificate's authority key identifier, in hex.</summary>
     public static string AuthorityKeyId(X509Certificate2 certificate) =>
         Hex((certificate.Extensions.OfType<X509AuthorityKeyIdentifierExtension>().FirstOrDefault()?.KeyIdentifier ?? default).Span);
 
-    /// <summary>Consul's way to name a key.</summary>
+    /// <summary>Computes a key ID the way Consul does.</summary>
     public static byte[] KeyId(PublicKey key) => SHA256.HashData(key.ExportSubjectPublicKeyInfo());
 
-    /// <summary>Lower case, a colon after each byte but the last.</summary>
+    /// <summary>Formats bytes as colon-separated lowercase hex.</summary>
     public static string Hex(ReadOnlySpan<byte> bytes)
     {
         if (bytes.IsEmpty) return "";

@@ -4,18 +4,20 @@ using System.Security.Cryptography;
 namespace Consul.Fast.Daemon.Mesh;
 
 /// <summary>
-/// The common names of certificates. They are for people alone: what counts is the <see cref="SpiffeId"/>. A common name has at
-/// most 64 characters, so that parts are cut.
+/// Builds certificate common names. They are informational only: the identity is the <see cref="SpiffeId"/>. A common name is limited to 64
+/// characters, so its parts are truncated.
 /// </summary>
 public static class CommonNames
 {
-    /// <summary>Of 64 characters, what stays beside <c>.svc.</c> or <c>.agnt.</c>, the trust domain and <c>.consul</c>.</summary>
+    /// <summary>The part of the 64 characters left after <c>.svc.</c> or <c>.agnt.</c>, the trust domain and <c>.consul</c>.</summary>
     private const int NameLength = 43;
     private const int DomainLength = 8;
     private const int UniqueLength = 8;
     private const int ProviderLength = 32;
 
-    /// <summary>Null for an authority, whose name has more in it than its id.</summary>
+    /// <summary>
+    /// Returns the common name of a service or agent. Returns null for a CA, whose name cannot be derived from its ID alone.
+    /// </summary>
     public static string? Of(SpiffeId id) => id switch
     {
         SpiffeService service => $"{Cut(Plain(service.Service), NameLength - SpiffeService.DefaultNamespace.Length)}"
@@ -24,11 +26,11 @@ public static class CommonNames
         _ => null,
     };
 
-    /// <summary>Of a root in the primary datacenter, of an intermediate in others.</summary>
+    /// <summary>Returns the common name of a CA: a root in the primary datacenter, or an intermediate in a secondary.</summary>
     public static string OfAuthority(string provider, string unique, string clusterId, bool isPrimary) =>
         $"{(isPrimary ? "pri" : "sec")}-{Cut(Plain(unique), UniqueLength)}.{Cut(Plain(provider), ProviderLength)}.ca.{Domain(clusterId)}";
 
-    /// <summary>Tells authorities of one cluster apart: a random number in base 36, cut to eight characters.</summary>
+    /// <summary>Returns a random eight-character base 36 string that distinguishes the CAs of a cluster.</summary>
     public static string NewUnique()
     {
         Span<byte> random = stackalloc byte[sizeof(ulong)];
@@ -48,7 +50,7 @@ public static class CommonNames
 
     private static string Cut(string text, int length) => text.Length > length ? text[..length] : text;
 
-    /// <summary>Lower case, letters and digits alone.</summary>
+    /// <summary>Lowercases the text and keeps only ASCII letters and digits.</summary>
     private static string Plain(string text) =>
         string.Concat(text.ToLowerInvariant().Where(static unit => char.IsAsciiLetterLower(unit) || char.IsAsciiDigit(unit)));
 }

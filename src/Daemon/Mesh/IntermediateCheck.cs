@@ -3,11 +3,11 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>Looks at the certificate that the primary datacenter signed for the authority of this one.</summary>
+/// <summary>Validates the intermediate certificate that the primary datacenter signed for this datacenter's CA.</summary>
 internal static class IntermediateCheck
 {
-    /// <summary>Null when it can be used, otherwise why not.</summary>
-    /// <exception cref="CertificateException">A text is no certificate.</exception>
+    /// <summary>Returns why the certificate is unusable, or null if it is valid.</summary>
+    /// <exception cref="CertificateException">An argument is not a valid PEM certificate.</exception>
     public static string? Refuse(string certificatePem, string rootPem, SpiffeSigning id, DateTimeOffset now)
     {
         using X509Certificate2 certificate = CertificateText.Read(certificatePem);

@@ -6,15 +6,17 @@ using System.Security.Cryptography.X509Certificates;
 namespace Consul.Fast.Daemon.Mesh;
 
 /// <summary>
-/// A certificate with its key, by which others are signed: a root, or the intermediate of a datacenter. The certificates have the
-/// fields of Consul's, in the same order. Thread safe.
+/// A signing certificate and its private key: either a root or a datacenter's intermediate. Issued certificates have the same fields as
+/// Consul's, in the same order. Thread safe.
 /// </summary>
 internal sealed class MeshAuthority
 {
-    /// <summary>Certificates are valid from this long ago, since clocks differ.</summary>
+    /// <summary>Certificates are backdated by this much to allow for clock drift.</summary>
     public static readonly TimeSpan Drift = TimeSpan.FromMinutes(1);
 
-    /// <summary>For so long an old root vouches for a new one: longer than certificates live that were signed under it.</summary>
+    /// <summary>
+    /// The lifetime of a new root's cross-signed certificate. It outlasts the leaf certificates issued under the old root.
+    /// </summary>
     public static readonly TimeSpan CrossSignedLifetime = TimeSpan.FromDays(7);
 
     private const int RootYears = 10;
@@ -50,7 +52,7 @@ internal sealed class MeshAuthority
         _keyId = KeyIdOf(id.IsEmpty ? CertificateText.KeyId(key.PublicKey) : id.Span);
     }
 
-    /// <exception cref="CertificateException">The texts are no certificate and its key.</exception>
+    /// <exception cref="CertificateException">The arguments are not a valid certificate and its private key.</exception>
     public static MeshAuthority Read(string certificatePem, string keyPem)
     {
         SigningKey key = ReadKey(keyPem);
@@ -59,8 +61,8 @@ internal sealed class MeshAuthority
             ? new MeshAuthority(certificate, key) : throw new CertificateException("the private key does not belong to the CA cert");
     }
 
-    /// <summary>A certificate that vouches for itself.</summary>
-    /// <exception cref="CertificateException">The text is no key.</exception>
+    /// <summary>Creates a self-signed root certificate.</summary>
+    /// <exception cref="CertificateException">The key cannot be parsed.</exception>
     public static string CreateRoot(
         string keyPem, string commonName, SpiffeSigning id, ulong serial, DateTimeOffset now, TimeSpan lifetime = default)
     {
@@ -76,8 +78,8 @@ internal sealed class MeshAuthority
         return Sign(name, key.PublicKey, extensions, name, key.Generator, now, end, serial);
     }
 
-    /// <summary>A certificate for a service or an agent.</summary>
-    /// <param name="id">Whom it names; the URIs of the request do not count.</param>
+    /// <summary>Signs a leaf certificate for a service or an agent.</summary>
+    /// <param name="id">The identity to certify. The URIs in the CSR are ignored.</param>
     public string SignLeaf(SigningRequest request, SpiffeId id, ulong serial, TimeSpan lifetime, DateTimeOffset now) => Sign(
         NameOf(CommonNames.Of(id)!),
         request.Key,
@@ -89,7 +91,7 @@ internal sealed class MeshAuthority
         lifetime,
         serial);
 
-    /// <summary>A certificate for the authority of another datacenter, which can sign leaves and nothing else.</summary>
+    /// <summary>Signs an intermediate certificate for another datacenter's CA. The intermediate can sign only leaf certificates.</summary>
     public string SignIntermediate(SigningRequest request, ulong serial, TimeSpan lifetime, DateTimeOffset now)
     {
         List<X509Extension> extensions = [s_authorityUsage, s_intermediateConstraints, SubjectKeyId(request.Key), _keyId];
@@ -97,7 +99,7 @@ internal sealed class MeshAuthority
         return Sign(request.Subject, request.Key, extensions, now - Drift, lifetime, serial);
     }
 
-    /// <summary>Vouches for another root, so that whoever trusts this one alone accepts what the other signs.</summary>
+    /// <summary>Cross-signs another root, so that peers that trust only this root accept certificates issued by the other.</summary>
     public string CrossSign(X509Certificate2 root, ulong serial, DateTimeOffset now)
     {
         var extensions = new List<X509Extension>();
@@ -111,7 +113,7 @@ internal sealed class MeshAuthority
         return Sign(root.SubjectName, root.PublicKey, extensions, now - Drift, CrossSignedLifetime, serial);
     }
 
-    /// <summary>A subject that is a common name alone, in the form that Consul writes.</summary>
+    /// <summary>Builds a subject that consists only of a common name, encoded as Consul encodes it.</summary>
     public static X500DistinguishedName NameOf(string commonName)
     {
         var builder = new X500DistinguishedNameBuilder();
@@ -133,7 +135,7 @@ internal sealed class MeshAuthority
 
     private static SigningKey ReadKey(string pem)
     {
-        // What is too short for a key is shown as it was given. Anything longer may be a secret.
+        // Include the input in the error only if it is too short to be a key. Anything longer may be a secret.
         const int ShortText = 16;
         try
         {

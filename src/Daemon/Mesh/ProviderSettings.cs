@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>The settings of the built-in certificate authority, with Consul's defaults and limits.</summary>
+/// <summary>The configuration of the built-in CA provider, with Consul's defaults and limits.</summary>
 internal sealed record ProviderSettings
 {
     public const string IntermediateKey = "IntermediateCertTTL";
@@ -12,7 +12,7 @@ internal sealed record ProviderSettings
     private static readonly TimeSpan s_leafMin = TimeSpan.FromHours(1);
     private static readonly TimeSpan s_leafMax = TimeSpan.FromDays(365);
 
-    /// <summary>What an authority is created with that nobody has configured.</summary>
+    /// <summary>The initial configuration of a CA that the operator has not configured.</summary>
     public static readonly IReadOnlyList<KeyValuePair<string, object?>> Defaults =
         [new("LeafCertTTL", "72h"), new(IntermediateKey, "8760h")];
 
@@ -20,23 +20,23 @@ internal sealed record ProviderSettings
 
     public TimeSpan IntermediateLifetime { get; private init; }
 
-    /// <summary>Of a root that is made; zero for ten years.</summary>
+    /// <summary>The lifetime of a generated root; zero means ten years.</summary>
     public TimeSpan RootLifetime { get; private init; }
 
     public string KeyType { get; private init; } = "";
 
     public int KeyBits { get; private init; }
 
-    /// <summary>In PEM; empty for one that is made.</summary>
+    /// <summary>The PEM private key; empty to generate one.</summary>
     public string PrivateKey { get; private init; } = "";
 
-    /// <summary>In PEM; empty for one that is made.</summary>
+    /// <summary>The PEM root certificate; empty to generate one.</summary>
     public string RootCertificate { get; private init; } = "";
 
-    /// <summary>Most certificates a second; zero or less for <see cref="SignaturesAtOnce"/> to count.</summary>
+    /// <summary>The maximum number of CSRs signed per second. If zero or less, <see cref="SignaturesAtOnce"/> applies instead.</summary>
     public double SignaturesPerSecond { get; private init; }
 
-    /// <summary>Most certificates at the same time; zero or less for any number.</summary>
+    /// <summary>The maximum number of CSRs signed concurrently; zero or less means unlimited.</summary>
     public int SignaturesAtOnce { get; private init; }
 
     /// <summary>
@@ -50,7 +50,7 @@ internal sealed record ProviderSettings
             .Select(static pair => KeyValuePair.Create(pair.Key, (string)pair.Value!)));
     }
 
-    /// <summary>Reads and checks them. The error is Consul's text.</summary>
+    /// <summary>Parses and validates the configuration. Error messages match Consul's.</summary>
     public static RpcResult<ProviderSettings> Read(FreeMap? config)
     {
         var fields = new Fields(config);
@@ -86,7 +86,7 @@ internal sealed record ProviderSettings
             : $"Intermediate Cert TTL must be greater or equal than 3 * LeafCertTTL (>={GoDuration.Format(LeafLifetime * 3)}).";
     }
 
-    /// <summary>Reads free-form settings by name without regard to case, and converts what can be converted.</summary>
+    /// <summary>Reads free-form settings by case-insensitive name, converting between types where possible.</summary>
     private sealed class Fields(FreeMap? config)
     {
         private readonly List<string> _faults = [];

@@ -4,11 +4,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>Makes the record of a root from its certificate.</summary>
+/// <summary>Builds a CA root record from its certificate.</summary>
 internal static class RootRecord
 {
-    /// <param name="provider">Who signs with it.</param>
-    /// <exception cref="CertificateException">The text is no certificate.</exception>
+    /// <param name="provider">The name of the CA provider.</param>
+    /// <exception cref="CertificateException">The certificate cannot be parsed.</exception>
     public static CARoot Of(string pem, string provider, string clusterId)
     {
         using X509Certificate2 certificate = CertificateText.Read(pem);
@@ -31,15 +31,15 @@ internal static class RootRecord
         };
     }
 
-    /// <summary>The same root with the certificate that signs under it in its datacenter.</summary>
-    /// <exception cref="CertificateException">The text is no certificate.</exception>
+    /// <summary>Returns a copy of the root with the local datacenter's signing intermediate appended.</summary>
+    /// <exception cref="CertificateException">The certificate cannot be parsed.</exception>
     public static CARoot WithIntermediate(CARoot root, string pem) => root with
     {
         IntermediateCerts = [.. root.IntermediateCerts ?? [], pem],
         SigningKeyId = SigningKeyId(pem),
     };
 
-    /// <exception cref="CertificateException">The text is no certificate.</exception>
+    /// <exception cref="CertificateException">The certificate cannot be parsed.</exception>
     public static string SigningKeyId(string pem)
     {
         using X509Certificate2 certificate = CertificateText.Read(pem);

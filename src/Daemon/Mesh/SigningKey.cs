@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>A private key of any form that Consul's files have: ECDSA or RSA, in PKCS#8 or the form of its own.</summary>
+/// <summary>A private key in any format that Consul uses: ECDSA or RSA, encoded as PKCS#8 or in the algorithm's own format.</summary>
 internal sealed class SigningKey : IDisposable
 {
     private readonly ECDsa? _elliptic;
@@ -21,11 +21,11 @@ internal sealed class SigningKey : IDisposable
 
     public PublicKey PublicKey => Generator.PublicKey;
 
-    /// <summary>A new key, as Consul makes it: ECDSA on the curve P-256.</summary>
+    /// <summary>Generates a key of Consul's default type, ECDSA P-256.</summary>
     public static SigningKey Create() => new(ECDsa.Create(ECCurve.NamedCurves.nistP256), null);
 
     /// <param name="type"><c>ec</c> or <c>rsa</c>.</param>
-    /// <param name="bits">Its length, which names the curve.</param>
+    /// <param name="bits">The key size, which selects the curve for <c>ec</c>.</param>
     public static SigningKey Create(string type, int bits) => type == "rsa" ? new(null, RSA.Create(bits)) : new(ECDsa.Create(bits switch
     {
         224 => ECCurve.CreateFromValue("1.3.132.0.33"),
@@ -34,7 +34,7 @@ internal sealed class SigningKey : IDisposable
         _ => ECCurve.NamedCurves.nistP256,
     }), null);
 
-    /// <exception cref="CertificateException">The text has no such key.</exception>
+    /// <exception cref="CertificateException">The PEM string contains no supported key.</exception>
     public static SigningKey Read(string pem)
     {
         if (!PemEncoding.TryFind(pem, out PemFields first)) throw new CertificateException("no PEM-encoded data found");
@@ -54,10 +54,10 @@ internal sealed class SigningKey : IDisposable
             ? "the key is neither an ECDSA nor an RSA key that can be read" : $"unknown PEM block type for signing key: {label}");
     }
 
-    /// <summary>In the form that Consul writes.</summary>
+    /// <summary>Encodes the key as PEM, in the format that Consul writes.</summary>
     public string Export() => (_elliptic?.ExportECPrivateKeyPem() ?? _rsa!.ExportRSAPrivateKeyPem()) + "\n";
 
-    /// <summary>Whether this is the key of a certificate.</summary>
+    /// <summary>Returns whether the key matches the certificate's public key.</summary>
     public bool BelongsTo(X509Certificate2 certificate) =>
         PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(certificate.PublicKey.ExportSubjectPublicKeyInfo());
 

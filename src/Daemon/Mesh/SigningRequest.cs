@@ -4,13 +4,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>A request for a certificate: a public key, and the names that it is to stand for.</summary>
+/// <summary>A certificate signing request (CSR): a public key and the names to certify.</summary>
 internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subject, SubjectNames Names)
 {
     private const string Label = "CERTIFICATE REQUEST";
 
-    /// <summary>Reads a request and checks that whoever made it has the key.</summary>
-    /// <exception cref="CertificateException">The text is no such request.</exception>
+    /// <summary>Parses a CSR and verifies its signature.</summary>
+    /// <exception cref="CertificateException">The string is not a valid CSR.</exception>
     public static SigningRequest Read(string pem)
     {
         CertificateText.Expect(pem, Label);
@@ -26,8 +26,8 @@ internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subje
         }
     }
 
-    /// <summary>Whose certificate it asks for; null when it names nobody.</summary>
-    /// <exception cref="CertificateException">It names several, or the name is none of the mesh.</exception>
+    /// <summary>Returns the SPIFFE ID in the CSR, or null if the CSR has no URI.</summary>
+    /// <exception cref="CertificateException">The CSR has several URIs, or its URI is not a valid SPIFFE ID.</exception>
     public SpiffeId? ReadIdentity() => Names.Uris switch
     {
         [] => null,
@@ -35,13 +35,13 @@ internal sealed record SigningRequest(PublicKey Key, X500DistinguishedName Subje
         _ => throw new CertificateException($"CSR SAN contains an invalid number of URIs: {Names.Uris.Count}"),
     };
 
-    /// <summary>Asks for a certificate of a service or an agent.</summary>
-    /// <exception cref="CertificateException">A name cannot be part of a certificate.</exception>
+    /// <summary>Creates a CSR for a service or an agent.</summary>
+    /// <exception cref="CertificateException">A name cannot be encoded in a certificate.</exception>
     public static string Create(
         SpiffeId id, SigningKey key, IReadOnlyList<string>? dnsNames = null, IReadOnlyList<IPAddress>? addresses = null) =>
         Create(CommonNames.Of(id)!, new SubjectNames(dnsNames ?? [], addresses ?? [], [id.ToString()]), key, isAuthority: false);
 
-    /// <summary>Asks for the certificate of an authority that signs in its datacenter.</summary>
+    /// <summary>Creates a CSR for a datacenter's intermediate CA.</summary>
     public static string CreateForAuthority(string commonName, SpiffeSigning id, SigningKey key) =>
         Create(commonName, new SubjectNames([], [], [id.ToString()]), key, isAuthority: true);
 

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>Reads the URIs of certificates. Parts are cut before they are unescaped, so that a name may hold a slash.</summary>
+/// <summary>Parses SPIFFE URIs. The path is split before it is unescaped, so a name may contain a slash.</summary>
 internal static class SpiffeParser
 {
     public static bool TryParse(string uri, out SpiffeId? id, out string? error)
@@ -41,7 +41,7 @@ internal static class SpiffeParser
         return id is not null;
     }
 
-    /// <summary>The first part is what stands before the first slash: nothing.</summary>
+    /// <summary>Builds an ID from the path segments. The first segment precedes the leading slash, so it must be empty.</summary>
     private static SpiffeId? FromParts(string host, string[] parts)
     {
         if (parts is [""]) return Signing(host);

@@ -7,8 +7,8 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Mesh;
 
 /// <summary>
-/// The names that a certificate has beside its subject. The framework's own builder would end the URI of an authority with a slash,
-/// which makes another identity of it.
+/// The subject alternative names of a certificate. .NET's own builder is not used because it appends a slash to a CA's URI, which changes
+/// the identity.
 /// </summary>
 internal sealed record SubjectNames(IReadOnlyList<string> DnsNames, IReadOnlyList<IPAddress> Addresses, IReadOnlyList<string> Uris)
 {
@@ -20,8 +20,8 @@ internal sealed record SubjectNames(IReadOnlyList<string> DnsNames, IReadOnlyLis
     private static readonly Asn1Tag s_uri = new(TagClass.ContextSpecific, 6);
     private static readonly Asn1Tag s_address = new(TagClass.ContextSpecific, 7);
 
-    /// <summary>The names of a certificate, or of a request for one.</summary>
-    /// <exception cref="CertificateException">They cannot be read.</exception>
+    /// <summary>Reads the SANs from the extensions of a certificate or CSR.</summary>
+    /// <exception cref="CertificateException">The SAN extension is malformed.</exception>
     public static SubjectNames Of(IEnumerable<X509Extension> extensions)
     {
         if (extensions.FirstOrDefault(static one => one.Oid?.Value == Id) is not { } extension) return None;
@@ -35,7 +35,7 @@ internal sealed record SubjectNames(IReadOnlyList<string> DnsNames, IReadOnlyLis
         }
     }
 
-    /// <exception cref="CertificateException">A name cannot be part of a certificate.</exception>
+    /// <exception cref="CertificateException">A name cannot be encoded in a certificate.</exception>
     public X509Extension ToExtension()
     {
         var writer = new AsnWriter(AsnEncodingRules.DER);

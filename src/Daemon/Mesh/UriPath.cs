@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Mesh;
 
-/// <summary>Paths of URIs, escaped as Go does it: certificates are compared by their text.</summary>
+/// <summary>Escapes URI paths exactly as Go does, because the URIs in certificates are compared as strings.</summary>
 internal static class UriPath
 {
     private const string HexDigits = "0123456789ABCDEF";
@@ -24,7 +24,7 @@ internal static class UriPath
         return text.ToString();
     }
 
-    /// <summary>False with the faulty escape, at most three characters of it.</summary>
+    /// <summary>Unescapes a path. On failure, returns false and up to three characters of the invalid escape.</summary>
     public static bool TryUnescape(string text, out string plain, out string? fault)
     {
         plain = text;

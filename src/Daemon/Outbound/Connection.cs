@@ -2,13 +2,13 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>Where a check connects to, and how.</summary>
-/// <param name="Proxy">Null for a straight connection.</param>
-/// <param name="IsTunnel">Whether the proxy opens a tunnel; otherwise it gets the request for the whole URL.</param>
+/// <summary>The target of a check's connection, and how to reach it.</summary>
+/// <param name="Proxy">Null for a direct connection.</param>
+/// <param name="IsTunnel">Whether to tunnel through the proxy. Otherwise the request is sent to the proxy with an absolute URL.</param>
 /// <param name="Tls">Null for no TLS.</param>
 internal readonly record struct Route(string Host, int Port, ProbeUrl? Proxy = null, bool IsTunnel = false, ProbeTls? Tls = null);
 
-/// <summary>An open way to what is checked, straight or through a proxy, perhaps inside TLS.</summary>
+/// <summary>An open connection to a check's target, either direct or through a proxy, and optionally using TLS.</summary>
 internal sealed class Connection : IDisposable
 {
     private static readonly TimeSpan DialMax = TimeSpan.FromSeconds(30);
@@ -40,7 +40,7 @@ internal sealed class Connection : IDisposable
         }
     }
 
-    /// <summary>Connects to a socket in the file system. Throws <see cref="DialException"/>.</summary>
+    /// <summary>Connects to a Unix socket. Throws <see cref="DialException"/>.</summary>
     public static async Task<Connection> OpenAsync(string path, CancellationToken deadline)
     {
         string name = $"unix {path}";
@@ -55,7 +55,7 @@ internal sealed class Connection : IDisposable
             socket.Dispose();
             string reason = fault switch
             {
-                // The framework's word for a missing file.
+                // .NET reports a missing socket file with this error code.
                 SocketException { SocketErrorCode: SocketError.AddressNotAvailable } => "connect: no such file or directory",
                 SocketException error => $"connect: {Dialer.Describe(error.SocketErrorCode)}",
                 ArgumentException => "connect: invalid argument",
@@ -65,7 +65,7 @@ internal sealed class Connection : IDisposable
         }
     }
 
-    /// <summary>What went wrong on this connection, in the words that operators know.</summary>
+    /// <summary>Describes an error on this connection, using the wording of Consul's errors.</summary>
     public string Describe(Exception fault)
     {
         string reason = fault.Message;

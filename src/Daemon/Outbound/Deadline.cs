@@ -1,6 +1,8 @@
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>The end of a run, or of a part of it: the token is cancelled then, or earlier when the check is stopped.</summary>
+/// <summary>
+/// The deadline of a check run, or of one of its steps. The token is canceled at the deadline, or earlier if the check is stopped.
+/// </summary>
 internal sealed class Deadline : IDisposable
 {
     private static readonly TimeSpan TimeMax = TimeSpan.FromDays(365);
@@ -8,7 +10,7 @@ internal sealed class Deadline : IDisposable
     private readonly long _end;
     private readonly CancellationTokenSource? _source;
 
-    /// <param name="token">Is cancelled by its owner after that time.</param>
+    /// <param name="token">A token that its owner cancels after the given time.</param>
     public Deadline(TimeSpan time, CancellationToken token)
     {
         Token = token;
@@ -24,7 +26,9 @@ internal sealed class Deadline : IDisposable
 
     public bool IsOver => Token.IsCancellationRequested;
 
-    /// <summary>For a part that may take less time; it ends with the whole too. To be disposed after that part.</summary>
+    /// <summary>
+    /// Returns a deadline for a step with a shorter timeout, which also expires with this deadline. Dispose it after the step.
+    /// </summary>
     public Deadline Within(TimeSpan time)
     {
         if (time >= Left) return new Deadline(Left, Token);

@@ -8,25 +8,25 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>A connection that could not be made, in the words that operators know.</summary>
+/// <summary>Thrown when a connection cannot be established. The message uses the wording of Consul's errors.</summary>
 internal class DialException(string message, Exception? inner = null) : IOException(message, inner);
 
 /// <summary>
-/// Makes TCP connections for checks. Each address of a name gets its share of the time that is left, and when a name has
-/// addresses of both families, the second family joins in after a moment: one dead address does not use up the whole run.
+/// Opens TCP connections for checks. The remaining time is divided among a host's addresses, and if the host has both IPv4 and IPv6
+/// addresses, the second family is tried in parallel after a short delay. One dead address therefore cannot use up the whole timeout.
 /// </summary>
 internal static class Dialer
 {
-    /// <summary>For callers without a time-out of their own.</summary>
+    /// <summary>The timeout for callers that do not supply one.</summary>
     private static readonly TimeSpan DefaultTime = TimeSpan.FromSeconds(30);
 
-    /// <summary>No address gets less, as long as there is as much.</summary>
+    /// <summary>The minimum timeout per address, if that much time remains.</summary>
     private static readonly TimeSpan ShareMin = TimeSpan.FromSeconds(2);
 
     private static readonly TimeSpan RoomPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan SecondFamilyDelay = TimeSpan.FromMilliseconds(300);
 
-    /// <summary>Connects to a host. Throws <see cref="DialException"/>, unless it is the caller who gives up.</summary>
+    /// <summary>Connects to a host. Throws <see cref="DialException"/> on any failure other than cancellation by the caller.</summary>
     public static async Task<Socket> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
         using Deadline deadline = new Deadline(TimeSpan.MaxValue, cancellation).Within(DefaultTime);
@@ -44,14 +44,14 @@ internal static class Dialer
     public static async Task<Socket> ConnectAsync(string host, int port, Deadline deadline)
     {
         if (port > ushort.MaxValue) throw new DialException($"dial tcp: address {port}: invalid port");
-        // An empty host means this one.
+        // An empty host means localhost.
         if (host.Length == 0) return await ConnectAsync([new(IPAddress.Loopback, port)], deadline, $":{port}").ConfigureAwait(false);
         IReadOnlyList<IPAddress> addresses = await ResolveAsync(host, deadline.Token).ConfigureAwait(false);
         return await ConnectAsync([.. addresses.Select(address => new IPEndPoint(address, port))], deadline).ConfigureAwait(false);
     }
 
-    /// <summary>Connects to the first of several addresses that answers. Throws the fault of the first one.</summary>
-    /// <param name="name">Stands for the addresses in faults; null for each address itself.</param>
+    /// <summary>Connects to the first address that accepts. If all fail, throws the first address's error.</summary>
+    /// <param name="name">The target name for error messages; null to use each address.</param>
     internal static async Task<Socket> ConnectAsync(IReadOnlyList<IPEndPoint> targets, Deadline deadline, string? name = null)
     {
         AddressFamily family = targets[0].AddressFamily;
@@ -71,7 +71,7 @@ internal static class Dialer
         {
             await Task.WhenAny(other).ConfigureAwait(false);
             _ = fallback.Exception;
-            // The fault of the first family is the more useful one.
+            // If both fail, the first family's error is the more useful.
             return await (other.IsCompletedSuccessfully ? other : primary).ConfigureAwait(false);
         }
 
@@ -80,7 +80,9 @@ internal static class Dialer
         return await winner.ConfigureAwait(false);
     }
 
-    /// <summary>Takes <c>host:port</c> or <c>[v6]:port</c> apart; the port may have a name. False with the text of the fault.</summary>
+    /// <summary>
+    /// Splits <c>host:port</c> or <c>[v6]:port</c>; the port may be a service name. Returns false and an error message on failure.
+    /// </summary>
     public static bool TrySplit(string target, out string host, out int port, out string error)
     {
         port = 0;
@@ -113,7 +115,7 @@ internal static class Dialer
     {
         try
         {
-            // The system's resolver takes short and octal forms for addresses, Consul takes them for names.
+            // The system resolver parses short and octal forms as IP addresses, but Consul treats them as host names.
             if (HostPort.IsLooseIp(host)) throw new DialException($"dial tcp: lookup {host}: no such host");
             NameAnswer answer = await NameResolver.Checks.ResolveAsync(host, deadline).ConfigureAwait(false);
             return answer.Fault is null ? answer.Addresses : throw new DialException($"dial tcp: {answer.Fault}");
@@ -150,7 +152,7 @@ internal static class Dialer
         Socket? socket = null;
         try
         {
-            // Many runs may have begun together while there was room.
+            // Wait for a free file descriptor: many checks may have started together while descriptors were still available.
             while (!OpenFiles.OfProcess.HasRoom(ConnectionUse.Client)) await Task.Delay(RoomPause, deadline).ConfigureAwait(false);
             socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             await socket.ConnectAsync(target, deadline).ConfigureAwait(false);
@@ -168,7 +170,7 @@ internal static class Dialer
         }
     }
 
-    /// <summary>The slower one may connect all the same.</summary>
+    /// <summary>Closes the connection of the losing attempt, which may still succeed.</summary>
     private static async Task CloseAsync(Task<Socket> connecting)
     {
         try
@@ -177,7 +179,7 @@ internal static class Dialer
         }
         catch (DialException)
         {
-            // It lost anyway.
+            // The result of the losing attempt is not needed.
         }
     }
 }

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Pools;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>One entry of <c>NO_PROXY</c>: <c>*</c>, a network, an address or a domain, the last two perhaps with a port.</summary>
+/// <summary>One entry of <c>NO_PROXY</c>: <c>*</c>, a CIDR block, or an IP address or domain with an optional port.</summary>
 internal sealed class NoProxyRule
 {
     private IPNetwork? _network;
@@ -13,11 +13,11 @@ internal sealed class NoProxyRule
     private bool _withDomainItself;
     private bool _all;
 
-    /// <summary>Empty for any; compared as text, so that a malformed port never matches.</summary>
+    /// <summary>Empty to match any port. Compared as a string, so a malformed port never matches.</summary>
     private string _port = "";
 
-    /// <param name="entry">In lower case and without spaces around it.</param>
-    /// <returns>Null for an entry without effect.</returns>
+    /// <param name="entry">The entry, lowercased and trimmed.</param>
+    /// <returns>Null if the entry has no effect.</returns>
     public static NoProxyRule? Parse(string entry)
     {
         if (entry.Length == 0) return null;
@@ -31,8 +31,8 @@ internal sealed class NoProxyRule
         return new NoProxyRule { _domain = isBelow ? host : "." + host, _withDomainItself = !isBelow, _port = port };
     }
 
-    /// <param name="host">In lower case.</param>
-    /// <param name="address">The host when it is an address.</param>
+    /// <param name="host">The host, in lowercase.</param>
+    /// <param name="address">The parsed host if it is an IP address.</param>
     public bool Matches(string host, IPAddress? address, int port)
     {
         if (_all) return true;
@@ -42,7 +42,7 @@ internal sealed class NoProxyRule
         return host.EndsWith(_domain, StringComparison.Ordinal) || (_withDomainItself && host.AsSpan().SequenceEqual(_domain.AsSpan(1)));
     }
 
-    /// <summary>Unlike the framework, bits beyond the mask are allowed and ignored.</summary>
+    /// <summary>Parses a CIDR block. Unlike .NET's parser, it accepts and ignores host bits.</summary>
     private static IPNetwork? ParseNetwork(string entry)
     {
         int slash = entry.IndexOf('/', StringComparison.Ordinal);

@@ -1,13 +1,16 @@
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>A request that got no answer; the message names the URL and the reason.</summary>
+/// <summary>Thrown when a request gets no response. The message contains the URL and the reason.</summary>
 internal sealed class ProbeException(string message, Exception? inner = null) : IOException(message, inner);
 
-/// <summary>Sends the HTTP requests of checks. Each has a connection of its own, as each run must prove that one can be made.</summary>
+/// <summary>
+/// Sends the HTTP requests of checks. Each request uses a new connection, because every check run must prove that the target accepts
+/// connections.
+/// </summary>
 internal sealed class ProbeClient(ProxySettings proxies)
 {
     /// <summary>Sends a request and follows redirects. Throws <see cref="ProbeException"/>.</summary>
-    /// <returns>The answer with its connection; to be disposed.</returns>
+    /// <returns>The response and its connection. The caller must dispose it.</returns>
     public async Task<ProbeExchange> SendAsync(ProbeRequest first, ProbeTls tls, bool followsRedirects, Deadline deadline)
     {
         ProbeRequest request = first;
@@ -27,7 +30,7 @@ internal sealed class ProbeClient(ProxySettings proxies)
         }
     }
 
-    /// <summary>The method as faults show it: <c>Get</c>, <c>Post</c>.</summary>
+    /// <summary>Formats an HTTP method as error messages show it: <c>Get</c>, <c>Post</c>.</summary>
     public static string Verb(string method) => method[..1] + method[1..].ToLowerInvariant();
 
     private async Task<ProbeExchange> SendOnceAsync(ProbeRequest first, ProbeRequest request, ProbeTls tls, Deadline deadline)
@@ -39,7 +42,7 @@ internal sealed class ProbeClient(ProxySettings proxies)
             bool isSecure = url.Scheme == "https";
             ProbeUrl? proxy = proxies.For(url.Scheme, url.HostName, url.Port);
             var route = new Route(url.HostName, url.Port, proxy, IsTunnel: isSecure, isSecure ? tls : null);
-            // Only a proxy that fetches the page itself sees the request.
+            // The proxy sees the request only if it forwards the request itself rather than tunneling.
             string? credentials = proxy is null || isSecure || proxy.Scheme == "socks5" ? null : proxy.Credentials ?? "";
             Connection connection = await Connection.OpenAsync(route, deadline).ConfigureAwait(false);
             return await ProbeExchange.StartAsync(connection, request, credentials, deadline.Token).ConfigureAwait(false);

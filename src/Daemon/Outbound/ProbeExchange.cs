@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>An answer and the connection that its body comes from.</summary>
+/// <summary>An HTTP response and the connection that its body is read from.</summary>
 internal sealed class ProbeExchange : IDisposable
 {
     private readonly Connection _connection;
@@ -13,9 +13,9 @@ internal sealed class ProbeExchange : IDisposable
 
     public ProbeResponse Response { get; }
 
-    /// <summary>Sends a request and reads the head of the answer. Throws <see cref="IOException"/> with a text for the operator.</summary>
-    /// <param name="connection">Belongs to the exchange from now on.</param>
-    /// <param name="proxyCredentials">As for <see cref="ProbeRequest.Encode"/>.</param>
+    /// <summary>Sends a request and reads the response headers. Throws <see cref="IOException"/> with a message for the operator.</summary>
+    /// <param name="connection">The exchange takes ownership of the connection.</param>
+    /// <param name="proxyCredentials">See <see cref="ProbeRequest.Encode"/>.</param>
     public static async Task<ProbeExchange> StartAsync(
         Connection connection, ProbeRequest request, string? proxyCredentials, CancellationToken deadline)
     {

@@ -5,24 +5,26 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>One HTTP request of a check.</summary>
+/// <summary>An HTTP request sent by a check.</summary>
 internal sealed record ProbeRequest(string Method, ProbeUrl Url)
 {
     private const string Letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789";
     private static readonly SearchValues<char> TokenCharacters = SearchValues.Create(Letters + "!#$%&'*+-.^_`|~");
 
-    /// <summary>Written by the request itself; the check's own values are ignored.</summary>
+    /// <summary>Headers that the encoder handles itself instead of copying them from the check's headers.</summary>
     private static readonly string[] OwnHeaders = ["Host", "User-Agent", "Content-Length", "Transfer-Encoding", "Trailer"];
 
-    /// <summary>Names may repeat; in which case they are written does not matter.</summary>
+    /// <summary>Header names are case insensitive and may repeat.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Headers { get; init; } = [];
 
     public ReadOnlyMemory<byte> Body { get; init; }
 
-    /// <summary>Another host for the header of that name, and for a proxy; the certificate that is expected stays the same.</summary>
+    /// <summary>
+    /// Overrides the host in the Host header and in the URL sent to a proxy. It does not affect certificate verification.
+    /// </summary>
     public string HostHeader { get; init; } = "";
 
-    /// <summary>The first value of a header; empty without.</summary>
+    /// <summary>Returns the first value of a header, or an empty string.</summary>
     public string Header(string name)
     {
         foreach ((string key, string value) in Headers)
@@ -38,7 +40,7 @@ internal sealed record ProbeRequest(string Method, ProbeUrl Url)
 
     public static bool IsToken(string text) => text.Length > 0 && !text.AsSpan().ContainsAnyExcept(TokenCharacters);
 
-    /// <summary>The fault that forbids sending it, or null.</summary>
+    /// <summary>Validates the request. Returns the error, or null.</summary>
     public string? Fault()
     {
         foreach ((string name, string value) in Headers)
@@ -51,7 +53,9 @@ internal sealed record ProbeRequest(string Method, ProbeUrl Url)
         return Url.HostName.Length == 0 ? "http: no Host in request URL" : null;
     }
 
-    /// <param name="proxyCredentials">Null unless the request goes to a proxy with the whole URL; then possibly empty.</param>
+    /// <param name="proxyCredentials">
+    /// Null unless the request is sent to a proxy with an absolute URL; empty if that proxy needs no credentials.
+    /// </param>
     public byte[] Encode(string? proxyCredentials)
     {
         var text = new StringBuilder();
@@ -69,7 +73,7 @@ internal sealed record ProbeRequest(string Method, ProbeUrl Url)
         if (Url.Credentials is { } credentials && Header("Authorization").Length == 0) Append("Authorization", credentials);
         if (proxyCredentials is { Length: > 0 }) Append("Proxy-Authorization", proxyCredentials);
         if (AcceptsGzip) Append("Accept-Encoding", "gzip");
-        // An upgrade to another protocol needs the connection.
+        // A protocol upgrade needs the connection to stay open.
         if (Header("Upgrade").Length == 0) Append("Connection", "close");
         text.Append("\r\n");
         byte[] head = Encoding.UTF8.GetBytes(text.ToString());

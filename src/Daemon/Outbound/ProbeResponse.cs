@@ -4,7 +4,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>The answer to a request: its head is read, its body waits to be.</summary>
+/// <summary>An HTTP response whose headers have been read, but whose body has not.</summary>
 internal sealed class ProbeResponse : IDisposable
 {
     private const string Broken = "net/http: HTTP/1.x transport connection broken: ";
@@ -18,22 +18,22 @@ internal sealed class ProbeResponse : IDisposable
 
     public int Code { get; private set; }
 
-    /// <summary>Code and reason as the server wrote them.</summary>
+    /// <summary>The status code and reason phrase, as sent by the server.</summary>
     public string Status { get; private set; } = "";
 
-    /// <summary>Empty without.</summary>
+    /// <summary>The Location header; empty if absent.</summary>
     public string Location { get; private set; } = "";
 
-    /// <summary>How long the answer may be kept, as the server wrote it; empty without.</summary>
+    /// <summary>The Cache-Control header; empty if absent.</summary>
     public string CacheControl { get; private set; } = "";
 
-    /// <summary>Empty without.</summary>
+    /// <summary>The Content-Type header; empty if absent.</summary>
     public string ContentType { get; private set; } = "";
 
-    /// <summary>Unpacked when it came packed without being asked for by the operator.</summary>
+    /// <summary>The body. It is decompressed if it is gzipped and the operator did not set Accept-Encoding.</summary>
     public Stream Body { get; private set; } = Stream.Null;
 
-    /// <summary>Reads a head. Throws <see cref="IOException"/> when the server's answer is not HTTP.</summary>
+    /// <summary>Reads the status line and headers. Throws <see cref="IOException"/> if the response is not valid HTTP.</summary>
     public static async Task<ProbeResponse> ReadAsync(ProbeRequest request, Stream source, CancellationToken cancellation)
     {
         var response = new ProbeResponse(new ResponseInput(source));
@@ -76,7 +76,7 @@ internal sealed class ProbeResponse : IDisposable
                 throw new IOException($"net/http: server response headers exceeded {HeadBytesMax} bytes; aborted");
             }
 
-            // The rest of a header that was broken into lines.
+            // Skip the continuation lines of a folded header.
             if (line[0] is ' ' or '\t') continue;
             int colon = line.IndexOf(':', StringComparison.Ordinal);
             if (colon < 0) throw new IOException($"{Broken}malformed MIME header: missing colon: {GoText.Quote(line)}");

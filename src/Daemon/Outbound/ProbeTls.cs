@@ -8,21 +8,19 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>The connection works, but the server is not trusted or does not support TLS.</summary>
+/// <summary>Thrown when the connection succeeds, but the server is not trusted or does not support TLS.</summary>
 internal sealed class HandshakeException(string message, Exception? inner = null) : DialException(message, inner);
 
-/// <summary>
-/// The TLS settings of a check: the system's authorities are trusted, and nothing is fetched from addresses in certificates.
-/// </summary>
+/// <summary>The TLS settings of a check. By default the system's CAs are trusted. URLs in certificates are never fetched.</summary>
 /// <param name="ServerName">The name for SNI and verification; empty for the target's host.</param>
-/// <param name="SkipVerify">Any certificate is accepted.</param>
+/// <param name="SkipVerify">Whether to accept any certificate.</param>
 /// <param name="Protocol">The protocol for ALPN; null for no ALPN.</param>
 internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicationProtocol? Protocol = null)
 {
-    /// <summary>The agent's certificate is shown, and its authorities count instead of the system's; null for neither.</summary>
+    /// <summary>If set, the agent's certificate is presented, and the agent's CAs are trusted instead of the system's.</summary>
     public TlsContext? Agent { get; init; }
 
-    /// <summary>These count instead of the system's; null for the system's.</summary>
+    /// <summary>The CAs to trust instead of the system's; null to use the system's.</summary>
     public X509Certificate2Collection? Authorities { get; init; }
 
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
@@ -30,7 +28,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
 
     private static readonly TimeSpan HandshakeMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>Begins TLS on a stream. Throws <see cref="HandshakeException"/> when the server cannot be trusted.</summary>
+    /// <summary>Performs a TLS handshake on a stream. Throws <see cref="HandshakeException"/> if the server is not trusted.</summary>
     public async Task<SslStream> HandshakeAsync(Stream inner, string host, Deadline deadline)
     {
         string name = (ServerName.Length > 0 ? ServerName : host).TrimEnd('.');
@@ -61,20 +59,22 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
             if (fault is not null) throw new HandshakeException(fault, error);
             if (error is AuthenticationException)
             {
-                // Without a cause below, what came was no TLS.
+                // No inner exception means that the server's response was not TLS.
                 string reason = error.InnerException is null
                     ? "tls: first record does not look like a TLS handshake" : Plain(error.GetBaseException().Message);
                 throw new HandshakeException(reason, error);
             }
 
-            // Without a cause below, the server has just closed the connection.
+            // No inner exception means that the server closed the connection.
             if (error is IOException { InnerException: null } && !deadline.IsOver) throw new IOException("EOF", error);
             if (error is IOException || deadline.IsOver) throw;
             throw new HandshakeException("net/http: TLS handshake timeout", error);
         }
     }
 
-    /// <summary>A fault of the TLS library as operators know it: what the server objects to stands behind codes there.</summary>
+    /// <summary>
+    /// Converts an error from the TLS library to Consul's wording, by stripping the error codes that precede the server's alert.
+    /// </summary>
     public static string Plain(string reason)
     {
         const string Alert = " alert ";
@@ -85,11 +85,13 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
     private void Restrict(X509ChainPolicy policy)
     {
         policy.ApplicationPolicy.Add(new Oid(ServerAuthentication));
-        // A chain is built even when it is not needed; without authorities that is little work.
+        // A chain is built even when verification is skipped. An empty trust store makes that cheap.
         if (SkipVerify) policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
     }
 
-    /// <summary>Why the server is not trusted, in the words of Consul's TLS library; null when it is.</summary>
+    /// <summary>
+    /// Verifies the server's certificate. Returns an error worded like Go's TLS library, or null if the server is trusted.
+    /// </summary>
     private string? Judge(X509Certificate2? certificate, X509Chain? chain, string name)
     {
         if (certificate is null || chain is null) return "tls: received empty certificates message";
@@ -101,12 +103,15 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
         return IPAddress.TryParse(name, out IPAddress? address) ? AddressFault(certificate, address) : NameFault(certificate, name);
     }
 
-    /// <summary>The agent's authorities need not be roots, of which the system's check knows nothing.</summary>
+    /// <summary>
+    /// Returns whether the chain only lacks a trusted root but contains a configured CA. Configured CAs need not be roots, which .NET's
+    /// chain validation does not allow for.
+    /// </summary>
     private bool IsRootMissedOnly(X509ChainStatus status, X509Chain chain) =>
         status.Status is X509ChainStatusFlags.PartialChain or X509ChainStatusFlags.UntrustedRoot
         && chain.ChainElements.Any(element => Agent?.IsAuthority(element.Certificate) ?? IsAuthority(element.Certificate));
 
-    /// <summary>By its bytes: issuer and number alone could be anybody's.</summary>
+    /// <summary>Compares the raw certificate bytes, because an issuer and serial number can be forged.</summary>
     private bool IsAuthority(X509Certificate2 certificate) =>
         Authorities?.Any(authority => authority.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
 
@@ -157,7 +162,7 @@ internal sealed record ProbeTls(string ServerName, bool SkipVerify, SslApplicati
             }
             catch (CryptographicException)
             {
-                // Malformed: the certificate is good for no address.
+                // A malformed extension matches no address.
             }
         }
 

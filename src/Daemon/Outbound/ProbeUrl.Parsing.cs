@@ -5,21 +5,21 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <content>Reading, with the faults that Consul's users know.</content>
+/// <content>URL parsing, with the same error messages as Consul.</content>
 internal sealed partial record ProbeUrl
 {
     private const string Unreserved = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~";
 
-    /// <summary>May stand in a path as they are when the whole path is well written.</summary>
+    /// <summary>A path that contains only these characters is sent unchanged.</summary>
     private static readonly SearchValues<char> PathCharacters = SearchValues.Create(Unreserved + "$&+,/:;=@!'()*[]%");
 
-    /// <summary>Stay as they are when a path has to be written anew.</summary>
+    /// <summary>Characters that are left unescaped when a path has to be re-encoded.</summary>
     private static readonly SearchValues<char> PlainCharacters = SearchValues.Create(Unreserved + "$&+,/:;=@");
 
     private static readonly SearchValues<char> UserCharacters = SearchValues.Create(Unreserved + ":!$&'()*+,;=%@");
     private static readonly SearchValues<char> HostCharacters = SearchValues.Create(Unreserved + "!$&'()*+,;=:[]<>\"%");
 
-    /// <summary>Reads a URL or a reference; false with the text of the fault.</summary>
+    /// <summary>Parses a URL or a relative reference. Returns false and an error message on failure.</summary>
     public static bool TryParse(string text, out ProbeUrl url, out string error)
     {
         int fragment = text.IndexOf('#', StringComparison.Ordinal);
@@ -104,10 +104,10 @@ internal sealed partial record ProbeUrl
         if (!Ascii.IsValid(host) && ToAscii(host[..^port.Length]) is { } ascii) host = ascii + port;
         int bad = host.AsSpan().IndexOfAnyExcept(HostCharacters);
         if (bad >= 0) return $"invalid character {GoText.Quote(host[bad..(bad + 1)])} in host name";
-        // In a host only the scope of an address may be escaped.
+        // In a host, only an IPv6 zone may be percent-encoded.
         int percent = host.IndexOf('%', StringComparison.Ordinal);
         if (percent >= 0 && !host.StartsWith('[')) return InvalidEscape(host, percent);
-        // A colon without a port means nothing.
+        // Drop a trailing colon that has no port.
         url = url with { UserInfo = user, Host = port == ":" ? host[..^1] : host };
         return null;
     }
@@ -138,7 +138,7 @@ internal sealed partial record ProbeUrl
     private static string InvalidEscape(string text, int percent) =>
         $"invalid URL escape {GoText.Quote(text[percent..Math.Min(percent + 3, text.Length)])}";
 
-    /// <summary>A well written path stays as it is; in any other one all is escaped that need not stand plain.</summary>
+    /// <summary>Returns a validly encoded path unchanged, and re-encodes any other path.</summary>
     private static string Escaped(string path)
     {
         if (!path.AsSpan().ContainsAnyExcept(PathCharacters)) return path;

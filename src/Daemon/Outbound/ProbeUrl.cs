@@ -4,33 +4,33 @@ using System.Text;
 namespace Consul.Fast.Daemon.Outbound;
 
 /// <summary>
-/// A URL as Consul's HTTP library reads it. It is sent as written, escaped only where necessary; the framework's own type would
-/// shorten paths, take hosts for numbers and unescape what servers may distinguish.
+/// A URL parsed the way Go's HTTP library parses it. It is sent as written, and escaped only where necessary. .NET's <c>Uri</c> would
+/// normalize paths, interpret numeric host names as addresses, and unescape sequences that servers may distinguish.
 /// </summary>
 internal sealed partial record ProbeUrl
 {
-    /// <summary>In lower case; empty for a reference without one.</summary>
+    /// <summary>The lowercase scheme; empty for a relative reference.</summary>
     public string Scheme { get; private init; } = "";
 
-    /// <summary><c>user:password</c> as written; null without.</summary>
+    /// <summary><c>user:password</c> as written; null if absent.</summary>
     public string? UserInfo { get; private init; }
 
-    /// <summary>As written, with brackets and port.</summary>
+    /// <summary>The host as written, including brackets and port.</summary>
     public string Host { get; private init; } = "";
 
-    /// <summary>Escaped.</summary>
+    /// <summary>The escaped path.</summary>
     public string Path { get; private init; } = "";
 
-    /// <summary>As written; null without.</summary>
+    /// <summary>The query string as written; null if absent.</summary>
     public string? Query { get; private init; }
 
-    /// <summary>The rest of a URL like <c>localhost:80</c>, whose host was taken for a scheme; null for all others.</summary>
+    /// <summary>The remainder of a URL like <c>localhost:80</c>, whose host was parsed as a scheme; null for all other URLs.</summary>
     public string? Opaque { get; private init; }
 
     /// <summary>The host without brackets and port.</summary>
     public string HostName => Host[..HostEnd].Trim('[', ']');
 
-    /// <summary>The port as written, or that of the scheme; 0 for schemes that have none here.</summary>
+    /// <summary>The explicit port, or else the scheme's default port; 0 for unknown schemes.</summary>
     public int Port
     {
         get
@@ -41,10 +41,10 @@ internal sealed partial record ProbeUrl
         }
     }
 
-    /// <summary>What stands in the first line of a request.</summary>
+    /// <summary>The request target for the HTTP request line.</summary>
     public string Target => (Path.Length == 0 ? "/" : Path) + (Query is null ? "" : "?" + Query);
 
-    /// <summary>User and password in the form of a header; null without.</summary>
+    /// <summary>The user and password as a Basic authorization header value; null if absent.</summary>
     public string? Credentials
     {
         get
@@ -65,7 +65,7 @@ internal sealed partial record ProbeUrl
         }
     }
 
-    /// <summary>The URL that a <c>Location</c> names, seen from this one; null with the text of the fault.</summary>
+    /// <summary>Resolves a <c>Location</c> header against this URL. Returns null and an error message on failure.</summary>
     public ProbeUrl? Resolve(string location, out string error)
     {
         if (!TryParse(location, out ProbeUrl reference, out error)) return null;
@@ -86,7 +86,7 @@ internal sealed partial record ProbeUrl
         };
     }
 
-    /// <summary>For headers and faults: never with a user and a password.</summary>
+    /// <summary>Formats the URL for headers and error messages. The password is never included.</summary>
     public string ToString(bool withUser)
     {
         if (Opaque is not null) return $"{Scheme}:{Opaque}{(Query is null ? "" : "?" + Query)}";
@@ -103,7 +103,7 @@ internal sealed partial record ProbeUrl
 
     public override string ToString() => ToString(withUser: true);
 
-    /// <summary>Takes the steps of <c>.</c> and <c>..</c>.</summary>
+    /// <summary>Resolves <c>.</c> and <c>..</c> segments.</summary>
     private static string WithoutDots(string path)
     {
         if (path.Length == 0) return path;

@@ -3,8 +3,8 @@ using System.Net;
 namespace Consul.Fast.Daemon.Outbound;
 
 /// <summary>
-/// Which requests go through a proxy, by the variables and rules that Consul's HTTP library knows: <c>HTTP_PROXY</c>,
-/// <c>HTTPS_PROXY</c> and <c>NO_PROXY</c>, each also in lower case. This host itself is never asked for through a proxy.
+/// Decides which requests use a proxy, with the same variables and rules as Go's HTTP library: <c>HTTP_PROXY</c>, <c>HTTPS_PROXY</c> and
+/// <c>NO_PROXY</c>, or their lowercase forms. Requests to localhost are never proxied.
 /// </summary>
 internal sealed class ProxySettings
 {
@@ -13,12 +13,12 @@ internal sealed class ProxySettings
     private readonly string? _httpFault;
     private readonly List<NoProxyRule> _exceptions = [];
 
-    /// <param name="variable">The value of an environment variable, or null.</param>
+    /// <param name="variable">Returns the value of an environment variable, or null.</param>
     public ProxySettings(Func<string, string?> variable)
     {
         _http = Parse(Either("HTTP_PROXY"));
         _https = Parse(Either("HTTPS_PROXY"));
-        // Below a web server a client's header "Proxy" arrives as this variable.
+        // Under CGI, a client can set HTTP_PROXY by sending a "Proxy" header.
         if (_http is not null && !string.IsNullOrEmpty(variable("REQUEST_METHOD")))
         {
             _httpFault = "refusing to use HTTP_PROXY value in CGI environment; see golang.org/s/cgihttpproxy";
@@ -34,7 +34,10 @@ internal sealed class ProxySettings
 
     public static ProxySettings None { get; } = new(static _ => null);
 
-    /// <summary>The proxy for a scheme and an address; null for none. Throws <see cref="DialException"/> when none must be used.</summary>
+    /// <summary>
+    /// Returns the proxy for a scheme and address, or null for a direct connection. Throws <see cref="DialException"/> if the configured
+    /// proxy is unsafe to use.
+    /// </summary>
     public ProbeUrl? For(string scheme, string host, int port)
     {
         ProbeUrl? proxy = scheme == "https" ? _https : scheme == "http" ? _http : null;
@@ -47,7 +50,7 @@ internal sealed class ProxySettings
         return _exceptions.Exists(rule => rule.Matches(host, address, port)) ? null : proxy;
     }
 
-    /// <summary>A URL, or a host for which HTTP is meant.</summary>
+    /// <summary>Parses a proxy URL. A bare host defaults to HTTP.</summary>
     private static ProbeUrl? Parse(string value)
     {
         if (value.Length == 0) return null;

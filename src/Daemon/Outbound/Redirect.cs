@@ -2,20 +2,20 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>The next request after a redirect, by the rules of Consul's HTTP library.</summary>
+/// <summary>Builds the request that follows a redirect, using the rules of Go's HTTP library.</summary>
 internal static class Redirect
 {
-    /// <summary>So many are followed.</summary>
+    /// <summary>The number of redirects at which a request fails.</summary>
     public const int Max = 10;
 
-    /// <summary>Secrets: only for the host they were written for and those below it.</summary>
+    /// <summary>Sensitive headers, which are forwarded only to the same host or its subdomains.</summary>
     private static readonly string[] Secrets = ["Authorization", "Www-Authenticate", "Cookie", "Cookie2"];
 
     public static bool IsRedirect(int code) => code is 301 or 302 or 303 or 307 or 308;
 
-    /// <param name="first">The request that it all began with.</param>
-    /// <param name="last">The one that was answered.</param>
-    /// <returns>The next request; null with the text of the fault.</returns>
+    /// <param name="first">The original request.</param>
+    /// <param name="last">The request that received the redirect.</param>
+    /// <returns>The next request, or null with an error message.</returns>
     public static ProbeRequest? Next(ProbeRequest first, ProbeRequest last, int code, string location, out string error)
     {
         if (last.Url.Resolve(location, out error) is not { } url)
@@ -26,7 +26,7 @@ internal static class Redirect
 
         bool keepsMethod = code is 307 or 308 || last.Method is "GET" or "HEAD";
         bool keepsSecrets = IsSameOrBelow(Address(url), Address(last.Url));
-        // From the last request: what was left out once does not come back on the way.
+        // Copy from the previous request, so that a dropped header does not reappear on a later redirect.
         var headers = last.Headers
             .Where(header => !header.Key.Equals("Referer", StringComparison.OrdinalIgnoreCase)
                 && (keepsSecrets || !Secrets.Contains(header.Key, StringComparer.OrdinalIgnoreCase)))

@@ -2,11 +2,11 @@ using System.Globalization;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>The body of an answer, which ends after its length, after its last chunk, or with the connection.</summary>
-/// <param name="length">Null for a body in chunks or up to the end of the connection.</param>
+/// <summary>A response body, delimited by Content-Length, chunked encoding or the end of the connection.</summary>
+/// <param name="length">Null if the body is chunked or ends with the connection.</param>
 internal sealed class ResponseBody(ResponseInput input, long? length, bool isChunked) : Stream
 {
-    /// <summary>Of the whole body, or of the chunk that is being read.</summary>
+    /// <summary>The bytes remaining in the body, or in the current chunk.</summary>
     private long _left = length ?? (isChunked ? 0 : long.MaxValue);
     private bool _inChunks;
     private bool _ended;
@@ -59,7 +59,7 @@ internal sealed class ResponseBody(ResponseInput input, long? length, bool isChu
 
     private async ValueTask NextChunkAsync(CancellationToken cancellation)
     {
-        // Each chunk ends with a line end of its own. What follows the last one is of no interest: the connection ends here.
+        // Each chunk ends with a CRLF. Anything after the last chunk is ignored, because the connection is not reused.
         if (_inChunks && await input.ReadLineAsync(cancellation).ConfigureAwait(false) is not "")
         {
             throw new IOException("malformed chunked encoding");

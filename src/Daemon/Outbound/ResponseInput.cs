@@ -3,19 +3,19 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>What a server sends, read by lines and by bytes.</summary>
+/// <summary>A buffered reader for a server's response that reads lines or raw bytes.</summary>
 internal sealed class ResponseInput(Stream source) : IDisposable
 {
     private const int BufferBytes = 4096;
 
-    /// <summary>More of a line is read, but not kept.</summary>
+    /// <summary>Longer lines are consumed in full, but truncated.</summary>
     private const int LineKeptMax = 64 * 1024;
 
     private byte[] _buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
     private int _start;
     private int _end;
 
-    /// <summary>All bytes handed out so far.</summary>
+    /// <summary>The total number of bytes consumed so far.</summary>
     public long Consumed { get; private set; }
 
     public void Dispose()
@@ -24,7 +24,7 @@ internal sealed class ResponseInput(Stream source) : IDisposable
         if (buffer.Length > 0) ArrayPool<byte>.Shared.Return(buffer);
     }
 
-    /// <summary>Zero at the end.</summary>
+    /// <summary>Reads bytes. Returns zero at the end of the input.</summary>
     public async ValueTask<int> ReadAsync(Memory<byte> target, CancellationToken cancellation)
     {
         if (target.Length == 0 || (_start == _end && !await FillAsync(cancellation).ConfigureAwait(false))) return 0;
@@ -34,7 +34,7 @@ internal sealed class ResponseInput(Stream source) : IDisposable
         return count;
     }
 
-    /// <summary>The next line without its end; null at the end of the input.</summary>
+    /// <summary>Reads the next line, without its terminator. Returns null at the end of the input.</summary>
     public async ValueTask<string?> ReadLineAsync(CancellationToken cancellation)
     {
         ArrayBufferWriter<byte>? longLine = null;

@@ -3,7 +3,9 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>Keeps the last bytes of an output of any length. One writer; readers take the same lock.</summary>
+/// <summary>
+/// A ring buffer that retains the last bytes of an arbitrarily long output. It has a single writer; readers and the writer share a lock.
+/// </summary>
 internal sealed class TailBuffer(int capacity)
 {
     private const int ReadBytes = 4096;
@@ -14,7 +16,7 @@ internal sealed class TailBuffer(int capacity)
     private int _next;
     private long _total;
 
-    /// <summary>All bytes ever written.</summary>
+    /// <summary>The total number of bytes written.</summary>
     public long Total
     {
         get
@@ -29,7 +31,7 @@ internal sealed class TailBuffer(int capacity)
         {
             _total += data.Length;
             if (data.Length > capacity) data = data[^capacity..];
-            // Until the buffer has its full size nothing was overwritten.
+            // The buffer grows to its full capacity before it wraps around.
             int needed = Math.Min(capacity, _next + data.Length);
             if (needed > _bytes.Length) Array.Resize(ref _bytes, (int)Math.Min(capacity, Math.Max(needed, _bytes.Length * 2L)));
             int untilEnd = Math.Min(data.Length, capacity - _next);
@@ -39,7 +41,7 @@ internal sealed class TailBuffer(int capacity)
         }
     }
 
-    /// <summary>Reads a stream to its end, however long that takes, without keeping a thread from others.</summary>
+    /// <summary>Reads a stream to its end, yielding periodically so that it does not monopolize a thread.</summary>
     public async Task FillAsync(Stream source, CancellationToken cancellation)
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(ReadBytes);
@@ -51,7 +53,7 @@ internal sealed class TailBuffer(int capacity)
             {
                 Write(buffer.AsSpan(0, read));
                 if (Total < pause) continue;
-                // A server that sends faster than this reads, or compresses well, never makes the read wait.
+                // Yield explicitly: with a fast server or highly compressed data, every read completes synchronously.
                 pause = Total + PauseBytes;
                 await Task.Yield();
                 cancellation.ThrowIfCancellationRequested();
@@ -63,7 +65,7 @@ internal sealed class TailBuffer(int capacity)
         }
     }
 
-    /// <summary>The kept bytes as text, from the first whole character on.</summary>
+    /// <summary>Returns the retained bytes as a string, starting at the first complete character.</summary>
     public override string ToString()
     {
         lock (_gate)
@@ -76,18 +78,20 @@ internal sealed class TailBuffer(int capacity)
         }
     }
 
-    /// <summary>The kept bytes as text, saying so when something was cut.</summary>
+    /// <summary>Returns the retained bytes as a string, prefixed with a notice if the output was truncated.</summary>
     public string ToCapturedText()
     {
         lock (_gate) return _total > capacity ? $"Captured {capacity} of {_total} bytes\n...\n{this}" : ToString();
     }
 
-    /// <summary>Bytes at the front that belong to a character cut in two: at most three, all of the form 10xxxxxx.</summary>
+    /// <summary>
+    /// Counts the leading UTF-8 continuation bytes (10xxxxxx) left over from a truncated character. There are at most three.
+    /// </summary>
     private static int RestOfCharacter(ReadOnlySpan<byte> text)
     {
         int rest = 0;
         while (rest < text.Length && (text[rest] & 0xc0) == 0x80) rest++;
-        // More of them in a row are no UTF-8 at all.
+        // A longer run is not valid UTF-8.
         return rest <= 3 ? rest : 0;
     }
 }

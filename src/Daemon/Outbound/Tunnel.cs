@@ -5,7 +5,9 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Outbound;
 
-/// <summary>Asks a proxy to hand bytes on to a target. Throws <see cref="DialException"/> when it refuses.</summary>
+/// <summary>
+/// Opens a tunnel to a target through an HTTP CONNECT or SOCKS5 proxy. Throws <see cref="DialException"/> if the proxy rejects the request.
+/// </summary>
 internal static class Tunnel
 {
     private const int AnswerBytesMax = 64 * 1024;
@@ -60,7 +62,7 @@ internal static class Tunnel
         await stream.WriteAsync(request, deadline).ConfigureAwait(false);
         await stream.ReadExactlyAsync(answer, deadline).ConfigureAwait(false);
         if (answer[1] != 0) throw Refused(answer[1] <= SocksFaults.Length ? SocksFaults[answer[1] - 1] : $"unknown code: {answer[1]}");
-        // The address that the proxy uses follows, in the form that the fourth byte tells, and its port.
+        // Skip the proxy's bound address and port. The fourth byte of the reply gives the address type.
         int length = answer[3] switch { ShortAddress => 4, LongAddress => 16, _ => -1 };
         if (length < 0)
         {
@@ -73,7 +75,7 @@ internal static class Tunnel
         DialException Refused(string reason) => new($"socks connect tcp {route.Proxy?.Host}->{route.Host}:{route.Port}: {reason}");
     }
 
-    /// <summary>Reads up to the empty line and not a byte more: what follows belongs to the target.</summary>
+    /// <summary>Reads the proxy's response up to the empty line and no further, because any later bytes come from the target.</summary>
     private static async Task<string> ReadAnswerAsync(Stream stream, CancellationToken deadline)
     {
         var answer = new StringBuilder();
@@ -88,7 +90,7 @@ internal static class Tunnel
         throw new DialException("the proxy's answer has no end");
     }
 
-    /// <summary>At most 255 bytes with their number before them.</summary>
+    /// <summary>Encodes a length-prefixed string of at most 255 bytes.</summary>
     private static byte[] Text(string text)
     {
         byte[] bytes = Encoding.UTF8.GetBytes(Uri.UnescapeDataString(text));

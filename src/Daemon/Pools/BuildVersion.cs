@@ -1,11 +1,11 @@
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>The version of a program in its <c>build</c> tag: the first three numbers with dots between them.</summary>
+/// <summary>Parses the version in a member's <c>build</c> tag: the first three dot-separated numbers.</summary>
 internal static class BuildVersion
 {
     private const int Parts = 3;
 
-    /// <summary>False when there are no such three numbers.</summary>
+    /// <summary>Finds the version in a build tag. Returns false if there is none.</summary>
     public static bool TryFind(string build, out string version)
     {
         for (int start = 0; start < build.Length; start++)
@@ -20,10 +20,10 @@ internal static class BuildVersion
         return false;
     }
 
-    /// <summary>True when a version that was found is at least another one.</summary>
+    /// <summary>Returns whether a version from <c>TryFind</c> is at least the given version.</summary>
     public static bool IsAtLeast(string version, Version other) => Version.TryParse(version, out Version? parsed) && parsed >= other;
 
-    /// <summary>Length of the version at the beginning; 0 when there is none.</summary>
+    /// <summary>Returns the length of the version at the start of the text, or 0 if there is none.</summary>
     private static int Length(ReadOnlySpan<char> text)
     {
         int at = 0;

@@ -26,7 +26,7 @@ internal static class ClusterId
     public static bool HaveSameLineage(string first, string second) =>
         first.Length > LineageLength && second.AsSpan().StartsWith(first.AsSpan(0, LineageLength));
 
-    /// <summary>Whether <paramref name="newer"/> results from one or more recoveries of <paramref name="older"/>.</summary>
+    /// <summary>Returns whether <paramref name="newer"/> results from one or more recoveries of <paramref name="older"/>.</summary>
     public static bool Supersedes(string newer, string older) => HaveSameLineage(newer, older)
         && TryReadGeneration(newer, out ushort high) && TryReadGeneration(older, out ushort low) && high > low;
 

@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// before contacting any peer. Restoring a snapshot does not change it; only <c>operator raft recover</c> does. Thread safe.
 /// </summary>
 /// <param name="file">Null to keep the ID in memory.</param>
-/// <param name="knownClustersFile">The same for <see cref="Known"/>.</param>
+/// <param name="knownClustersFile">The file for <see cref="Known"/>; null to keep that list in memory.</param>
 internal sealed class ClusterIdentity(string? file, ILogger logger, string? knownClustersFile = null)
 {
     private readonly Lock _gate = new();
@@ -24,7 +24,7 @@ internal sealed class ClusterIdentity(string? file, ILogger logger, string? know
 
     public KnownClusters Known { get; } = new(knownClustersFile, logger);
 
-    /// <summary>The cluster was recovered without this server.</summary>
+    /// <summary>Whether the cluster was recovered without this server.</summary>
     public bool IsAbandoned => Known.IsSuperseded(_id);
 
     /// <summary>Raised when the ID becomes known or is replaced.</summary>
@@ -85,7 +85,7 @@ internal sealed class ClusterIdentity(string? file, ILogger logger, string? know
         }
     }
 
-    /// <summary>A malformed ID is ignored, and learned from the log again.</summary>
+    /// <summary>Reads the stored ID. A malformed ID is ignored, and learned from the log again.</summary>
     private static string Read(string? file)
     {
         if (file is null || !File.Exists(file)) return "";

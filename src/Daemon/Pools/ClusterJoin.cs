@@ -5,15 +5,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>The one attempt to join at the start failed; the agent does not run without. The message is for the user.</summary>
+/// <summary>Thrown when the single join attempt at startup fails, which is fatal. The message is shown to the user.</summary>
 internal sealed class StartJoinException(string message) : Exception(message);
 
 /// <summary>
-/// How this agent comes into its pools: the attempts of the configuration at and after the start, and those of operators.
-/// Thread safe.
+/// Joins this agent to its gossip pools: handles <c>start_join</c>, <c>retry_join</c> and joins requested by operators. Thread safe.
 /// </summary>
-/// <param name="wan">Null without WAN pool.</param>
-/// <param name="exhausted">Called once when the agent has to end because a pool could not be joined.</param>
+/// <param name="wan">Null if there is no WAN pool.</param>
+/// <param name="exhausted">Called once when the join retries are exhausted and the agent must shut down.</param>
 internal sealed class ClusterJoin(
     AgentConfig config,
     PoolJoiner lan,
@@ -44,7 +43,7 @@ internal sealed class ClusterJoin(
     }
 
     /// <summary>
-    /// Begins to join what is to be joined in the background; an agent that joins nobody is ready. Call once.
+    /// Starts the retry joins in the background. If there is nothing to join, reports readiness immediately. Call only once.
     /// </summary>
     public void StartRetrying()
     {
@@ -57,8 +56,8 @@ internal sealed class ClusterJoin(
         _retrying = Task.WhenAll(ofLan, ofWan, joins ? Task.CompletedTask : TellReadyAsync());
     }
 
-    /// <summary>The single attempts of the start, first in the LAN.</summary>
-    /// <exception cref="StartJoinException">No address answered.</exception>
+    /// <summary>Makes the single join attempts at startup, LAN first.</summary>
+    /// <exception cref="StartJoinException">No address responded.</exception>
     public async Task JoinAtStartAsync(CancellationToken cancellation)
     {
         if (config.Join.StartLan.Count > 0)
@@ -74,7 +73,7 @@ internal sealed class ClusterJoin(
         }
     }
 
-    /// <summary>Joins through one agent. Null, or why that failed.</summary>
+    /// <summary>Joins a pool through one agent. Returns the error, or null on success.</summary>
     public async Task<string?> JoinAsync(string address, bool inWan, CancellationToken cancellation)
     {
         Task<JoinOutcome> join = inWan ? JoinWanAsync([address], cancellation) : JoinLanAsync([address], cancellation);
@@ -82,7 +81,7 @@ internal sealed class ClusterJoin(
         return outcome.Error;
     }
 
-    /// <summary>Ends the attempts in the background; further calls only wait for that.</summary>
+    /// <summary>Stops the background retries. Later calls only wait for them to finish.</summary>
     public async ValueTask DisposeAsync()
     {
         if (Interlocked.Exchange(ref _disposed, 1) != 0)
@@ -133,7 +132,7 @@ internal sealed class ClusterJoin(
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The agent ends.
+            // The agent is shutting down.
         }
     }
 }

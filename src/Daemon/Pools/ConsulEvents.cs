@@ -4,13 +4,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>Separates Consul's own events in the LAN pool from those of users.</summary>
+/// <summary>Separates Consul's internal events in the LAN pool from user events.</summary>
 internal sealed class ConsulEvents(ILogger logger)
 {
-    /// <summary>A server has begun to lead; the payload is its name.</summary>
+    /// <summary>Announces a new leader. The payload is the leader's name.</summary>
     public const string NewLeader = "consul:new-leader";
 
-    /// <summary>Before the name of an event that a user fired.</summary>
+    /// <summary>The name prefix of user events.</summary>
     public const string UserPrefix = "consul:event:";
 
     private const string Prefix = "consul:";
@@ -18,10 +18,10 @@ internal sealed class ConsulEvents(ILogger logger)
     /// <summary>Raised when there is a new leader.</summary>
     public event Action? LeaderElected;
 
-    /// <summary>Raised for an event that a user fired, with its name as users know it. Handlers must be quick.</summary>
+    /// <summary>Raised for a user event, with the prefix removed from its name. Handlers must be quick.</summary>
     public event Action<UserPoolEvent>? UserEventFired;
 
-    /// <summary>An event arrived in the LAN pool. Does not wait.</summary>
+    /// <summary>Dispatches an event from the LAN pool. Does not block.</summary>
     public void OnUserEvent(UserPoolEvent fired)
     {
         if (!fired.Name.StartsWith(Prefix, StringComparison.Ordinal)) return;

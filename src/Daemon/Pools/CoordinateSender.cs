@@ -11,33 +11,33 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>What a <see cref="CoordinateSender"/> sends and how often.</summary>
+/// <summary>Options for a <see cref="CoordinateSender"/>: the node to report, and how often.</summary>
 internal sealed record CoordinateSenderOptions
 {
     public required string Datacenter { get; init; }
 
-    /// <summary>The name of this node.</summary>
+    /// <summary>The local node name.</summary>
     public required string Node { get; init; }
 
-    /// <summary>The shortest time between two reports; a random part of the same length comes on top.</summary>
+    /// <summary>The minimum interval between updates. Random jitter of up to the same length is added.</summary>
     public TimeSpan IntervalMin { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Reports per second that the whole pool may make: the more members, the rarer each reports.</summary>
+    /// <summary>The target rate of updates per second across the whole pool. The interval grows with the number of members.</summary>
     public double RateTarget { get; init; } = 64;
 }
 
-/// <summary>Reports this agent's place in the network to the servers, now and then, as long as they understand it.</summary>
-/// <param name="token">The token that reports are made with.</param>
-/// <param name="callers">Names it in logs.</param>
+/// <summary>Periodically sends this agent's network coordinate to the servers, provided that they all support coordinates.</summary>
+/// <param name="token">Returns the ACL token for updates.</param>
+/// <param name="callers">Resolves the token's accessor ID for log messages.</param>
 internal sealed class CoordinateSender(
     IGossipPool lan, RpcServices services, CoordinateSenderOptions options, Func<string> token, ITokenResolver callers, TimeProvider time,
     ILogger logger)
     : IAsyncDisposable
 {
-    /// <summary>The version of calls from which on servers know coordinates.</summary>
+    /// <summary>The first protocol version that supports coordinates.</summary>
     private const int Version = 3;
 
-    /// <summary>Smaller rates are no rates.</summary>
+    /// <summary>Rate targets at or below this value are ignored.</summary>
     private const double RateMin = 1.0 / (24 * 60 * 60);
 
     private readonly CancellationTokenSource _stop = new();
@@ -52,7 +52,7 @@ internal sealed class CoordinateSender(
         _stop.Dispose();
     }
 
-    /// <summary>The time between two reports in a pool of so many members, without the random part.</summary>
+    /// <summary>Returns the update interval for a pool of the given size, without jitter.</summary>
     internal static TimeSpan Interval(CoordinateSenderOptions options, int members)
     {
         if (options.RateTarget <= RateMin) return options.IntervalMin;
@@ -60,7 +60,7 @@ internal sealed class CoordinateSender(
         return scaled > options.IntervalMin ? scaled : options.IntervalMin;
     }
 
-    /// <summary>Reports once.</summary>
+    /// <summary>Sends one coordinate update.</summary>
     internal async Task SendAsync()
     {
         if (!TryUnderstood(lan.Members, out bool understood, out string fault))
@@ -89,7 +89,10 @@ internal sealed class CoordinateSender(
         else PoolLog.CoordinateFailed(logger, error);
     }
 
-    /// <summary>Whether there are servers and all of them know coordinates; false, with the fault, when one does not tell.</summary>
+    /// <summary>
+    /// Determines whether there is at least one server and all servers support coordinates. Returns false and an error if a server's
+    /// version tags are missing or invalid.
+    /// </summary>
     private static bool TryUnderstood(IReadOnlyList<Member> members, out bool understood, out string fault)
     {
         understood = false;
@@ -129,7 +132,7 @@ internal sealed class CoordinateSender(
         }
         catch (OperationCanceledException)
         {
-            // The agent stops, or its pool does.
+            // The agent or its pool is shutting down.
         }
     }
 }

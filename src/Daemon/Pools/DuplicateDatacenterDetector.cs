@@ -3,18 +3,18 @@ using Consul.Fast.Gossip.Membership;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// Finds servers that claim this datacenter in the WAN pool but never come into its LAN pool: those of another cluster with the same
-/// name. Other datacenters take both for one and get answers of either. Pure; one caller at a time.
+/// Detects servers that claim this datacenter in the WAN pool but never join its LAN pool. They belong to another cluster with the same
+/// datacenter name; other datacenters treat the two as one, and get replies from either. Pure; not thread safe.
 /// </summary>
 internal sealed class DuplicateDatacenterDetector(string datacenter)
 {
-    /// <summary>A server that has just started is in one pool before it is in the other.</summary>
+    /// <summary>A grace period, because a starting server joins one pool before the other.</summary>
     private static readonly TimeSpan ReportDelay = TimeSpan.FromMinutes(3);
 
     private readonly Dictionary<string, TimeSpan> _since = new(StringComparer.Ordinal);
     private readonly HashSet<string> _told = new(StringComparer.Ordinal);
 
-    /// <summary>Servers to tell of now; each is told of once, until it is gone.</summary>
+    /// <summary>Returns the servers to report. Each server is reported only once, unless it disappears and returns.</summary>
     public IReadOnlyList<ServerTags> Find(IReadOnlyList<Member> lan, IReadOnlyList<Member> wan, TimeSpan now)
     {
         Dictionary<string, ServerTags> strangers = Strangers(lan, wan);

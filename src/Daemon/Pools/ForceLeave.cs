@@ -2,12 +2,12 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>Treating a failed member as one that left, in the pools that know it.</summary>
+/// <summary>Forces a failed member into the left state in the gossip pools.</summary>
 internal static class ForceLeave
 {
-    /// <summary>Sends the leave intent to the LAN pool, then to the WAN pool, where names of servers carry the datacenter.</summary>
-    /// <param name="wan">Null where there is none.</param>
-    /// <param name="prune">Remove it from the list of members as well.</param>
+    /// <summary>Sends the leave intent to the LAN pool, then to the WAN pool, where server names have a datacenter suffix.</summary>
+    /// <param name="wan">Null if there is no WAN pool.</param>
+    /// <param name="prune">Whether to also remove the node from the member list.</param>
     /// <returns>Null on success, otherwise the error.</returns>
     public static async Task<string?> AnnounceAsync(IGossipPool lan, IGossipPool? wan, string datacenter, string node, bool prune)
     {

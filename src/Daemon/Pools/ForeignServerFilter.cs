@@ -10,9 +10,9 @@ namespace Consul.Fast.Daemon.Pools;
 /// agent without a log belongs to the cluster of the live servers it knows. Servers without the tag, such as Consul's, are not
 /// hidden, and the leader inspects them before it adds them to Raft. Thread safe, except for <see cref="Pass"/>.
 /// </summary>
-/// <param name="own">The cluster of this agent's log.</param>
-/// <param name="everybody">All members of the pool.</param>
-/// <param name="isWan">The pool holds the clusters of all datacenters.</param>
+/// <param name="own">The cluster that this agent's Raft log belongs to.</param>
+/// <param name="everybody">Returns all members of the pool.</param>
+/// <param name="isWan">Whether this is the WAN pool, which contains the clusters of all datacenters.</param>
 internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyList<Member>> everybody, ILogger logger, bool isWan = false)
 {
     /// <summary>The servers seen in events, and whether each was foreign then.</summary>
@@ -23,7 +23,7 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
     /// <summary>The members without the foreign servers; the same list until something changes.</summary>
     public IReadOnlyList<Member> Members => GetView().Ours;
 
-    /// <summary>Why the pool of these members must not be merged with this one; null if it may.</summary>
+    /// <summary>Returns why the pool of these members must not be merged with this pool, or null if the merge is allowed.</summary>
     /// <remarks>
     /// A recovered cluster does merge with its abandoned servers. That is how those servers and their clients learn of the recovery.
     /// </remarks>
@@ -99,7 +99,10 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
         return _view = new View(all, rule, tagged.Any(rule.IsForeign) ? [.. all.Where(member => !rule.IsForeign(member))] : all);
     }
 
-    /// <summary>Keeps the current cluster while one of its servers is alive, or no other's is; never chooses an abandoned one.</summary>
+    /// <summary>
+    /// Chooses the cluster of an agent without a log. Keeps the current cluster unless only another cluster has live servers, and never
+    /// chooses an abandoned cluster.
+    /// </summary>
     private static string ChooseCluster(Member[] tagged, Rule rule, string current)
     {
         string[] alive =
@@ -112,7 +115,7 @@ internal sealed class ForeignServerFilter(ClusterIdentity own, Func<IReadOnlyLis
     }
 
     /// <summary>Decides which servers are foreign.</summary>
-    /// <param name="Own">The ID of this agent's log, empty for none.</param>
+    /// <param name="Own">The cluster ID of this agent's Raft log; empty if there is none.</param>
     /// <param name="Cluster">The only cluster that is accepted, empty to accept any.</param>
     /// <param name="Known">See <see cref="KnownClusters.Ids"/>.</param>
     private sealed record Rule(string Own, string Cluster, IReadOnlyList<string> Known)

@@ -8,9 +8,9 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// The gossip pools of this agent: the LAN pool of its datacenter and, on a server, the WAN pool of all servers. Made at once, so
-/// that others can hold them; started and disposed once. The events of a pool go through <see cref="LanEvents"/> and <see
-/// cref="WanEvents"/>, their only readers.
+/// This agent's gossip pools: the LAN pool of its datacenter and, on a server, the WAN pool of all servers. The pools are constructed
+/// before they start, so that other components can reference them, and are started and disposed once. <see cref="LanEvents"/> and
+/// <see cref="WanEvents"/> are the only readers of the pools' events.
 /// </summary>
 internal sealed class GossipPools : IAsyncDisposable
 {
@@ -25,7 +25,7 @@ internal sealed class GossipPools : IAsyncDisposable
     private readonly ILogger _lanLogger;
     private readonly ILogger _wanLogger;
 
-    /// <exception cref="ConfigException">The encryption key or a keyring file cannot be used.</exception>
+    /// <exception cref="ConfigException">The encryption key or a keyring file is unusable.</exception>
     public GossipPools(AgentConfig config, TimeProvider time, ILoggerFactory loggers)
     {
         _config = config;
@@ -51,23 +51,25 @@ internal sealed class GossipPools : IAsyncDisposable
 
     public OwnPool Lan => _lan;
 
-    /// <summary>Null on a client, and on a server without WAN port.</summary>
+    /// <summary>Null on a client, and on a server whose WAN port is disabled.</summary>
     public OwnPool? Wan => _wan;
 
-    /// <summary>The cluster of this server; announced in both pools as soon as it is known.</summary>
+    /// <summary>This server's cluster identity, which is announced in both pools as soon as it is known.</summary>
     public ClusterIdentity Cluster { get; }
 
     public PoolEvents LanEvents { get; }
 
-    /// <summary>Silent without WAN pool.</summary>
+    /// <summary>Raises no events if there is no WAN pool.</summary>
     public PoolEvents WanEvents { get; }
 
-    /// <summary>The events fired in the LAN pool, by meaning.</summary>
+    /// <summary>The events fired in the LAN pool, split into leader announcements and user events.</summary>
     public ConsulEvents Announcements { get; }
 
-    /// <summary>Enters the pools, alone at first; the WAN pool before the LAN pool, whose tags name its port.</summary>
-    /// <param name="rpcPort">Where a server serves calls, with the port that the system chose; 0 on a client.</param>
-    /// <exception cref="IOException">An address is taken, or a snapshot cannot be used; the message is for the user.</exception>
+    /// <summary>
+    /// Starts the pools, with this agent as the only member. The WAN pool starts first, because the LAN tags include its port.
+    /// </summary>
+    /// <param name="rpcPort">The server's actual RPC port, which the OS may have assigned; 0 on a client.</param>
+    /// <exception cref="IOException">An address is in use, or a Serf snapshot is unusable. The message is shown to the user.</exception>
     public async Task StartAsync(int rpcPort)
     {
         int wanPort = 0;
@@ -91,7 +93,7 @@ internal sealed class GossipPools : IAsyncDisposable
         _flooder?.Start();
     }
 
-    /// <summary>Announces in the LAN pool that this server leads. Does not wait.</summary>
+    /// <summary>Announces in the LAN pool that this server is the leader. Does not wait for the broadcast.</summary>
     public async void AnnounceLeader()
     {
         try
@@ -102,7 +104,7 @@ internal sealed class GossipPools : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The agent stops, and with it its leadership.
+            // The agent is shutting down, which ends its leadership.
         }
     }
 
@@ -114,7 +116,7 @@ internal sealed class GossipPools : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The agent stops.
+            // The agent is shutting down.
         }
     }
 
@@ -125,7 +127,7 @@ internal sealed class GossipPools : IAsyncDisposable
                 .OrderBy(static tag => tag.Key, StringComparer.Ordinal),
         ];
 
-    /// <summary>Leaves for good, the WAN pool first; a fault is logged and does not hold up the rest.</summary>
+    /// <summary>Gracefully leaves the pools, WAN first. Errors are logged and do not stop the remaining steps.</summary>
     public async Task LeaveAsync()
     {
         if (_wan is not null) await LeaveAsync(_wan, "WAN");
@@ -133,11 +135,11 @@ internal sealed class GossipPools : IAsyncDisposable
     }
 
     /// <summary>
-    /// Makes the pools treat a failed member as one that left. On a server this affects both pools; the name may have its
-    /// datacenter or not. Null on success, otherwise the error.
+    /// Forces a failed member into the left state. On a server this affects both pools, and the name's datacenter suffix is optional.
+    /// Returns the error, or null on success.
     /// </summary>
-    /// <param name="prune">Remove it from the list of members as well.</param>
-    /// <param name="wan">Only the WAN pool, where it may be a server of any datacenter.</param>
+    /// <param name="prune">Whether to also remove the node from the member list.</param>
+    /// <param name="wan">Whether to act only on the WAN pool, where the node may be a server of any datacenter.</param>
     public async Task<string?> ForceLeaveAsync(string node, bool prune, bool wan)
     {
         PoolLog.ForceLeaving(_logger, node);
@@ -148,7 +150,7 @@ internal sealed class GossipPools : IAsyncDisposable
         return fault;
     }
 
-    /// <summary>The figures of the pools: the groups <c>serf_lan</c> and <c>serf_wan</c>.</summary>
+    /// <summary>Returns the pools' statistics: the <c>serf_lan</c> and <c>serf_wan</c> groups.</summary>
     public async Task<IReadOnlyList<StatGroup>> StatsAsync()
     {
         var lan = new StatGroup("serf_lan", [.. await _lan.StatisticsAsync()]);

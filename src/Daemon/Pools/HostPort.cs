@@ -10,8 +10,8 @@ internal static class HostPort
 {
     private const int Octets = 4;
 
-    /// <summary>Null, or why the text names no host and port.</summary>
-    /// <param name="defaultPort">Taken when the text has none.</param>
+    /// <summary>Parses a host and an optional port. Returns the error, or null on success.</summary>
+    /// <param name="defaultPort">Used if the text has no port.</param>
     public static string? Split(string text, int defaultPort, out string host, out ushort port)
     {
         port = 0;
@@ -23,8 +23,8 @@ internal static class HostPort
     }
 
     /// <summary>
-    /// An IP address in full: none of the short or octal forms that the framework takes for one. The scope of a link-local
-    /// address is dropped, since gossip has no place for it.
+    /// Parses an IP address strictly, rejecting the short and octal forms that .NET accepts. The zone of a link-local address is dropped,
+    /// because the gossip protocol cannot carry it.
     /// </summary>
     public static bool TryParseIp(string text, out IPAddress address)
     {
@@ -45,11 +45,13 @@ internal static class HostPort
         return true;
     }
 
-    /// <summary>A short or octal form of an IPv4 address, which resolvers of the system take for the address itself.</summary>
+    /// <summary>
+    /// Returns whether the text is a short or octal form of an IPv4 address, which system resolvers accept as an address.
+    /// </summary>
     public static bool IsLooseIp(string text) =>
         IPAddress.TryParse(text, out IPAddress? loose) && loose.AddressFamily == AddressFamily.InterNetwork && !TryParseIp(text, out _);
 
-    /// <summary>Four decimal numbers without leading zeros.</summary>
+    /// <summary>Returns whether the text is four dot-separated decimal numbers without leading zeros.</summary>
     private static bool IsDotted(ReadOnlySpan<char> text)
     {
         int count = 0;
@@ -70,7 +72,7 @@ internal static class HostPort
     private static string WithPort(string host, int port) =>
         host.AsSpan().ContainsAny(':', '%') ? $"[{host}]:{port}" : $"{host}:{port}";
 
-    /// <summary>Splits a text into host and port. Null on success, otherwise the error.</summary>
+    /// <summary>Splits a string into host and port. Returns the error, or null on success.</summary>
     public static string? Divide(string text, out string host, out string port)
     {
         const string Missing = "missing port in address";

@@ -5,22 +5,22 @@ using Consul.Fast.Net.Names;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>The result for one text: addresses to try, or the error.</summary>
+/// <summary>The result of resolving one join address: the endpoints to try, or an error.</summary>
 internal readonly record struct ResolvedJoin(string Text, IReadOnlyList<JoinAddress> Addresses, string? Fault);
 
-/// <summary>Finds the addresses of a host, as <see cref="NameResolver"/> does.</summary>
+/// <summary>Resolves a host name, as <see cref="NameResolver"/> does.</summary>
 internal delegate ValueTask<NameAnswer> HostLookup(string host, CancellationToken cancellation);
 
 /// <summary>
-/// Turns what users write to join a pool into addresses: an IP address or a host name, each with or without a port, and before
-/// it perhaps the name of the expected member and a slash. All addresses of a host count. Thread safe.
+/// Resolves user-supplied join addresses: an IP address or host name with an optional port, optionally prefixed by the expected node name
+/// and a slash. All addresses of a host are used. Thread safe.
 /// </summary>
-/// <param name="defaultPort">Port of the own pool; known once the pool has started.</param>
+/// <param name="defaultPort">Returns the local pool's port, which is known once the pool has started.</param>
 internal sealed class JoinAddresses(Func<int> defaultPort, HostLookup? lookup = null)
 {
     private readonly HostLookup _lookup = lookup ?? NameResolver.Cluster.ResolveAsync;
 
-    /// <summary>Resolves all texts at once; the results keep their order.</summary>
+    /// <summary>Resolves all addresses concurrently. The results are in input order.</summary>
     public Task<ResolvedJoin[]> ResolveAsync(IReadOnlyList<string> texts, CancellationToken cancellation) =>
         Task.WhenAll(texts.Select(text => ResolveAsync(text, cancellation)));
 

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// The gossip keys of a pool on disk: a JSON array of base64 texts, primary first. Written by one task that keeps the order of
-/// the changes, so that the loop of the pool never waits for the disk. A write that fails is repeated until it succeeds.
+/// Persists a pool's gossip keys as a JSON array of base64 strings, primary key first. A single background task writes the changes in
+/// order, so the pool's event loop never waits for the disk. A failed write is retried until it succeeds.
 /// </summary>
 internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time) : IAsyncDisposable
 {
@@ -26,15 +26,15 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     private Task _writing = Task.CompletedTask;
     private bool _isWriting;
 
-    /// <summary>Makes the file, with a single key on a single line.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <summary>Creates the file with a single key, on one line.</summary>
+    /// <exception cref="IOException">The file cannot be written.</exception>
     public static void Create(string path, GossipKey key)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(path))!);
         AtomicFile.Write(path, Format([key], default), durable: true);
     }
 
-    /// <summary>The keys of a file. Null with the reason when they cannot be used.</summary>
+    /// <summary>Reads the keys from a file. Returns null and an error if they are unusable.</summary>
     public static Keyring? Read(string path, out string fault)
     {
         ReadOnlyMemory<byte> content;
@@ -73,7 +73,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
         return keys.Count == 0 ? null : new Keyring([.. keys]);
     }
 
-    /// <summary>A key from its text form. Null with the error when it is malformed.</summary>
+    /// <summary>Decodes a base64 key. Returns null and an error if it is malformed.</summary>
     public static GossipKey? Decode(string text, out string fault)
     {
         if (!JsonBase64.TryDecode(text, out byte[] bytes, out fault)) return null;
@@ -82,7 +82,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
         return null;
     }
 
-    /// <summary>Notes the keys of the ring for writing. Quick; called on the loop of the pool.</summary>
+    /// <summary>Schedules the keyring to be written. Does not block; called on the pool's event loop.</summary>
     public void Save(Keyring ring)
     {
         lock (_gate)
@@ -94,7 +94,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
         }
     }
 
-    /// <summary>Writes what still waits.</summary>
+    /// <summary>Flushes any pending write.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync().ConfigureAwait(false);
@@ -129,7 +129,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     {
         try
         {
-            // Where the file is a link, its target is replaced.
+            // If the file is a symlink, replace its target.
             string target = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
             AtomicFile.Write(target, Format(keys, Indented), durable: true);
             return true;

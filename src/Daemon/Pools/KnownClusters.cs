@@ -28,13 +28,13 @@ internal sealed class KnownClusters
     /// <summary>Raised after the list has changed, on the thread that observed the ID.</summary>
     public event Action? Changed;
 
-    /// <summary>The same instance until the list changes.</summary>
+    /// <summary>The known IDs. Returns the same instance until the list changes.</summary>
     public IReadOnlyList<string> Ids => _newest;
 
     /// <inheritdoc cref="LineFile.Flushed"/>
     public Task Flushed => _file.Flushed;
 
-    /// <summary>The newest ID of the cluster that had this ID.</summary>
+    /// <summary>Returns the newest known ID of the cluster that had the given ID.</summary>
     public string NewestOf(string id) => Array.Find(_newest, known => ClusterId.Supersedes(known, id)) ?? id;
 
     public bool IsSuperseded(string id) => NewestOf(id) != id;

@@ -2,10 +2,13 @@ using Consul.Fast.Gossip.Membership;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>The datacenters that a server knows by the servers in its WAN pool.</summary>
+/// <summary>Derives the known datacenters from the servers in the WAN pool.</summary>
 internal static class KnownDatacenters
 {
-    /// <summary>The own datacenter, which is nearest, and the others by name: those with a server that has not left.</summary>
+    /// <summary>
+    /// Returns the local datacenter first, as the nearest, followed in name order by every other datacenter that has a server that has not
+    /// left.
+    /// </summary>
     public static IReadOnlyList<string> Of(string own, IMembership? wan)
     {
         if (wan is null) return [own];

@@ -4,25 +4,27 @@ using Consul.Fast.Gossip.Node;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// The nodes that may be in the LAN pool: agents of the same datacenter and segment, each with an identity of its own. Quick, so
-/// that it can run on the pool's loop.
+/// Decides which nodes may join the LAN pool: agents of the same datacenter and segment, with unique node IDs. Fast enough to run on the
+/// pool's event loop.
 /// </summary>
-/// <param name="border">Refuses the pools of other clusters.</param>
+/// <param name="border">Rejects merges with the pools of other clusters.</param>
 internal sealed class LanAdmission(string node, string nodeId, string datacenter, ForeignServerFilter border) : IPoolAdmission
 {
-    /// <summary>The pool of all agents; there are no other segments.</summary>
+    /// <summary>The default segment. Other network segments are not supported.</summary>
     private const string Segment = "";
 
-    /// <summary>Older agents took the identity of their host, which several could share.</summary>
+    /// <summary>Older agents used their host's ID as the node ID, so several agents could share one.</summary>
     private static readonly Version s_uniqueIdsSince = new(0, 8, 5);
 
     /// <inheritdoc/>
-    /// <remarks>A single server of another cluster is admitted, so that all members see what replaced one of ours.</remarks>
+    /// <remarks>
+    /// A single server of another cluster is admitted, so that all members learn when such a server has replaced one of this cluster's.
+    /// </remarks>
     public bool Admits(Member candidate) => Fault([candidate]) is null;
 
     public bool AdmitsMerge(IReadOnlyList<Member> members) => MergeRefusal(members) is null;
 
-    /// <summary>Why this pool and that of the members must not become one; null when they may.</summary>
+    /// <summary>Returns why the pool of these members must not be merged with this pool, or null if the merge is allowed.</summary>
     public string? MergeRefusal(IReadOnlyList<Member> members) => Fault(members) ?? border.MergeRefusal(members);
 
     private string? Fault(IReadOnlyList<Member> members)

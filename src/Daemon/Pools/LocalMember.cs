@@ -6,11 +6,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>This agent as it shows itself in the LAN pool: the tags by which servers and clients find their peers.</summary>
+/// <summary>
+/// Builds this agent's member record for the LAN pool, with the tags that servers and clients use to discover each other.
+/// </summary>
 internal static class LocalMember
 {
-    /// <param name="rpcPort">Where a server serves calls; 0 for the configured port.</param>
-    /// <param name="wanPort">Its port in the WAN pool; 0 for the configured one.</param>
+    /// <param name="rpcPort">The server's actual RPC port; 0 to use the configured port.</param>
+    /// <param name="wanPort">The server's actual Serf WAN port; 0 to use the configured port.</param>
     public static Member Create(AgentConfig config, int rpcPort = 0, int wanPort = 0) => new(
         config.Node.Name,
         config.Addresses.SerfLanAdvertise.Address,
@@ -18,7 +20,7 @@ internal static class LocalMember
         Tags(config, rpcPort, wanPort),
         MemberStatus.Alive);
 
-    /// <summary>The same server in the WAN pool, where names carry the datacenter.</summary>
+    /// <summary>Builds the server's member record for the WAN pool, where names have a datacenter suffix.</summary>
     public static Member CreateWan(AgentConfig config, Member lan) => lan with
     {
         Name = $"{lan.Name}.{config.Node.Datacenter}",
@@ -31,7 +33,8 @@ internal static class LocalMember
     {
         var tags = new SortedDictionary<string, string>(StringComparer.Ordinal)
         {
-            // From the first moment: Consul's own servers use the system from before 1.4 as long as one of them shows another value.
+            // Advertise the new ACL mode from the start: Consul servers stay in legacy (pre-1.4) mode while any server advertises another
+            // value.
             ["acls"] = config.Acl.Enabled ? "1" : "0",
             ["build"] = ConsulVersion.ApiLevel + ":",
             ["dc"] = config.Node.Datacenter,

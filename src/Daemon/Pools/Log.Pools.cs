@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>Log messages about the agent's pools; ids from 5700.</summary>
+/// <summary>Log messages for the gossip pools. Event IDs start at 5700.</summary>
 internal static partial class PoolLog
 {
     [LoggerMessage(5700, LogLevel.Error, "Handling a gossip event failed: kind={Kind}")]

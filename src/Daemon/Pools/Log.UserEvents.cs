@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>Log messages about user events; ids from 5680.</summary>
+/// <summary>Log messages for user events. Event IDs start at 5680.</summary>
 internal static partial class UserEventLog
 {
     [LoggerMessage(5680, LogLevel.Error, "Failed to decode event: event={Name}")]

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// This agent's seat in a pool, which can be handed around before the node behind it starts. Until then the agent knows only
-/// itself, and calls that need others are refused. Thread safe.
+/// This agent's handle to a gossip pool, which can be passed around before the underlying node starts. Until then the agent is the only
+/// member, and operations that need other members throw. Thread safe.
 /// </summary>
 /// <param name="border">Hides foreign servers; null to hide none.</param>
 internal sealed class OwnPool(Member self, Keyring? keyring, ForeignServerFilter? border = null) : IGossipPool, IAsyncDisposable
@@ -22,7 +22,7 @@ internal sealed class OwnPool(Member self, Keyring? keyring, ForeignServerFilter
 
     public IReadOnlyList<Member> Members => border?.Members ?? Everybody;
 
-    /// <summary>With the servers of other clusters.</summary>
+    /// <summary>All members, including the servers of other clusters.</summary>
     public IReadOnlyList<Member> Everybody => _node?.Members ?? _alone;
 
     public ChannelReader<PoolEvent> Events => _node?.Events ?? _none.Reader;
@@ -31,9 +31,9 @@ internal sealed class OwnPool(Member self, Keyring? keyring, ForeignServerFilter
 
     private GossipNode Node => _node ?? throw new InvalidOperationException("The gossip pool has not been started.");
 
-    /// <summary>Where others reach this agent, with the ports that the system chose.</summary>
-    /// <param name="options">With the keyring of this pool.</param>
-    /// <exception cref="IOException">The node cannot start; the message is for the user.</exception>
+    /// <summary>Starts the node. Returns the local member, with the ports that the OS assigned.</summary>
+    /// <param name="options">The node options. This pool's keyring is added to them.</param>
+    /// <exception cref="IOException">The node cannot start. The message is shown to the user.</exception>
     public async Task<Member> StartAsync(GossipNodeOptions options, ILogger logger)
     {
         try
@@ -69,7 +69,7 @@ internal sealed class OwnPool(Member self, Keyring? keyring, ForeignServerFilter
 
     public Task<KeyReport?> ListKeysAsync(byte relayFactor = 0) => Node.ListKeysAsync(relayFactor);
 
-    /// <summary>Before the start nothing is measured.</summary>
+    /// <summary>Returns a node's coordinate, or null if the pool has not started.</summary>
     public Task<NodeCoordinate?> CoordinateAsync(string? node = null) =>
         _node?.CoordinateAsync(node) ?? Task.FromResult<NodeCoordinate?>(null);
 

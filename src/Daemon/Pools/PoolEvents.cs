@@ -5,21 +5,21 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// The one reader of a pool's events. It passes each on to all subscribers, one after the other in the order of the pool; they must
-/// be quick and queue what takes time. Subscribe before <see cref="Start"/>.
+/// The single reader of a pool's events. It delivers each event to all subscribers sequentially and in order, so subscribers must be quick
+/// and queue any slow work. Subscribe before calling <see cref="Start"/>.
 /// </summary>
-/// <param name="border">Checks servers before they are passed on; null to pass on all.</param>
+/// <param name="border">Filters out the events of foreign servers; null to deliver all events.</param>
 internal sealed class PoolEvents(ILogger logger, ForeignServerFilter? border = null)
 {
     private Task _reading = Task.CompletedTask;
 
-    /// <summary>A member joined, changed, failed, left, or was forgotten.</summary>
+    /// <summary>Raised when a member joins, is updated, fails, leaves or is reaped.</summary>
     public event Action<MemberEvent>? MemberChanged;
 
-    /// <summary>A user event arrived.</summary>
+    /// <summary>Raised when a user event arrives.</summary>
     public event Action<UserPoolEvent>? UserEventFired;
 
-    /// <summary>Ends when the pool's node stops.</summary>
+    /// <summary>Completes when the pool's node stops.</summary>
     public Task Reading => _reading;
 
     public void Start(ChannelReader<PoolEvent> events) => _reading = Task.Run(() => ReadAsync(events));
@@ -35,7 +35,7 @@ internal sealed class PoolEvents(ILogger logger, ForeignServerFilter? border = n
             }
             catch (Exception fault)
             {
-                // A fault of one listener must not cost the others the rest of the pool's life.
+                // An exception in one subscriber must not stop the delivery of later events.
                 PoolLog.EventFailed(logger, happened.GetType().Name, fault);
             }
         }

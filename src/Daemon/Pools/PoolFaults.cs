@@ -2,26 +2,26 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>Errors of joins and broadcasts, in the words operators search for.</summary>
+/// <summary>Error messages for joins and broadcasts, worded as in Consul so that operators can search for them.</summary>
 internal static class PoolFaults
 {
-    /// <summary>A forced leave was not passed on in time.</summary>
+    /// <summary>The broadcast of a force-leave timed out.</summary>
     public const string RemovalTimeout = "timed out broadcasting node removal";
 
-    /// <summary>The own leave was not passed on in time.</summary>
+    /// <summary>The broadcast of this agent's leave timed out.</summary>
     public const string LeaveTimeout = "timeout while waiting for graceful leave";
 
-    /// <summary>A call met an agent that was ending.</summary>
+    /// <summary>An operation was attempted while the agent was shutting down.</summary>
     public const string Stopped = "the gossip pool has stopped";
 
-    /// <summary>The log line when the node of a pool does not start.</summary>
+    /// <summary>Formats the error for a pool node that fails to start.</summary>
     public static string OfStart(GossipNodeOptions options, Exception fault)
     {
         string reason = fault.Message;
         if (fault is IOException && ListenerOf(reason) is { } listener)
         {
             string start = $"Failed to start {listener} listener on \"{options.Bind.Address}\" port {options.Bind.Port}: {reason}";
-            // Consul opens the listeners of its WAN pool itself.
+            // Consul opens the WAN pool's listeners itself, so its error has no memberlist prefix.
             return options.Admission is WanAdmission
                 ? start
                 : "Failed to create memberlist: Could not set up network transport: failed to obtain an address: " + start;

@@ -5,23 +5,23 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <param name="Joined">Number of members that answered.</param>
-/// <param name="Error">All failures in one text; null when the pool is joined.</param>
+/// <param name="Joined">The number of members that responded.</param>
+/// <param name="Error">All failures combined into one message; null if the join succeeded.</param>
 internal readonly record struct JoinOutcome(int Joined, string? Error)
 {
     public static JoinOutcome Failed(string error) => new(0, error);
 }
 
-/// <summary>Joins a gossip pool through agents whose addresses users wrote, with the log lines operators know. Thread safe.</summary>
-/// <param name="name"><c>LAN</c> or <c>WAN</c>, as in the log.</param>
-/// <param name="memberLogger">Gets the results of the single addresses.</param>
+/// <summary>Joins a gossip pool through user-supplied addresses, and logs the same messages as Consul. Thread safe.</summary>
+/// <param name="name">The pool name used in logs: <c>LAN</c> or <c>WAN</c>.</param>
+/// <param name="memberLogger">Logs the results for individual addresses.</param>
 internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses addresses, ILogger logger, ILogger memberLogger)
 {
     private const string Left = "Serf can't Join after Leave or Shutdown";
 
     public string Name => name;
 
-    /// <summary>Tries all addresses. One that answers is success.</summary>
+    /// <summary>Tries all addresses. The join succeeds if at least one responds.</summary>
     public async Task<JoinOutcome> JoinAsync(IReadOnlyList<string> texts, CancellationToken cancellation)
     {
         logger.Joining(name, [.. texts.Select(Secrets.RedactJoinAddress)]);
@@ -47,12 +47,12 @@ internal sealed class PoolJoiner(string name, IGossipPool pool, JoinAddresses ad
 
         string[] failures = [.. Failures(resolved, report.Failures)];
         if (report.Joined > 0 || texts.Count == 0) return new JoinOutcome(report.Joined, null);
-        // After a leave the pool itself refuses; then there are no errors of single addresses.
+        // After a leave, the pool rejects the whole join, so there are no per-address errors.
         bool wasLeft = report.Failures.Any(static failure => failure.Reason.Equals(Left, StringComparison.OrdinalIgnoreCase));
         return JoinOutcome.Failed(wasLeft || failures.Length == 0 ? Left : ErrorList.Format(failures));
     }
 
-    /// <summary>All failures in the order of the texts; each goes to the log.</summary>
+    /// <summary>Logs and returns all failures, in the order of the input addresses.</summary>
     private List<string> Failures(ResolvedJoin[] resolved, IReadOnlyList<JoinFailure> refused)
     {
         var failures = new List<string>();

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>The keys of a gossip pool, and the file that holds them between runs unless there is none.</summary>
+/// <summary>A gossip pool's keyring, and the optional file that persists it across restarts.</summary>
 internal sealed class PoolKeyring : IAsyncDisposable
 {
     private readonly KeyringFile? _file;
@@ -19,14 +19,14 @@ internal sealed class PoolKeyring : IAsyncDisposable
 
     public Keyring Keys { get; }
 
-    /// <summary>To be called when the keys changed; null when nothing is kept. Quick.</summary>
+    /// <summary>The callback to invoke when the keys change; null if the keys are not persisted. Does not block.</summary>
     public Action<Keyring>? Changed => _file is null ? null : _file.Save;
 
     /// <summary>
-    /// The keys of both pools, null for a pool that is not encrypted: those of the keyring files, which are made from the
-    /// configured key where they are missing. Only servers have a WAN pool.
+    /// Loads the keyrings of both pools from the keyring files, creating missing files from the configured key. A keyring is null if its
+    /// pool is not encrypted. Only servers have a WAN pool.
     /// </summary>
-    /// <exception cref="ConfigException">The configured key or a file cannot be used.</exception>
+    /// <exception cref="ConfigException">The configured key or a keyring file is unusable.</exception>
     public static (PoolKeyring? Lan, PoolKeyring? Wan) Load(AgentConfig config, TimeProvider time, ILogger logger)
     {
         bool hasWan = config.Server.Enabled && config.Addresses.SerfWanAdvertise is not null;
@@ -58,7 +58,7 @@ internal sealed class PoolKeyring : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _file?.DisposeAsync() ?? default;
 
-    /// <returns>Whether the file was missing.</returns>
+    /// <returns>Whether the file was missing and has been created.</returns>
     private static bool CreateMissing(string path, string text)
     {
         if (Path.Exists(path)) return false;

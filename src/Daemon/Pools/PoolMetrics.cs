@@ -4,10 +4,10 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>Counts what happens in the pools, and reports how they fare, under the names of Serf and memberlist.</summary>
+/// <summary>Reports gossip pool events and statistics under the metric names that Serf and memberlist use.</summary>
 internal sealed class PoolMetrics(IMetrics metrics)
 {
-    /// <summary>Each interval of the metrics gets two looks.</summary>
+    /// <summary>Samples twice per metrics interval.</summary>
     private static readonly TimeSpan WatchInterval = TimeSpan.FromSeconds(5);
 
     public void OnMemberEvent(MemberEvent happened)
@@ -25,7 +25,7 @@ internal sealed class PoolMetrics(IMetrics metrics)
 
     public void OnUserEvent(UserPoolEvent fired) => metrics.IncrCounter("serf.events");
 
-    /// <summary>Looks at the pools until they stop.</summary>
+    /// <summary>Polls the pools' statistics until the pools stop.</summary>
     public async void Watch(IGossipPool lan, IGossipPool? wan)
     {
         (long Sent, long Received) before = default;
@@ -34,7 +34,7 @@ internal sealed class PoolMetrics(IMetrics metrics)
             while (true)
             {
                 IReadOnlyDictionary<string, string> figures = await lan.StatisticsAsync();
-                // Of the pool that this agent works with.
+                // The health score is reported for the LAN pool only.
                 metrics.SetGauge("memberlist.health.score", Number(figures, "health_score"));
                 ReportQueues(figures);
                 if (wan is not null) ReportQueues(await wan.StatisticsAsync());
@@ -48,7 +48,7 @@ internal sealed class PoolMetrics(IMetrics metrics)
         }
         catch (OperationCanceledException)
         {
-            // The agent stops.
+            // The agent is shutting down.
         }
     }
 

@@ -8,10 +8,10 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>The options of the two pools' nodes, from the configuration.</summary>
+/// <summary>Builds the node options of the LAN and WAN pools from the agent configuration.</summary>
 internal static class PoolOptions
 {
-    /// <summary>Below the data directory.</summary>
+    /// <summary>Relative to the data directory.</summary>
     private const string SnapshotFolder = "serf";
 
     public static GossipNodeOptions Lan(AgentConfig config, Member self, ForeignServerFilter border) => new()
@@ -44,7 +44,7 @@ internal static class PoolOptions
         RejoinAfterLeave = config.Join.RejoinAfterLeave,
     };
 
-    /// <summary>Development mode needs nothing here: its timings are defaults of the configuration.</summary>
+    /// <summary>Applies the configured tuning. Dev mode needs no special case, because its timings are configuration defaults.</summary>
     private static SwimOptions Swim(SwimOptions profile, GossipPoolConfig tuning) => profile with
     {
         GossipInterval = tuning.GossipInterval,
@@ -67,7 +67,7 @@ internal static class PoolOptions
             ? new AddressRange(address, network.PrefixLength)
             : throw new ArgumentException($"{network} is no network");
 
-    /// <summary>The path of a file with gossip state; null in development mode, where nothing is written.</summary>
+    /// <summary>Returns the path of a gossip state file, or null in dev mode, where nothing is persisted.</summary>
     public static string? FilePath(AgentConfig config, string name) =>
         config.Node.DevMode || config.Node.DataDir.Length == 0 ? null : Path.Combine(config.Node.DataDir, SnapshotFolder, name);
 }

@@ -4,14 +4,14 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <param name="Name"><c>LAN</c> or <c>WAN</c>.</param>
-/// <param name="Addresses">As users write them; templates are evaluated already.</param>
-/// <param name="MaxAttempts">Failures before the last one; 0 for no end.</param>
+/// <param name="Addresses">The user-supplied addresses, with templates already evaluated.</param>
+/// <param name="MaxAttempts">The maximum number of retries after the first attempt; 0 for unlimited.</param>
 internal sealed record RetryJoinOptions(string Name, IReadOnlyList<string> Addresses, TimeSpan Interval, int MaxAttempts);
 
-/// <summary>Joins one address or more, each as a user writes it.</summary>
+/// <summary>Attempts a join through one or more user-supplied addresses.</summary>
 internal delegate Task<JoinOutcome> JoinAttempt(IReadOnlyList<string> addresses, CancellationToken cancellation);
 
-/// <summary>Tries to join a pool until it succeeds or was tried often enough.</summary>
+/// <summary>Retries joining a pool until the join succeeds or the attempts are exhausted.</summary>
 internal sealed class RetryJoin(RetryJoinOptions options, JoinAttempt join, TimeProvider time, ILogger logger)
 {
     private const string ProviderMark = "provider=";
@@ -22,8 +22,8 @@ internal sealed class RetryJoin(RetryJoinOptions options, JoinAttempt join, Time
         "tencentcloud", "triton", "vsphere",
     };
 
-    /// <returns>Null when the pool is joined or there is nothing to join, otherwise why the agent has to end.</returns>
-    /// <exception cref="OperationCanceledException">The agent ends.</exception>
+    /// <returns>Null if the pool was joined or there is nothing to join; otherwise the error, which is fatal to the agent.</returns>
+    /// <exception cref="OperationCanceledException">The agent is shutting down.</exception>
     public async Task<string?> RunAsync(CancellationToken cancellation)
     {
         if (options.Addresses.Count == 0) return null;
@@ -47,7 +47,7 @@ internal sealed class RetryJoin(RetryJoinOptions options, JoinAttempt join, Time
         }
     }
 
-    /// <summary>The addresses; for an entry that only a provider could resolve, a line in the log.</summary>
+    /// <summary>Returns the join addresses. Cloud auto-join entries are logged and skipped.</summary>
     private IEnumerable<string> Discover()
     {
         foreach (string text in options.Addresses)

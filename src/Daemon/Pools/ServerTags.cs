@@ -4,70 +4,72 @@ using Consul.Fast.Gossip.Membership;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>What a server announces about itself in its tags. A member with missing or malformed tags does not count as a server.</summary>
+/// <summary>
+/// The metadata that a server advertises in its Serf tags. A member with missing or malformed tags is not treated as a server.
+/// </summary>
 internal sealed record ServerTags
 {
-    /// <summary>The tag that names the cluster; Consul's servers have none.</summary>
+    /// <summary>The tag that holds the cluster ID. Consul servers do not set it.</summary>
     public const string ClusterTag = "cluster";
 
     private const string SegmentPrefix = "sl_";
     private const string FeaturePrefix = "ft_";
 
-    /// <summary>Name of the member; in the WAN pool it ends with the datacenter.</summary>
+    /// <summary>The member name. In the WAN pool it has a datacenter suffix.</summary>
     public required string Name { get; init; }
 
-    /// <summary>Name of the node, without datacenter.</summary>
+    /// <summary>The node name, without the datacenter suffix.</summary>
     public required string ShortName { get; init; }
 
-    /// <summary>The node's UUID, which is its name in Raft; empty when it has none.</summary>
+    /// <summary>The node's UUID, which is also its Raft server ID; empty if it has none.</summary>
     public required string Id { get; init; }
 
     public required string Datacenter { get; init; }
 
-    /// <summary>Always empty but for Enterprise servers.</summary>
+    /// <summary>Empty except on Consul Enterprise servers.</summary>
     public required string Segment { get; init; }
 
-    /// <summary>Where it takes calls: the address it gossips on, with the port it announces.</summary>
+    /// <summary>The RPC address: the server's gossip IP address with its advertised RPC port.</summary>
     public required IPEndPoint Address { get; init; }
 
-    /// <summary>Where it gossips with other datacenters; 0 when it does not.</summary>
+    /// <summary>The Serf WAN port; 0 if the server is not in the WAN pool.</summary>
     public int WanJoinPort { get; init; }
 
-    /// <summary>It may elect itself.</summary>
+    /// <summary>Whether the server is in bootstrap mode and may elect itself.</summary>
     public bool Bootstrap { get; init; }
 
-    /// <summary>Number of servers it waits for; 0 when it does not.</summary>
+    /// <summary>The server's <c>bootstrap_expect</c> value; 0 if unset.</summary>
     public int Expect { get; init; }
 
-    /// <summary>Version of its calls.</summary>
+    /// <summary>The RPC protocol version.</summary>
     public required int Version { get; init; }
 
     public int RaftVersion { get; init; }
 
-    /// <summary>Version of the program, <c>1.10.12</c>.</summary>
+    /// <summary>The version of the binary, such as <c>1.10.12</c>.</summary>
     public required string Build { get; init; }
 
     public bool UseTls { get; init; }
 
-    /// <summary>Id of the cluster whose log it has; empty while it has none, or does not tell.</summary>
+    /// <summary>The cluster ID of the server's Raft log; empty if the server has none yet or does not advertise it.</summary>
     public string Cluster { get; init; } = "";
 
-    /// <summary>It has no vote.</summary>
+    /// <summary>Whether the server is a non-voter.</summary>
     public bool ReadReplica { get; init; }
 
-    /// <summary>It knows intentions as configuration entries.</summary>
+    /// <summary>Whether the server supports intentions as config entries.</summary>
     public bool KnowsIntentionEntries { get; init; }
 
-    /// <summary>It knows what datacenters tell each other of their mesh gateways.</summary>
+    /// <summary>Whether the server supports federation states.</summary>
     public bool KnowsFederationStates { get; init; }
 
-    /// <summary>How it is called.</summary>
+    /// <summary>The address for sending RPCs to the server.</summary>
     public RpcServerAddress RpcAddress => new(Datacenter, ShortName, Address, Version);
 
-    /// <summary>How it shows in the log.</summary>
+    /// <summary>Formats the server for log messages.</summary>
     public override string ToString() => $"{Name} (Addr: tcp/{Address}) (DC: {Datacenter})";
 
-    /// <summary>False when the member is no server.</summary>
+    /// <summary>Parses a member's tags. Returns false if the member is not a server.</summary>
     public static bool TryRead(Member member, out ServerTags server)
     {
         server = null!;
@@ -111,7 +113,7 @@ internal sealed record ServerTags
 
     private static bool Has(Member member, string name) => member.Tags.Any(tag => tag.Key == name);
 
-    /// <summary>True also when there is no such tag.</summary>
+    /// <summary>Parses an optional numeric tag. Also returns true if the tag is absent.</summary>
     private static bool TryOptional(Member member, string name, out int number)
     {
         number = 0;

@@ -4,18 +4,18 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>Notifies systemd that the agent is ready.</summary>
-/// <param name="socketPath">Value of <c>NOTIFY_SOCKET</c>: a path, or <c>@name</c> for an abstract one; empty for none.</param>
-/// <param name="patience">Time-out; null for the default.</param>
+/// <param name="socketPath">The value of <c>NOTIFY_SOCKET</c>: a path, <c>@name</c> for an abstract socket, or empty if unset.</param>
+/// <param name="patience">The timeout; null for the default.</param>
 internal sealed class SystemdNotifier(string socketPath, TimeSpan? patience = null)
 {
-    /// <summary>Variable with the path of the socket.</summary>
+    /// <summary>The environment variable that holds the socket path.</summary>
     public const string Variable = "NOTIFY_SOCKET";
 
     private const string Network = "unixgram";
 
     private static readonly ReadOnlyMemory<byte> s_ready = "READY=1"u8.ToArray();
 
-    /// <summary>Null on success, otherwise the error.</summary>
+    /// <summary>Sends <c>READY=1</c>. Returns the error, or null on success.</summary>
     public async Task<string?> ReadyAsync()
     {
         if (socketPath.Length == 0) return "No socket";

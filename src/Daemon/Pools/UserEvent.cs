@@ -4,15 +4,17 @@ using Consul.Fast.Gossip.Wire;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>An event that this agent received, or is about to fire.</summary>
-/// <param name="LTime">Its Lamport time in the pool; 0 before it is fired.</param>
+/// <param name="LTime">The event's Lamport time in the pool; 0 until it is fired.</param>
 internal sealed record UserEvent(ConsulEventPayload Content, ulong LTime)
 {
     private const int UuidBytes = 16;
 
-    /// <summary>The index of a list that ends with this event. An id that is no UUID has none; its Lamport time serves instead.</summary>
+    /// <summary>
+    /// The query index of a list that ends with this event. It is derived from the ID, or is the Lamport time if the ID is not a UUID.
+    /// </summary>
     public ulong Index => IndexOf(Content.Id) ?? LTime;
 
-    /// <summary>Both halves of an id, combined; null when it is no UUID.</summary>
+    /// <summary>Returns the XOR of the two halves of a UUID, or null if the ID is not a UUID.</summary>
     public static ulong? IndexOf(string id)
     {
         Span<byte> bytes = stackalloc byte[UuidBytes];

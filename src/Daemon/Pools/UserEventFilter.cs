@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// The nodes of an event, selected by expressions on the node's name, on the ids of its services and on the tags of those. Pure.
+/// Selects the nodes that receive an event, using regular expressions on the node name, service IDs and service tags. Pure.
 /// </summary>
 internal static class UserEventFilter
 {
-    /// <summary>What keeps an event from being fired, or null.</summary>
+    /// <summary>Validates an event's filters before it is fired. Returns the error, or null.</summary>
     public static string? Check(ConsulEventPayload fired)
     {
         if (fired.TagFilter.Length > 0 && fired.ServiceFilter.Length == 0) return "Cannot provide tag filter without service filter";
@@ -20,7 +20,7 @@ internal static class UserEventFilter
         return IsValid(fired.TagFilter, ref error) ? null : $"Invalid tag filter: {error}";
     }
 
-    /// <summary>Whether an event is for a node. One with a broken expression matches no node.</summary>
+    /// <summary>Returns whether an event applies to a node. An event with an invalid filter matches no node.</summary>
     public static bool Matches(ConsulEventPayload received, string node, Func<IReadOnlyList<NodeService>> services, ILogger logger)
     {
         if (!TryParse(received, "node", received.NodeFilter, logger, out GoRegex? ofNode)) return false;

@@ -6,16 +6,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>
-/// The last events that were fired through the API and are for this agent. One thread at a time takes events in; any thread
-/// may read.
-/// </summary>
-/// <param name="services">The services registered at this agent.</param>
-/// <param name="execute">Gets the orders of remote execution; null when this agent executes nothing.</param>
+/// <summary>The most recent user events that match this agent. Only one thread at a time may add events; any thread may read.</summary>
+/// <param name="services">Returns the services registered with this agent.</param>
+/// <param name="execute">Handles remote exec events; null if remote exec is disabled.</param>
 internal sealed class UserEvents(
     string node, Func<IReadOnlyList<NodeService>> services, Action<ConsulEventPayload>? execute, ILogger logger)
 {
-    /// <summary>Older events are forgotten.</summary>
+    /// <summary>The number of events retained. Older events are dropped.</summary>
     public const int Capacity = 256;
 
     private const long VersionMax = 1;
@@ -23,11 +20,11 @@ internal sealed class UserEvents(
 
     private volatile UserEventList _list = new([], new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
 
-    /// <summary>The events as they are now.</summary>
+    /// <summary>A snapshot of the current events.</summary>
     public UserEventList Current => _list;
 
-    /// <summary>Keeps an event that came through the API when it is for this agent.</summary>
-    /// <param name="fired">Without the prefix of its name.</param>
+    /// <summary>Records a user event if its filters match this agent.</summary>
+    /// <param name="fired">The event, with the prefix removed from its name.</param>
     public void Take(UserPoolEvent fired)
     {
         if (ConsulEventPayload.Decode(fired.Payload) is not { } content)
@@ -58,6 +55,6 @@ internal sealed class UserEvents(
     }
 }
 
-/// <summary>Some events in the order of their arrival. Immutable.</summary>
-/// <param name="Replaced">Completes when another event has come.</param>
+/// <summary>An immutable list of events in arrival order.</summary>
+/// <param name="Replaced">Completes when another event arrives.</param>
 internal sealed record UserEventList(ImmutableArray<UserEvent> Events, TaskCompletionSource Replaced);

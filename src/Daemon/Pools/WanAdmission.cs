@@ -3,14 +3,14 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Daemon.Pools;
 
-/// <summary>Only servers may be in the WAN pool, of whatever datacenter. Pure.</summary>
+/// <summary>Admits only servers to the WAN pool, from any datacenter. Pure.</summary>
 internal sealed class WanAdmission : IPoolAdmission
 {
     public bool Admits(Member candidate) => MergeRefusal([candidate]) is null;
 
     public bool AdmitsMerge(IReadOnlyList<Member> members) => MergeRefusal(members) is null;
 
-    /// <summary>Why this pool and that of the members must not become one; null when they may.</summary>
+    /// <summary>Returns why the pool of these members must not be merged with this pool, or null if the merge is allowed.</summary>
     public string? MergeRefusal(IReadOnlyList<Member> members)
     {
         foreach (Member member in members)

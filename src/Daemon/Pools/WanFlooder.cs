@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Pools;
 
 /// <summary>
-/// Brings the servers of the own datacenter into the WAN pool, so that it is enough to join one of each datacenter by hand:
-/// when a server joins the LAN pool, and every minute. Warns of servers of another cluster with the same datacenter name.
+/// Flood-joins the local datacenter's servers into the WAN pool, so that operators only need to join one server per datacenter. Runs when a
+/// server joins the LAN pool, and every minute. Also warns about servers of another cluster with the same datacenter name.
 /// </summary>
 internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datacenter, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
 
     public void Start() => _loop = Task.Run(RunAsync);
 
-    /// <summary>A member joined the LAN pool. Does not wait.</summary>
+    /// <summary>Triggers a flood join when a server joins the LAN pool. Does not block.</summary>
     public void OnMemberEvent(MemberEvent happened)
     {
         if (happened.Kind != MemberEventKind.Join || !ServerTags.TryRead(happened.Member, out ServerTags server)) return;
@@ -37,7 +37,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
         _stop.Dispose();
     }
 
-    /// <summary>Who has to be joined: living servers of the LAN pool whom the WAN pool does not know.</summary>
+    /// <summary>Returns the live servers in the LAN pool that are missing from the WAN pool.</summary>
     internal static List<JoinAddress> Missing(IReadOnlyList<Member> lan, IReadOnlyList<Member> wan, string datacenter)
     {
         var known = new HashSet<string>(StringComparer.Ordinal);
@@ -71,7 +71,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
         }
         catch (OperationCanceledException)
         {
-            // The agent or its pool stops.
+            // The agent or its pool is shutting down.
         }
     }
 
@@ -85,7 +85,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
         }
         catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
         {
-            // The minute is over.
+            // The interval has elapsed.
         }
     }
 

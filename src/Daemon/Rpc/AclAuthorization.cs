@@ -4,18 +4,19 @@ using Consul.Fast.Daemon.Rpc.Messages;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// What a caller needs for access control itself, and sees of it: policies and roles for who may read it, secrets for who may write.
+/// Permission checks and reply filters for the ACL RPCs. Policies and roles require <c>acl:read</c>, and token secrets require
+/// <c>acl:write</c>.
 /// </summary>
 internal static class AclAuthorization
 {
-    /// <summary>Stands for a secret that the caller may not see.</summary>
+    /// <summary>The placeholder for a redacted secret.</summary>
     public const string Hidden = "<hidden>";
 
     public static bool MayRead<TRequest>(Authorizer rights, TRequest request) => rights.MayRead(AccessResource.Acl);
 
     public static bool MayWrite<TRequest>(Authorizer rights, TRequest request) => rights.MayWrite(AccessResource.Acl);
 
-    /// <summary>All or nothing.</summary>
+    /// <summary>Returns all rows if the caller has <c>acl:read</c>, and none otherwise.</summary>
     public static IReadOnlyList<T> Readable<T>(ReplyFilter filter, IReadOnlyList<T> rows) =>
         filter.Rights.MayRead(AccessResource.Acl) ? rows : [];
 
@@ -26,7 +27,7 @@ internal static class AclAuthorization
     public static IReadOnlyList<TokenStub> Redact(ReplyFilter filter, IReadOnlyList<TokenStub> tokens) =>
         filter.Rights.MayWrite(AccessResource.Acl) ? tokens : [.. tokens.Select(static token => token with { SecretId = Hidden })];
 
-    /// <summary>Says whether something is missing, so that nobody takes the rest for a copy.</summary>
+    /// <summary>Redacts or removes tokens, and flags the reply so that it is not mistaken for a complete copy.</summary>
     public static TokenBatchResponse Redact(ReplyFilter filter, TokenBatchResponse found)
     {
         if (found.Tokens is not { Count: > 0 } tokens || filter.Rights.MayWrite(AccessResource.Acl)) return found;

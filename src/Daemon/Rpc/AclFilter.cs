@@ -11,7 +11,7 @@ internal readonly struct AclFilter<TReply>(Func<ReplyFilter, TReply, TReply> fil
 {
     public ResolvedToken Caller => caller;
 
-    /// <summary>The filter of another reply type for the same caller.</summary>
+    /// <summary>Returns a filter for another reply type, bound to the same caller.</summary>
     public AclFilter<TOther> With<TOther>(Func<ReplyFilter, TOther, TOther> other) => new(other, caller, logger);
 
     /// <summary>Removes what the caller may not read. Returns the same object if nothing is removed.</summary>

@@ -5,11 +5,11 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>Answers questions what the bearer of a token may do, in the words of the API.</summary>
+/// <summary>Evaluates authorization requests, which name resources and access levels as the HTTP API does.</summary>
 internal static class AclQuestions
 {
-    /// <param name="answers">In the order of the questions.</param>
-    /// <returns>Null, or what is wrong with a question.</returns>
+    /// <param name="answers">The results, in request order.</param>
+    /// <returns>The error for an invalid request, or null.</returns>
     public static string? Answer(Authorizer rights, IReadOnlyList<AclQuestion> questions, out IReadOnlyList<AclAnswer> answers)
     {
         var given = new AclAnswer[questions.Count];
@@ -24,7 +24,7 @@ internal static class AclQuestions
         return null;
     }
 
-    /// <summary>A resource by its name in the API; null for a name that none has.</summary>
+    /// <summary>Parses a resource name from the API. Returns null for an unknown name.</summary>
     public static AccessResource? ResourceOf(string name) => name switch
     {
         "acl" => AccessResource.Acl,
