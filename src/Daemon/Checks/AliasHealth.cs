@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>The verdict of an alias check: the worst of the checks it looks at, which are added one by one.</summary>
+/// <summary>The result of an alias check: the worst status among the aliased checks, which are added one at a time.</summary>
 internal struct AliasHealth(string outputWithoutChecks)
 {
     public const string AllPassing = "All checks passing.";
@@ -13,8 +13,8 @@ internal struct AliasHealth(string outputWithoutChecks)
 
     public string Output { get; private set; } = outputWithoutChecks;
 
-    /// <param name="serviceId">Empty when only the node is looked at.</param>
-    /// <param name="node">As the definition names it, which is empty for this node.</param>
+    /// <param name="serviceId">Empty if the check aliases only the node.</param>
+    /// <param name="node">The node name from the check definition; empty for the local node.</param>
     public static string Missing(string serviceId, string node) =>
         serviceId.Length == 0 ? $"Node {node} could not be found" : $"Service {serviceId} could not be found on node {node}";
 

@@ -6,10 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>What all checks of an agent share. Disposed after the last check has stopped.</summary>
+/// <summary>Dependencies shared by all of an agent's checks. Disposed after the last check has stopped.</summary>
 internal sealed class CheckEnvironment : IDisposable
 {
-    /// <param name="variable">The value of an environment variable, or null: proxies and the Docker engine are named there.</param>
+    /// <param name="variable">Returns an environment variable, or null if it is unset. Used for the proxy and Docker host settings.</param>
     public CheckEnvironment(
         TimerWheel wheel, ILogger logger, ICheckNotifier notifier, IAliasSource aliases, RpcServices services,
         Func<string, string?>? variable = null)
@@ -45,7 +45,7 @@ internal sealed class CheckEnvironment : IDisposable
 
     public CheckTls Tls { get; init; } = new(TlsContext.None);
 
-    /// <summary>Bound on the output of a check in bytes unless the check asks for less.</summary>
+    /// <summary>Maximum check output in bytes, unless the check sets a lower limit.</summary>
     public int OutputMaxSize { get; init; } = 4096;
 
     /// <summary>Shortest time between two runs; shorter intervals are raised to it.</summary>

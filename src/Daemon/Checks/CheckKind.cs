@@ -16,7 +16,7 @@ internal enum CheckKind
     Alias,
 }
 
-/// <summary>The kind of a check, from the fields of its definition.</summary>
+/// <summary>Derives the kind of a check from the fields of its definition.</summary>
 internal static class CheckKinds
 {
     extension(CheckType check)
@@ -29,7 +29,7 @@ internal static class CheckKinds
             check.IsScript || check.Http.Length > 0 || check.Tcp.Length > 0 || check.Grpc.Length > 0 || check.H2Ping.Length > 0
             || check.Udp.Length > 0;
 
-        /// <summary>The word shown as the check's type; empty when no field gives a kind.</summary>
+        /// <summary>The type name reported for the check; empty if no field determines a kind.</summary>
         public string TypeName =>
             check.Grpc.Length > 0 ? "grpc"
             : check.Http.Length > 0 ? "http"
@@ -42,7 +42,9 @@ internal static class CheckKinds
             : check.Udp.Length > 0 ? "udp"
             : "";
 
-        /// <summary>What runs it: the first of the given kinds in this order, which is not the order of the type's word.</summary>
+        /// <summary>
+        /// The kind that selects the runner: the first match in this order, which differs from the order for <c>TypeName</c>.
+        /// </summary>
         public CheckKind Kind =>
             check.TtlNs > 0 ? CheckKind.Ttl
             : check.Http.Length > 0 ? CheckKind.Http
@@ -55,7 +57,7 @@ internal static class CheckKinds
             : check.IsAlias ? CheckKind.Alias
             : CheckKind.None;
 
-        /// <summary>The fault that forbids running it, or null.</summary>
+        /// <summary>Returns the validation error, or null if the check can run.</summary>
         public string? Validate()
         {
             if (check.IntervalNs > 0 && check.TtlNs > 0) return "Interval and TTL cannot both be specified";

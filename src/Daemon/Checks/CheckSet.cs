@@ -3,23 +3,25 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>The running checks of the agent by id. Not thread safe, except <see cref="Ttl"/> and the counts: callers take turns.</summary>
+/// <summary>
+/// The agent's running checks, by check ID. Not thread safe, except <see cref="Ttl"/> and the counts; callers must serialize access.
+/// </summary>
 internal sealed class CheckSet(CheckEnvironment environment, string localNode, Func<string, string> tokenOf)
 {
     private readonly Dictionary<string, (IRunningCheck Runner, CheckType Type)> _running = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, TtlCheck> _ttls = new(StringComparer.Ordinal);
     private readonly HashSet<string> _doubtful = new(StringComparer.Ordinal);
 
-    /// <summary>Checks that this agent runs itself.</summary>
+    /// <summary>Number of checks that the agent executes itself (all but TTL checks).</summary>
     public int Monitors { get; private set; }
 
     public int Ttls => _ttls.Count;
 
     /// <summary>
-    /// Runs a check. One that runs already with the same definition goes on undisturbed, so that clients may register again
-    /// as often as they like; a TTL starts anew.
+    /// Starts a check. A check already running with the same definition is not restarted, so clients can re-register freely; only its TTL
+    /// is reset.
     /// </summary>
-    /// <param name="type">With the present status of the check.</param>
+    /// <param name="type">The definition, including the check's current status.</param>
     public void Start(CheckType type, string lastOutput)
     {
         _doubtful.Remove(type.CheckId);
@@ -50,8 +52,8 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
     }
 
     /// <summary>
-    /// Begins a reload: all checks run on, and those that are not started again end with <see cref="StopDoubtful"/>. So a
-    /// reload neither interrupts a run nor forgets how many results there were in a row.
+    /// Begins a reload by marking all checks. They keep running, and <see cref="StopDoubtful"/> stops the checks that were not started
+    /// again. A reload therefore neither interrupts a run nor resets the consecutive result counts.
     /// </summary>
     public void DoubtAll() => _doubtful.UnionWith(_running.Keys);
 
@@ -66,10 +68,10 @@ internal sealed class CheckSet(CheckEnvironment environment, string localNode, F
         foreach (string id in _running.Keys.ToArray()) Stop(id);
     }
 
-    /// <summary>How a check runs, or null.</summary>
+    /// <summary>Returns the definition of a running check, or null.</summary>
     public CheckType? TypeOf(string checkId) => _running.TryGetValue(checkId, out var running) ? running.Type : null;
 
-    /// <summary>The TTL check of that id, or null. Thread safe.</summary>
+    /// <summary>Returns the TTL check with the given ID, or null. Thread safe.</summary>
     public TtlCheck? Ttl(string checkId) => _ttls.GetValueOrDefault(checkId);
 
     private IRunningCheck Create(CheckType type, string lastOutput) => type.Kind switch

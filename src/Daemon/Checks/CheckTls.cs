@@ -5,14 +5,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>The TLS settings of an agent's checks: without a client certificate, or with the agent's own. Thread safe.</summary>
+/// <summary>The TLS settings for an agent's checks: either no client certificate, or the agent's certificate. Thread safe.</summary>
 /// <param name="agent">The agent's certificates.</param>
 internal sealed class CheckTls(TlsContext agent)
 {
     private volatile string? _name;
 
-    /// <summary>From now on checks use the agent's certificates.</summary>
-    /// <param name="name">The expected server name for checks that name none; null for checks without the agent's certificates.</param>
+    /// <summary>Sets whether checks use the agent's certificates.</summary>
+    /// <param name="name">The default server name for checks that specify none; null to not use the agent's certificates.</param>
     public void UseAgent(string? name) => _name = name;
 
     public ProbeTls Of(CheckType type, SslApplicationProtocol? protocol = null)

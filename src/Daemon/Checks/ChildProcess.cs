@@ -5,8 +5,7 @@ using Microsoft.Win32.SafeHandles;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// A command that runs in a process group of its own, so that it can be ended together with everything it started. Both outputs
-/// go to one pipe.
+/// A command that runs in its own process group, so that it can be killed together with its descendants. Stdout and stderr share one pipe.
 /// </summary>
 internal sealed class ChildProcess : IDisposable
 {
@@ -24,10 +23,10 @@ internal sealed class ChildProcess : IDisposable
         Output = output;
     }
 
-    /// <summary>What the command writes, until it and all that inherited its output have closed it.</summary>
+    /// <summary>The command's output. Reaches EOF when the command and all processes that inherited the pipe have closed it.</summary>
     public Stream Output { get; }
 
-    /// <summary>Starts a command without a shell; null and the text of the fault when it cannot be started.</summary>
+    /// <summary>Starts a command without a shell. Returns null and an error message if it cannot be started.</summary>
     public static ChildProcess? Start(ScriptCommand command, out string error)
     {
         ProcessInput? input = null;
@@ -64,17 +63,17 @@ internal sealed class ChildProcess : IDisposable
         return null;
     }
 
-    /// <summary>Collects the output until its end, then answers how the process ended.</summary>
+    /// <summary>Reads the output to EOF, then returns the exit status.</summary>
     public async Task<ProcessEnd> RunToEndAsync(TailBuffer output)
     {
         await output.FillAsync(Output, CancellationToken.None).ConfigureAwait(false);
         return await EndAsync().ConfigureAwait(false);
     }
 
-    /// <summary>How the process ended. Only after the end of the output, which is when most end.</summary>
+    /// <summary>Waits for the exit status. Call only after the output has reached EOF, which is when most processes exit.</summary>
     public async Task<ProcessEnd> EndAsync()
     {
-        // The pipe closes a moment before the process can be reaped, or long before when the process closed it itself.
+        // The pipe closes shortly before the process can be reaped, or much earlier if the process closed it explicitly.
         var wait = TimeSpan.FromMilliseconds(1);
         ProcessEnd end;
         while (!_process.TryReap(out end))
@@ -86,8 +85,8 @@ internal sealed class ChildProcess : IDisposable
         return end;
     }
 
-    /// <summary>Ends the process and all its descendants that stayed in its group when the token is cancelled, on that thread.</summary>
-    /// <param name="failed">Gets the error when they could not be ended.</param>
+    /// <summary>Kills the process group when the token is canceled, synchronously on the canceling thread.</summary>
+    /// <param name="failed">Called with the error if the kill fails.</param>
     public void EndWith(Action<string> failed, CancellationToken stop) => _end = stop.UnsafeRegister(
         _ =>
         {

@@ -5,14 +5,18 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Runs a command inside a container through the Docker engine; its exit code decides as for scripts.</summary>
+/// <summary>
+/// Runs a command inside a container through the Docker engine. The exit code determines the status, as for script checks.
+/// </summary>
 internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
     : PeriodicCheck(environment, type with { TimeoutNs = 0 }, NoTimeout)
 {
-    /// <summary>The engine's answers about commands are short.</summary>
+    /// <summary>The Docker engine's responses to exec requests are small.</summary>
     private const int AnswerBytesMax = 64 * 1024;
 
-    /// <summary>Consul gives these checks no time-out, whatever is configured; this is as far as timers reach sensibly.</summary>
+    /// <summary>
+    /// Consul applies no timeout to Docker checks, regardless of the configuration. This is the longest practical timer duration.
+    /// </summary>
     private static readonly TimeSpan NoTimeout = TimeSpan.FromDays(1);
 
     private readonly string _container = type.DockerContainerId;
@@ -46,7 +50,7 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
             writer.WriteBoolean("AttachStdin", false);
             writer.WriteBoolean("AttachStdout", true);
             writer.WriteBoolean("AttachStderr", true);
-            // No terminal, which would change what the command prints.
+            // Don't allocate a TTY, which would change the command's output.
             writer.WriteBoolean("Tty", false);
             writer.WriteStartArray("Cmd");
             foreach (string arg in args) writer.WriteStringValue(arg);
@@ -71,7 +75,7 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
         byte[] body = Json(0, static (writer, _) =>
         {
             writer.WriteBoolean("Detach", false);
-            // The output comes as it is, not in frames.
+            // Return the raw output instead of multiplexed frames.
             writer.WriteBoolean("Tty", true);
         });
         const string Failed = "start exec failed";
@@ -93,7 +97,7 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
             $"{Failed} for container {_container}", "GET", $"/exec/{execution}/json", null, deadline).ConfigureAwait(false);
         if (code == 404) throw new IOException($"{Failed} for container {_container}: invalid exec id {execution}");
         if (code != 200) throw new IOException($"{Failed} for container {_container} with status {code}: {answer}");
-        // Engines that know no code yet give null, which has always counted as success, like an absent one.
+        // An engine that has no exit code yet returns null. A null or missing exit code counts as success.
         if (Property(answer, "ExitCode") is not { ValueKind: not JsonValueKind.Null } exit) return 0;
         return exit.ValueKind == JsonValueKind.Number && exit.TryGetInt32(out int number)
             ? number : throw new IOException($"inspect exec response for container {_container} cannot be parsed: {answer}");
@@ -118,7 +122,7 @@ internal sealed class DockerCheck(CheckEnvironment environment, CheckType type)
         }
     }
 
-    /// <summary>Null when the answer is no JSON object or has no such property.</summary>
+    /// <summary>Returns a property of a JSON response, or null if the response is not a JSON object or lacks the property.</summary>
     private static JsonElement? Property(string answer, string name)
     {
         try

@@ -4,7 +4,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>The way to the Docker engine that <c>DOCKER_HOST</c> names.</summary>
+/// <summary>A client for the Docker engine specified by <c>DOCKER_HOST</c>.</summary>
 internal sealed class DockerEngine
 {
     private const string Default = "unix:///var/run/docker.sock";
@@ -29,8 +29,10 @@ internal sealed class DockerEngine
         else _base = "http://" + parts[1].TrimEnd('/');
     }
 
-    /// <summary>Calls the engine. Throws <see cref="IOException"/> with a text for the operator when there is no answer.</summary>
-    /// <param name="output">Takes the body of the answer.</param>
+    /// <summary>
+    /// Sends a request to the engine. Throws <see cref="IOException"/> with an operator-facing message if there is no response.
+    /// </summary>
+    /// <param name="output">Receives the response body.</param>
     /// <returns>The status code.</returns>
     public async Task<int> CallAsync(string method, string path, ReadOnlyMemory<byte> json, TailBuffer output, Deadline deadline)
     {
@@ -45,7 +47,7 @@ internal sealed class DockerEngine
         }
         catch (IOException fault) when (fault.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
         {
-            // Engines end some answers this way; all of it has arrived by then.
+            // The engine ends some responses with a connection reset, after the whole body has arrived.
         }
 
         return exchange.Response.Code;

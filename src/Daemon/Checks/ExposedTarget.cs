@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>The target of a check with the address of a proxy in place of its own. Pure.</summary>
+/// <summary>Rewrites the target of an exposed check to use a proxy's address. Pure.</summary>
 internal static class ExposedTarget
 {
-    /// <summary>Of an HTTP check: scheme, path and query stay.</summary>
+    /// <summary>Rewrites an HTTP check's URL, preserving the scheme, path and query.</summary>
     public static string OfUrl(string url, string address, int port)
     {
         int scheme = url.IndexOf("://", StringComparison.Ordinal);
@@ -14,7 +14,7 @@ internal static class ExposedTarget
         return url[..start] + Place(address, port) + (length < 0 ? "" : url[(start + length)..]);
     }
 
-    /// <summary>Of a gRPC check: the name of the service behind the slash stays.</summary>
+    /// <summary>Rewrites a gRPC check's target, preserving the service name after the slash.</summary>
     public static string OfGrpc(string target, string address, int port)
     {
         int slash = target.IndexOf('/', StringComparison.Ordinal);

@@ -9,8 +9,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// Calls a server by the gRPC health checking protocol: passing when it answers SERVING. The two messages have one field each, so
-/// they are written and read here.
+/// Probes a server with the gRPC health checking protocol, and passes if the server replies SERVING. The request and response have one
+/// field each, so this class encodes and decodes them directly.
 /// </summary>
 internal sealed class GrpcCheck : PeriodicCheck
 {
@@ -36,7 +36,7 @@ internal sealed class GrpcCheck : PeriodicCheck
         _request = EncodeRequest(slash < 0 ? "" : Target[(slash + 1)..]);
     }
 
-    /// <summary>The service itself, or the proxy that lets the check through.</summary>
+    /// <summary>The service's address, or the address of the proxy that exposes the check.</summary>
     private string Target => Type.ProxyGrpc.Length > 0 ? Type.ProxyGrpc : Type.Grpc;
 
     private ProbeTls? Tls => Type.GrpcUseTls ? Environment.Tls.Of(Type, SslApplicationProtocol.Http2) : null;
@@ -66,13 +66,13 @@ internal sealed class GrpcCheck : PeriodicCheck
     private Task<Connection> ConnectAsync(Deadline deadline)
     {
         if (!Dialer.TrySplit(_target, out string host, out int port, out string error)) throw new DialException(error);
-        // Like Consul's gRPC library: the proxy for HTTPS is asked for a tunnel, with and without TLS.
+        // Like Consul's gRPC library, tunnel through the HTTPS proxy whether or not the check uses TLS.
         return Connection.OpenAsync(new Route(host, port, Environment.Proxies.For("https", host, port), IsTunnel: true, Tls), deadline);
     }
 
     private async Task<string?> CallAsync(Connection connection, CancellationToken deadline)
     {
-        // A handler of its own for the one connection, as each run must prove that a new one can be made.
+        // Use a dedicated handler, because each run must verify that a new connection can be established.
         using var client = new HttpMessageInvoker(new SocketsHttpHandler
         {
             UseProxy = false,
@@ -104,7 +104,10 @@ internal sealed class GrpcCheck : PeriodicCheck
             : $"rpc error: code = {CodeName(code)} desc = {Uri.UnescapeDataString(Trailer(response, "grpc-message"))}";
     }
 
-    /// <summary>The start of the answer, in which all that counts stands, and its length. Not much more is read than it may have.</summary>
+    /// <summary>
+    /// Returns the first bytes of the response, which contain the status, and its total length. Stops reading once the size limit is
+    /// exceeded.
+    /// </summary>
     private static async Task<(byte[] Start, long Length)> ReadMessageAsync(HttpResponseMessage response, CancellationToken deadline)
     {
         using Stream body = await response.Content.ReadAsStreamAsync(deadline).ConfigureAwait(false);
@@ -118,7 +121,7 @@ internal sealed class GrpcCheck : PeriodicCheck
 
     private string? DecodeStatus(byte[] message)
     {
-        // An absent field has the value zero.
+        // In protobuf, an absent field is zero.
         int status = message[PrefixBytes] == NumberField ? message[PrefixBytes + 1] : 0;
         if (status == Serving) return null;
         string name = status < Statuses.Length ? Statuses[status] : $"{status}";
@@ -144,7 +147,7 @@ internal sealed class GrpcCheck : PeriodicCheck
         return framed;
     }
 
-    /// <summary>A failure without a body has its trailers among the headers.</summary>
+    /// <summary>Returns a trailer. An error response without a body carries its trailers in the headers.</summary>
     private static string Trailer(HttpResponseMessage response, string name)
     {
         if (response.TrailingHeaders.TryGetValues(name, out IEnumerable<string>? values)) return values.First();

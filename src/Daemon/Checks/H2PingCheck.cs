@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Passing when a server answers an HTTP/2 ping, over TLS unless the definition says otherwise.</summary>
+/// <summary>Passes if the server acknowledges an HTTP/2 ping. Uses TLS unless the definition disables it.</summary>
 internal sealed class H2PingCheck(CheckEnvironment environment, CheckType type)
     : PeriodicCheck(environment, type, TimeSpan.FromSeconds(10))
 {
@@ -16,7 +16,7 @@ internal sealed class H2PingCheck(CheckEnvironment environment, CheckType type)
     private const byte AckFlag = 1;
     private const int PingBytes = 8;
 
-    /// <summary>The client's preface, its empty settings, and a ping.</summary>
+    /// <summary>The client connection preface, an empty SETTINGS frame and a PING frame.</summary>
     private static ReadOnlySpan<byte> Opening =>
         "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\u0004\0\0\0\0\0\0\0\u0008\u0006\0\0\0\0\0consping"u8;
 

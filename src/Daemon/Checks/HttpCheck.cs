@@ -5,12 +5,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Passing on any 2xx answer, warning on 429, critical on everything else.</summary>
+/// <summary>An HTTP check: passing on any 2xx response, warning on 429, critical otherwise.</summary>
 internal sealed class HttpCheck : PeriodicCheck
 {
     private readonly ProbeRequest? _request;
 
-    /// <summary>Why there is no request.</summary>
+    /// <summary>The error that prevented building the request.</summary>
     private readonly string _fault;
 
     public HttpCheck(CheckEnvironment environment, CheckType type)
@@ -21,7 +21,7 @@ internal sealed class HttpCheck : PeriodicCheck
         else if (ProbeUrl.TryParse(Target, out ProbeUrl url, out _fault)) _request = CreateRequest(method, url, type);
     }
 
-    /// <summary>The service itself, or the proxy that lets the check through.</summary>
+    /// <summary>The service's URL, or the URL of the proxy that exposes the check.</summary>
     private string Target => Type.ProxyHttp.Length > 0 ? Type.ProxyHttp : Type.Http;
 
     protected override async Task ProbeAsync(Deadline deadline)
@@ -72,7 +72,7 @@ internal sealed class HttpCheck : PeriodicCheck
         }
         catch (Exception fault) when (fault is IOException or OperationCanceledException or InvalidDataException)
         {
-            // The status line has already decided; what came of the body is shown.
+            // The status code has already determined the result; report the partial body.
             if (!Stopped) Environment.Logger.HttpBodyFailed(Type.CheckId, fault.Message);
         }
 

@@ -2,21 +2,21 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Takes the results of checks. Thread safe and quick: it is called from the thread that ran the check.</summary>
+/// <summary>Receives check results. Must be thread safe and fast, because it is called on the thread that ran the check.</summary>
 internal interface ICheckNotifier
 {
     void UpdateCheck(string checkId, string status, string output);
 }
 
-/// <summary>What a check that mirrors others sees of this agent.</summary>
+/// <summary>The local agent state that alias checks read.</summary>
 internal interface IAliasSource
 {
-    /// <summary>All checks of this agent at this moment.</summary>
+    /// <summary>Returns a snapshot of all local checks.</summary>
     IReadOnlyList<HealthCheck> Checks();
 
     bool ServiceExists(string serviceId);
 
-    /// <summary>Calls back, on the changing thread, whenever a check's status or the set of services and checks changes.</summary>
+    /// <summary>Registers a callback that runs synchronously whenever a check's status or the set of services and checks changes.</summary>
     IDisposable OnHealthChanged(Action changed);
 }
 

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Mirrors a service of this agent, or this node.</summary>
+/// <summary>An alias check that mirrors the health of a local service or of the local node.</summary>
 internal sealed class LocalAliasCheck(LocalAliases aliases, CheckType type) : IRunningCheck
 {
     public CheckType Type { get; } = type;

@@ -4,12 +4,12 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// All checks that mirror services of this agent. They are evaluated together, after every local change and at least once a
-/// minute, so that a change costs one look at the checks however many aliases there are. Thread safe.
+/// All alias checks for local services. They are evaluated together, after every local change and at least once a minute, so that a change
+/// costs one pass over the checks regardless of the number of aliases. Thread safe.
 /// </summary>
 /// <remarks>
-/// An alias that is looked at by another one counts by what it looks at itself, not by its last result. Aliases that look at
-/// each other, as all those of the node do, would otherwise keep each other critical for ever.
+/// An alias that is covered by another alias contributes the checks it refers to, not its own last result. Otherwise, aliases that cover
+/// each other, as all node-level aliases do, would keep each other critical forever.
 /// </remarks>
 internal sealed class LocalAliases(TimerWheel wheel, IAliasSource source, ICheckNotifier notifier) : TimerEntry, IThreadPoolWorkItem
 {
@@ -32,7 +32,7 @@ internal sealed class LocalAliases(TimerWheel wheel, IAliasSource source, ICheck
         Queue();
     }
 
-    /// <summary>After this no result of the alias is published any more.</summary>
+    /// <summary>Removes an alias. No result is published for it afterwards.</summary>
     public void Remove(LocalAliasCheck alias)
     {
         lock (_gate)
@@ -70,13 +70,13 @@ internal sealed class LocalAliases(TimerWheel wheel, IAliasSource source, ICheck
         }
     }
 
-    /// <param name="aliases">All aliases by id.</param>
-    /// <param name="checks">All checks by service, those of the node under the empty id.</param>
+    /// <param name="aliases">All aliases, by check ID.</param>
+    /// <param name="checks">All checks, by service ID; node-level checks are under the empty ID.</param>
     private (string Status, string Output) Evaluate(
         LocalAliasCheck alias, Dictionary<string, LocalAliasCheck> aliases, ILookup<string, HealthCheck> checks)
     {
         if (Missing(alias) is { } missing) return (CheckStatus.Critical, missing);
-        // A check that names the node depends on its membership too, which is given as long as this runs.
+        // An alias that names the node also depends on the node's Serf health, which is passing as long as this agent runs.
         var health = new AliasHealth(alias.Type.AliasNode.Length > 0 ? AliasHealth.AllPassing : AliasHealth.NoChecks);
         var services = new List<string> { "" };
         var seen = new HashSet<string>(StringComparer.Ordinal) { "" };
@@ -97,7 +97,7 @@ internal sealed class LocalAliases(TimerWheel wheel, IAliasSource source, ICheck
         {
             (string node, string service) = (of.Type.AliasNode, of.Type.AliasService);
             if (service.Length == 0 || checks.Contains(service) || source.ServiceExists(service)) return null;
-            // The leader registers the servers themselves, in the catalog only.
+            // The leader registers the "consul" service in the catalog only, so it is never in the local state.
             return node.Length > 0 && service == ServersOwn ? null : AliasHealth.Missing(service, node);
         }
     }

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>The calls of the C library that make, signal and reap a process.</summary>
+/// <summary>The libc calls that spawn, signal and reap a process.</summary>
 internal sealed unsafe partial class OwnProcess
 {
     private const int ErrorNoEntry = 2;
@@ -28,7 +28,7 @@ internal sealed unsafe partial class OwnProcess
     /// <summary>The environment never changes while the agent runs, so its native form is built once and never freed.</summary>
     private static readonly byte** NativeEnvironment = ToNative(EnvironmentWith(new Dictionary<string, string>()));
 
-    /// <summary>A pipe that no process inherits by itself; false with the text of the fault.</summary>
+    /// <summary>Opens a close-on-exec pipe. Returns false and an error message on failure.</summary>
     public static bool TryOpenPipe(out SafePipeHandle reading, out SafePipeHandle writing, out string error)
     {
         int* ends = stackalloc int[2];
@@ -39,7 +39,7 @@ internal sealed unsafe partial class OwnProcess
         return opened;
     }
 
-    /// <summary>The signal that has stopped the process since the last call, or 0.</summary>
+    /// <summary>Returns the signal that stopped the process since the last call, or 0.</summary>
     public int TakeStopSignal()
     {
         // siginfo_t: the signal is the seventh integer, and stays 0 when there is nothing to report.
@@ -81,8 +81,8 @@ internal sealed unsafe partial class OwnProcess
         int error = ownGroup ? AttributesSetGroup(attributes, 0) : 0;
         _ = SignalsEmpty(signals);
         if (error == 0) error = AttributesSetMask(attributes, signals);
-        // Signals that the agent ignores would stay ignored in the command: SIGPIPE, which the runtime ignores, and others that the
-        // agent's parent had ignored. The latter stay so for a command in the same process group.
+        // Ignored signals are inherited by the child: SIGPIPE, which the runtime ignores, and any that the agent's parent ignored. The
+        // latter stay ignored for a child in the agent's process group.
         _ = ownGroup ? SignalsFill(signals) : SignalsAdd(signals, SignalPipe);
         if (error == 0) error = AttributesSetDefaults(attributes, signals);
         int flags = SpawnSetSignalDefaults | SpawnSetSignalMask | (ownGroup ? SpawnSetGroup : 0);
@@ -96,7 +96,7 @@ internal sealed unsafe partial class OwnProcess
         .. more.Select(static pair => $"{pair.Key}={pair.Value}"),
     ];
 
-    /// <summary>A list of texts as a null-terminated array of null-terminated bytes.</summary>
+    /// <summary>Converts strings to a null-terminated array of null-terminated UTF-8 strings.</summary>
     private static byte** ToNative(IReadOnlyList<string> texts)
     {
         var pointers = (byte**)NativeMemory.AllocZeroed((nuint)texts.Count + 1, (nuint)sizeof(byte*));
@@ -116,13 +116,13 @@ internal sealed unsafe partial class OwnProcess
         NativeMemory.Free(texts);
     }
 
-    /// <summary>Returns when the process has ended; its number stays taken until it is reaped.</summary>
+    /// <summary>Blocks until the process exits, without reaping it, so that its PID stays reserved.</summary>
     private static void AwaitEnd(int pid)
     {
         byte* information = stackalloc byte[OpaqueSize];
         while (WaitId(WaitForPid, pid, information, WaitExited | WaitNoReap) != 0 && Marshal.GetLastPInvokeError() == ErrorInterrupted)
         {
-            // A signal that the process took meanwhile.
+            // Interrupted by a signal (EINTR); retry.
         }
     }
 

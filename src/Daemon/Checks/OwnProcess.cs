@@ -3,12 +3,12 @@ using System.Runtime.InteropServices;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// A process that this one has started and must reap. The framework's process class can make no group and cannot give a process
-/// nothing to read. Thread safe.
+/// A child process that this process must reap. Used instead of .NET's <c>Process</c> class, which can neither create a process group nor
+/// connect stdin to <c>/dev/null</c>. Thread safe.
 /// </summary>
 internal sealed partial class OwnProcess
 {
-    /// <summary>The signal for a parent whose child has ended. While it is ignored, exit codes are lost.</summary>
+    /// <summary>SIGCHLD. Exit codes are lost while this signal is ignored.</summary>
     public const int EndSignal = 17;
 
     private const int WaitStackBytes = 64 * 1024;
@@ -25,7 +25,7 @@ internal sealed partial class OwnProcess
 
     public int Id { get; }
 
-    /// <summary>Starts a program without a shell; null and the text of the fault when it cannot be started.</summary>
+    /// <summary>Starts a program without a shell. Returns null and an error message if it cannot be started.</summary>
     public static OwnProcess? Start(ProcessLaunch launch, out string error)
     {
         string file = launch.Args[0];
@@ -36,7 +36,7 @@ internal sealed partial class OwnProcess
         }
 
         int pid = 0;
-        // An argument ends with its first zero byte; to cut it there would run something else.
+        // A NUL byte would truncate the argument and run a different command.
         int fault = launch.Args.Any(static arg => arg.Contains('\0', StringComparison.Ordinal)) ? ErrorInvalid : Spawn(launch, out pid);
         if (fault == 0)
         {
@@ -50,12 +50,15 @@ internal sealed partial class OwnProcess
         return null;
     }
 
-    /// <summary>Sends a signal, to the whole group if it has one; the text of the fault, or null. One that has ended needs none.</summary>
+    /// <summary>
+    /// Sends a signal to the process, or to its group if it has its own. Returns an error message, or null on success or if the process has
+    /// been reaped.
+    /// </summary>
     public string? Signal(int signal)
     {
         lock (_gate)
         {
-            // Once it is reaped its number may be another's.
+            // After the process is reaped, its PID may be reused.
             if (_reaped || Kill(_ownGroup ? -Id : Id, signal) == 0) return null;
         }
 
@@ -67,15 +70,13 @@ internal sealed partial class OwnProcess
         lock (_gate)
         {
             int answer = WaitPid(Id, out int status, WaitNoHang);
-            // An error means that it was reaped elsewhere: it has ended, and its code is lost.
+            // An error means that the process was reaped elsewhere: it has exited, and its exit code is lost.
             end = answer == Id ? new ProcessEnd(status) : ProcessEnd.Unknown;
             return _reaped = answer != 0;
         }
     }
 
-    /// <summary>
-    /// Completes as soon as the process has ended. Uses a thread of its own, so only for the few processes that are awaited.
-    /// </summary>
+    /// <summary>Completes as soon as the process exits. Uses a dedicated thread, so call it only for a few processes.</summary>
     public Task<ProcessEnd> WaitAsync()
     {
         var ended = new TaskCompletionSource<ProcessEnd>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -7,8 +7,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// A check that runs again one interval after its last run ended, first after a random part of the interval. The object
-/// is its own timer entry: it waits for the next run, or, while running, for the time-out. No thread is held in between.
+/// A check that runs one interval after its previous run finished; the first run starts after a random fraction of the interval. The object
+/// is its own timer entry, scheduled for the next run or, during a run, for the timeout. It holds no thread between runs.
 /// </summary>
 internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
 {
@@ -67,15 +67,15 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     }
 
     /// <summary>
-    /// One run; publishes its result by <see cref="Publish"/>. The deadline comes at the time-out or at the stop; the run must then
-    /// end soon.
+    /// Runs the check once and reports the result through <see cref="Publish"/>. The deadline fires on timeout or when the check is
+    /// stopped, and the run must then finish promptly.
     /// </summary>
     protected abstract Task ProbeAsync(Deadline deadline);
 
-    /// <summary>Waits for what a run needs and gives back after it. The time of the run begins afterwards.</summary>
+    /// <summary>Acquires a resource that is held for the duration of a run. The timeout starts after it is acquired.</summary>
     protected virtual ValueTask<IDisposable?> TakePlaceAsync(CancellationToken stop) => default;
 
-    /// <summary>Nothing is published after the stop: another check may have the same id by then.</summary>
+    /// <summary>Publishes a result unless the check is stopped, because another check may have reused the ID.</summary>
     protected void Publish(string status, string output)
     {
         lock (_gate)
@@ -94,7 +94,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         {
             if (_stopped) return;
             timedOut = _deadline is not null;
-            // A source of its own for each run, so that a late time-out cannot hit the next one.
+            // Each run has its own token source, so that a late timeout cannot cancel the next run.
             deadline = _deadline ??= new CancellationTokenSource();
         }
 
@@ -106,7 +106,8 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
     {
         try
         {
-            // Each run opens something. The cluster must go on when thousands hang, and to run late is no reason for an alarm.
+            // Each run needs a file descriptor. Wait for one: thousands of hung checks must not starve the cluster, and a late run is not a
+            // failure.
             await OpenFiles.OfProcess.WaitForRoomAsync(ConnectionUse.Client, Environment.Logger, deadline).ConfigureAwait(false);
             using IDisposable? place = await TakePlaceAsync(deadline).ConfigureAwait(false);
             lock (_gate)
@@ -118,7 +119,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         }
         catch (OperationCanceledException) when (_stopped)
         {
-            // This run is not awaited any more.
+            // The check was stopped, so the result is not needed.
         }
 #pragma warning disable CA1031 // A check that fails in an unforeseen way is a critical check, not a crashed agent.
         catch (Exception fault)

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>The exit status of a process, from the system.</summary>
+/// <summary>The exit status of a process, as reported by <c>waitpid</c>.</summary>
 internal readonly record struct ProcessEnd(int Status)
 {
     private const int SignalMask = 0x7f;
@@ -16,7 +16,7 @@ internal readonly record struct ProcessEnd(int Status)
     /// <summary>Unknown: the exit status was lost.</summary>
     public static ProcessEnd Unknown => new(-1);
 
-    /// <summary>-1 when a signal ended it.</summary>
+    /// <summary>The exit code, or -1 if a signal terminated the process.</summary>
     public int Code => (Status & SignalMask) == 0 ? (Status >> 8) & 0xff : -1;
 
     /// <summary><c>exit status 3</c> or <c>signal: killed</c>.</summary>

@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>A pipe that gives a process something to read. Disposing it ends the input, wherever it is.</summary>
+/// <summary>The stdin pipe of a child process. Disposing it closes the input, even in the middle of a write.</summary>
 internal sealed class ProcessInput : IDisposable
 {
     private readonly SafePipeHandle _reading;
@@ -15,18 +15,21 @@ internal sealed class ProcessInput : IDisposable
         _stream = new AnonymousPipeClientStream(PipeDirection.Out, writing);
     }
 
-    /// <summary>What the process is started with.</summary>
+    /// <summary>The read end, to pass to the child process.</summary>
     public int Descriptor => (int)_reading.DangerousGetHandle();
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Opens the pipe. Returns null and an error message on failure.</summary>
     public static ProcessInput? Open(out string error) =>
         OwnProcess.TryOpenPipe(out SafePipeHandle reading, out SafePipeHandle writing, out error)
             ? new ProcessInput(reading, writing) : null;
 
-    /// <summary>To be called after the start. Completes when all is read, or the process has closed its input.</summary>
+    /// <summary>
+    /// Writes the input and closes the pipe. Call after the process has started. Completes when all data is written or the process has
+    /// closed its stdin.
+    /// </summary>
     public async Task WriteAsync(ReadOnlyMemory<byte> bytes)
     {
-        // While it is open here, a closed input of the process would go unnoticed.
+        // Close the parent's read end; otherwise the write would not fail when the child closes its stdin.
         _reading.Dispose();
         try
         {

@@ -1,19 +1,22 @@
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>What a process is started with. By default it writes where this one writes, and reads nothing.</summary>
-/// <param name="Args">The program, looked up in the path, and its arguments.</param>
+/// <summary>Options for starting a process. By default it inherits stdout and stderr, and its stdin is <c>/dev/null</c>.</summary>
+/// <param name="Args">The program, resolved through <c>PATH</c>, and its arguments.</param>
 internal sealed record ProcessLaunch(IReadOnlyList<string> Args)
 {
-    /// <summary>The descriptor to read from; null for nothing to read.</summary>
+    /// <summary>The file descriptor for stdin; null for <c>/dev/null</c>.</summary>
     public int? Input { get; init; }
 
     public int Output { get; init; } = 1;
 
     public int Error { get; init; } = 2;
 
-    /// <summary>Beside the variables of this process, and before them.</summary>
+    /// <summary>Additional environment variables, which override the inherited ones.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>A process group of its own, so that signals reach all that it has started, and none that are for this process.</summary>
+    /// <summary>
+    /// Whether to start a new process group, so that signals reach all of the child's descendants and signals for this process do not reach
+    /// the child.
+    /// </summary>
     public bool OwnGroup { get; init; }
 }

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Mirrors a service of another node: waits at the servers for changes of that node's checks.</summary>
+/// <summary>An alias check for a service on another node. Watches that node's checks with blocking queries.</summary>
 #pragma warning disable CA1001 // A source without a timer holds nothing that needs disposal.
 internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType type, Func<string> token)
     : IRunningCheck
@@ -22,7 +22,7 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
 
     public void Stop()
     {
-        // A result that is being published comes first, and none follows.
+        // Taking the lock waits for a publish in progress and prevents further ones.
         lock (_gate) _stopped = true;
         _stop.Cancel();
     }
@@ -47,7 +47,7 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
                 }
 
                 failures = 0;
-                // Never 0, which would not wait; after a step back, as after a restored snapshot, the next answer comes at once.
+                // Never use 0, which would not block. If the index moved backwards, as after a snapshot restore, reset it to 1.
                 request.MinQueryIndex = answer.Meta.Index < request.MinQueryIndex ? 1 : Math.Max(answer.Meta.Index, 1);
                 await EvaluateAsync(answer.Value, stop).ConfigureAwait(false);
             }
@@ -70,7 +70,7 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
             health.Add(check.Name, check.Status, check.Output);
         }
 
-        // What has no checks may be there all the same.
+        // A node or service without checks may still exist.
         if (found || await ExistsAsync(stop).ConfigureAwait(false)) Publish(health.Status, health.Output);
         else Publish(CheckStatus.Critical, AliasHealth.Missing(type.AliasService, type.AliasNode));
     }
@@ -78,7 +78,7 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
     private async Task ReportFailureAsync(string error, int failures, CancellationToken stop)
     {
         environment.Logger.AliasQueryFailed(type.CheckId, error);
-        // One failed query may be a change of leader; two are worth an alarm.
+        // A single failure may be a leader change; only the second one makes the check critical.
         if (failures > 1) Publish(CheckStatus.Critical, $"Failure checking aliased node or service: {error}");
         var wait = TimeSpan.FromSeconds(1);
         if (failures > FailuresBeforeBackOff) wait = TimeSpan.FromSeconds(1L << Math.Min(failures - FailuresBeforeBackOff, 6));
@@ -86,7 +86,9 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
         await Task.Delay(wait, environment.Wheel.Time, stop).ConfigureAwait(false);
     }
 
-    /// <summary>Whether the node is there and has the service. True also when that is unknown, which is no reason for an alarm.</summary>
+    /// <summary>
+    /// Returns whether the node exists and has the service. Also returns true if the query fails, to avoid a false alarm.
+    /// </summary>
     private async Task<bool> ExistsAsync(CancellationToken stop)
     {
         var request = new NodeSpecificRequest { Node = type.AliasNode, AllowStale = true, Token = token(), Cancellation = stop };

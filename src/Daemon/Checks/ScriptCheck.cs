@@ -26,12 +26,12 @@ internal sealed class ScriptCheck(CheckEnvironment environment, CheckType type)
             if (!Stopped) Environment.Logger.CheckTimedOut(Type.CheckId, timeout);
             string captured = output.ToCapturedText();
             Publish(CheckStatus.Critical, $"Timed out ({timeout}) running check{(captured.Length > 0 ? "\n\n" : "")}{captured}");
-            // Never two instances at once.
+            // Wait for the command to exit, so that two instances never run concurrently.
             await run.ConfigureAwait(false);
         }
     }
 
-    /// <summary>Runs the command until it ends or the deadline ends it; the error is empty when it could be started.</summary>
+    /// <summary>Runs the command until it exits or is killed at the deadline. The error is empty if the command started.</summary>
     private async Task<(string Status, string Error)> RunAsync(TailBuffer output, CancellationToken deadline)
     {
         (ChildProcess? started, string error) = await Environment.Scripts.StartAsync(

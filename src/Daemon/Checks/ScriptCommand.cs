@@ -1,17 +1,17 @@
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>A command that the agent runs by itself.</summary>
-/// <param name="Args">The program, looked up in the path, and its arguments.</param>
+/// <summary>A command that the agent runs.</summary>
+/// <param name="Args">The program, resolved through <c>PATH</c>, and its arguments.</param>
 internal sealed record ScriptCommand(IReadOnlyList<string> Args)
 {
-    /// <summary>Beside the variables of the agent, and before them.</summary>
+    /// <summary>Additional environment variables, which override the agent's.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>What there is to read; null for nothing.</summary>
+    /// <summary>The data for stdin; null for none.</summary>
     public ReadOnlyMemory<byte>? Input { get; init; }
 
-    /// <summary>Runs a text by the shell.</summary>
-    /// <param name="shell">The user's, which need not be set.</param>
+    /// <summary>Returns the arguments that run a script in a shell.</summary>
+    /// <param name="shell">The user's shell; null or empty for <c>/bin/sh</c>.</param>
     public static IReadOnlyList<string> InShell(string script, string? shell) =>
         [string.IsNullOrEmpty(shell) ? "/bin/sh" : shell, "-c", script];
 }

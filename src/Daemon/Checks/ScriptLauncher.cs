@@ -3,13 +3,13 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// Starts the commands of checks and watches. Starting blocks until the program is loaded, which takes long on a busy disk and
-/// for ever on a dead one; so there are a few threads for it, which end after a while without work. How many commands run at the
-/// same time is bounded, whatever the number of checks. Thread safe.
+/// Starts the commands of checks and watches. Spawning blocks until the program is loaded, which is slow on a busy disk and hangs on a dead
+/// one, so it runs on a few dedicated threads that exit when idle. The number of concurrent commands is bounded, regardless of the number
+/// of checks. Thread safe.
 /// </summary>
 internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax) : IDisposable
 {
-    /// <summary>Each takes a process of the host and a descriptor of the agent.</summary>
+    /// <summary>Each running command costs a process on the host and a file descriptor in the agent.</summary>
     private const int RunningMax = 1024;
     private const int ThreadsMax = 8;
     private const int StackBytes = 256 * 1024;
@@ -24,16 +24,16 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
     private int _idle;
     private bool _disposed;
 
-    /// <summary>Waits until one more command may run; disposing the answer gives the place back.</summary>
+    /// <summary>Waits for a slot to run a command. Dispose the result to release the slot.</summary>
     public async ValueTask<IDisposable> TakePlaceAsync(CancellationToken stop)
     {
         await _places.WaitAsync(stop).ConfigureAwait(false);
         return new Place(_places);
     }
 
-    /// <summary>Starts a command; the text of the fault when it cannot be started.</summary>
-    /// <param name="notEnded">Gets the error when the command could not be ended.</param>
-    /// <param name="stop">Ends the command with all that it has started; when cancelled before, the command is not started.</param>
+    /// <summary>Starts a command. Returns an error message if it cannot be started.</summary>
+    /// <param name="notEnded">Called with the error if the command cannot be killed.</param>
+    /// <param name="stop">Kills the command and its descendants. If already canceled, the command is not started.</param>
     public Task<(ChildProcess? Child, string Error)> StartAsync(ScriptCommand command, Action<string> notEnded, CancellationToken stop)
     {
         var order = new Order(command, notEnded, stop);
@@ -50,7 +50,7 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
         return order.Task;
     }
 
-    /// <summary>Nothing is started afterwards, and commands that were just starting are ended, within a time limit.</summary>
+    /// <summary>Stops launching commands and waits, with a timeout, for launches in progress.</summary>
     public void Dispose()
     {
         long end = Environment.TickCount64 + (long)EndWaitMax.TotalMilliseconds;
@@ -66,7 +66,7 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
     {
         while (Take() is { } order)
         {
-            // Many runs may have begun together while there was room.
+            // Check again for free file descriptors: many runs may have passed the first check concurrently.
             while (!order.Stop.IsCancellationRequested && !OpenFiles.OfProcess.HasRoom(ConnectionUse.Client)) Thread.Sleep(RoomPause);
             if (order.Stop.IsCancellationRequested)
             {
@@ -75,13 +75,13 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
             }
 
             ChildProcess? child = ChildProcess.Start(order.Command, out string error);
-            // Here and not in the waiting code: the check may have been stopped meanwhile, and the agent may end at once.
+            // Register the kill here, not in the caller: the check may already be stopped, and the agent may exit immediately.
             child?.EndWith(order.NotEnded, order.Stop);
             order.SetResult((child, error));
         }
     }
 
-    /// <summary>The next command to start; null when the thread is to end.</summary>
+    /// <summary>Returns the next command to start, or null if the thread should exit.</summary>
     private Order? Take()
     {
         lock (_gate)

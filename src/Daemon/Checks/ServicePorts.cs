@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>TCP ports that have a name: those every host knows, and those of this host's list.</summary>
+/// <summary>Named TCP ports: the well-known ones, plus those in <c>/etc/services</c>.</summary>
 internal static class ServicePorts
 {
     private const string File = "/etc/services";
@@ -34,13 +34,13 @@ internal static class ServicePorts
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            // Small hosts have no such list.
+            // Minimal hosts have no services file.
         }
 
         return ports;
     }
 
-    /// <summary>A line is a name, a port with its protocol, and other names; what follows a # is a comment.</summary>
+    /// <summary>Parses a line of the form <c>name port/protocol aliases</c>; <c>#</c> starts a comment.</summary>
     private static void Add(Dictionary<string, int> ports, string line)
     {
         int comment = line.IndexOf('#', StringComparison.Ordinal);

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>
-/// Publishes a result only after enough consecutive ones of its kind. Passing and warning are one kind. The kind of the
-/// status that the check begins with counts as reached, the other one begins at zero. Not thread safe: one run at a time uses it.
+/// Publishes a result only after enough consecutive successes (passing or warning) or failures. The counter that matches the initial status
+/// starts at its threshold, the other at zero. Not thread safe: only one run uses it at a time.
 /// </summary>
 internal sealed class StatusHandler(ICheckNotifier notifier, ILogger logger, CheckType check)
 {

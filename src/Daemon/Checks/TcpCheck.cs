@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Passing when a TCP connection can be made.</summary>
+/// <summary>Passes if a TCP connection can be established.</summary>
 internal sealed class TcpCheck(CheckEnvironment environment, CheckType type)
     : PeriodicCheck(environment, type, TimeSpan.FromSeconds(10))
 {

@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>A check whose results come from outside through the API and that turns critical when they stop coming.</summary>
+/// <summary>A check that is updated through the API and turns critical if no update arrives within the TTL.</summary>
 internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
 {
     private readonly CheckEnvironment _environment;
@@ -43,7 +43,7 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Takes a result and starts the time anew; answers the output as it is kept.</summary>
+    /// <summary>Records a result and resets the TTL. Returns the output as stored, which may be truncated.</summary>
     public string SetStatus(string status, string output)
     {
         output = Limit(output);
@@ -52,7 +52,7 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
             if (_stopped) return output;
             _lastOutput = output;
             Arm();
-            // Inside: a time-out that is being published must not come after this result.
+            // Publish under the lock, so that a concurrent TTL expiry cannot overwrite this result.
             _environment.Notifier.UpdateCheck(CheckId, status, output);
         }
 
@@ -66,7 +66,7 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
     {
         lock (_gate)
         {
-            // An update may have come between the timer and this turn.
+            // An update may have arrived after the timer fired.
             if (_stopped || _environment.Wheel.Time.GetTimestamp() < _deadline) return;
             string output = _lastOutput.Length == 0 ? "TTL expired" : $"TTL expired (last output before timeout follows): {_lastOutput}";
             _environment.Notifier.UpdateCheck(CheckId, CheckStatus.Critical, output);
@@ -86,7 +86,7 @@ internal sealed class TtlCheck : TimerEntry, IRunningCheck, IThreadPoolWorkItem
     {
         int total = Encoding.UTF8.GetByteCount(output);
         if (total <= _outputMaxSize) return output;
-        // Stops before a character that does not fit as a whole.
+        // Truncates at a character boundary.
         _ = Utf8.FromUtf16(output, new byte[_outputMaxSize], out int kept, out _);
         return $"{output.AsSpan(0, kept)} ... (captured {_outputMaxSize} of {total} bytes)";
     }

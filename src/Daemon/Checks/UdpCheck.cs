@@ -5,7 +5,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
 
-/// <summary>Critical when a datagram is refused. Most servers answer nothing to an empty one, so silence is passing.</summary>
+/// <summary>
+/// Sends an empty datagram and is critical if it is refused. Most servers do not reply to an empty datagram, so a timeout is passing.
+/// </summary>
 internal sealed class UdpCheck(CheckEnvironment environment, CheckType type)
     : PeriodicCheck(environment, type, TimeSpan.FromSeconds(10))
 {
@@ -23,7 +25,7 @@ internal sealed class UdpCheck(CheckEnvironment environment, CheckType type)
         }
         catch (OperationCanceledException)
         {
-            // Nobody objected.
+            // A timeout without an error counts as passing.
         }
         catch (DialException fault)
         {

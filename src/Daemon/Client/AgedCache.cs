@@ -1,10 +1,8 @@
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>
-/// What servers said about some keys, each with its age; also that there is nothing. The least used go first. Thread safe.
-/// </summary>
-/// <param name="limit">Entries kept.</param>
-/// <param name="lifetime">How long an entry is fresh. Afterwards it stays for times when no server answers.</param>
+/// <summary>An LRU cache of server replies with a TTL per entry. Also caches negative results. Thread safe.</summary>
+/// <param name="limit">Maximum number of entries.</param>
+/// <param name="lifetime">How long an entry is fresh. Expired entries are retained for use while no server is reachable.</param>
 internal sealed class AgedCache<T>(int limit, TimeSpan lifetime, TimeProvider time)
     where T : class
 {
@@ -12,8 +10,8 @@ internal sealed class AgedCache<T>(int limit, TimeSpan lifetime, TimeProvider ti
     private readonly Dictionary<string, LinkedListNode<Entry>> _entries = new(StringComparer.Ordinal);
     private readonly LinkedList<Entry> _byUse = [];
 
-    /// <summary>What is known, however old.</summary>
-    /// <param name="freshUntil">A timestamp.</param>
+    /// <summary>Gets an entry, even if it has expired.</summary>
+    /// <param name="freshUntil">The expiry timestamp.</param>
     public bool TryGet(string key, out T? value, out long freshUntil)
     {
         lock (_gate)
@@ -31,8 +29,8 @@ internal sealed class AgedCache<T>(int limit, TimeSpan lifetime, TimeProvider ti
         }
     }
 
-    /// <summary>Notes what a server said just now, or makes old knowledge fresh again.</summary>
-    /// <returns>Until when it is fresh.</returns>
+    /// <summary>Stores a server's reply, or extends the TTL of a cached value.</summary>
+    /// <returns>The expiry timestamp.</returns>
     public long Set(string key, T? value)
     {
         long freshUntil = time.GetTimestamp() + (long)(lifetime.TotalSeconds * time.TimestampFrequency);

@@ -12,10 +12,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>What an agent has that is no server: connections to the servers, and the services through them.</summary>
+/// <summary>The client-only parts of an agent: its server connections and the RPC services that use them.</summary>
 internal sealed class ClientNode : IAsyncDisposable
 {
-    /// <summary>A server that is cut off is noticed within seconds, yet one server can bear the pings of thousands of clients.</summary>
+    /// <summary>Detects a partitioned server within seconds, while one server can still handle the pings of thousands of clients.</summary>
     private static readonly YamuxSettings PoolYamux =
         new() { KeepAliveInterval = TimeSpan.FromSeconds(10), PingTimeout = TimeSpan.FromSeconds(5) };
 
@@ -25,7 +25,7 @@ internal sealed class ClientNode : IAsyncDisposable
     private readonly AgentConfig _config;
 
     /// <param name="masterToken">The agent master token, empty for none.</param>
-    /// <param name="clusterSize">Members of the LAN pool.</param>
+    /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
     public ClientNode(
         AgentConfig config, Func<string> masterToken, Func<int> clusterSize, TlsContext tls, TimerWheel timers, TimeProvider time,
         IMetrics metrics, ILoggerFactory loggers)
@@ -44,12 +44,12 @@ internal sealed class ClientNode : IAsyncDisposable
         Tokens = new RemoteTokenResolver(config, source, masterToken, time, metrics, loggers.CreateLogger("agent.client.acl"));
     }
 
-    /// <summary>The servers of the own datacenter; empty until somebody finds them.</summary>
+    /// <summary>The servers of the local datacenter; empty until they are discovered.</summary>
     public ServerList Servers { get; } = new();
 
     public RpcServices Services { get; }
 
-    /// <summary>What callers of this agent's own endpoints may do.</summary>
+    /// <summary>Resolves ACL tokens for this agent's own endpoints.</summary>
     public ITokenResolver Tokens { get; } = OpenAccess.Instance;
 
     public StatGroup Stats => new("consul",
@@ -59,10 +59,10 @@ internal sealed class ClientNode : IAsyncDisposable
         new("server", "false"),
     ]);
 
-    /// <summary>Applies what may change while running.</summary>
+    /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config) => _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
 
-    /// <summary>Begins to spread its calls over the servers.</summary>
+    /// <summary>Starts rebalancing RPCs across the servers.</summary>
     public void Start() => _rebalancer.Start();
 
     public async ValueTask DisposeAsync()

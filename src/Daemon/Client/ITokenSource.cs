@@ -2,13 +2,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>The servers that know tokens, policies and roles. All calls are made with the token that is resolved.</summary>
+/// <summary>Fetches tokens, policies and roles from the servers. Every RPC is authorized with the token being resolved.</summary>
 internal interface ITokenSource
 {
-    /// <summary>Null for an unknown secret.</summary>
+    /// <summary>Fetches a token by its secret; null if the secret is unknown.</summary>
     ValueTask<RpcResult<AclToken?>> TokenAsync(string secret);
 
-    /// <summary>Those of the ids that exist.</summary>
+    /// <summary>Fetches the objects with the given IDs, omitting any that do not exist.</summary>
     ValueTask<RpcResult<IReadOnlyList<AclPolicy>>> PoliciesAsync(string secret, IReadOnlyList<string> ids);
 
     /// <inheritdoc cref="PoliciesAsync"/>

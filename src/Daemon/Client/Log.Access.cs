@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>Log messages about tokens that the servers are asked for. Ids 5492 to 5494.</summary>
+/// <summary>Log messages for remote token resolution. Event IDs 5492 to 5494.</summary>
 internal static partial class ClientAccessLog
 {
     [LoggerMessage(5492, LogLevel.Error,

@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>Sends every call to a server. Thread safe.</summary>
+/// <summary>Forwards every RPC to a server. Thread safe.</summary>
 internal sealed class RemoteMethods(ServerCaller caller) : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>

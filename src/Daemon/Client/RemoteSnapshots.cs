@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>Saves and restores archives through a server of the agent's list. Thread safe.</summary>
+/// <summary>Saves and restores snapshots through a server from the agent's server list. Thread safe.</summary>
 internal sealed class RemoteSnapshots(SnapshotCaller caller, ServerList servers, RpcLimiter limiter) : ISnapshots
 {
     public async ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request)

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
-/// Finds out from the servers what tokens may do, and keeps what they said for a while. When they do not answer, the down policy
-/// decides: about each request anew, since a failure says nothing about a token. Thread safe.
+/// Resolves ACL tokens through the servers and caches the results. If the servers are unreachable, the down policy applies. That result is
+/// not cached, because a failure says nothing about the token. Thread safe.
 /// </summary>
 /// <param name="master">The agent master token, empty for none.</param>
 internal sealed class RemoteTokenResolver(
@@ -20,12 +20,12 @@ internal sealed class RemoteTokenResolver(
     private const int TokensMax = 1024;
     private const int LinkedMax = 128;
 
-    /// <summary>A token that changes while its policies are asked for is read again, but not for ever.</summary>
+    /// <summary>Limits the retries for a token that changes while its policies are being fetched.</summary>
     private const int RoundsMax = 5;
 
     private static readonly TimeSpan RoleTtlUsual = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long servers are taken to have no access control after one said so.</summary>
+    /// <summary>How long ACLs are assumed to be disabled after a server reported that they are.</summary>
     private static readonly TimeSpan OffTime = TimeSpan.FromSeconds(120);
 
     private readonly AclConfig _config = config.Acl;
@@ -53,19 +53,19 @@ internal sealed class RemoteTokenResolver(
 
     private long _offUntil = long.MinValue;
 
-    /// <summary>How asking for a token, or for what it links, ended.</summary>
+    /// <summary>The result of fetching a token or its linked roles and policies.</summary>
     private enum Outcome
     {
         Found,
         Unknown,
 
-        /// <summary>The token has changed.</summary>
+        /// <summary>The token has changed; retry.</summary>
         Again,
 
-        /// <summary>No server answers, and what is known will not do.</summary>
+        /// <summary>No server is reachable, and the cache cannot be used.</summary>
         Down,
 
-        /// <summary>The servers have no access control.</summary>
+        /// <summary>ACLs are disabled on the servers.</summary>
         Off,
     }
 
@@ -96,7 +96,7 @@ internal sealed class RemoteTokenResolver(
         return new(JoinAsync(secret));
     }
 
-    /// <summary>Asks, or waits while another request asks for the same.</summary>
+    /// <summary>Resolves a token, or joins a resolution of the same token that is already in flight.</summary>
     private async Task<ResolvedToken> JoinAsync(string secret)
     {
         var own = new TaskCompletionSource<ResolvedToken>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -180,7 +180,7 @@ internal sealed class RemoteTokenResolver(
     private static string[] IdsOf(IReadOnlyList<AclLink>? all) =>
         [.. (all ?? []).Select(static link => link.Id).Distinct(StringComparer.Ordinal)];
 
-    /// <summary>Asks only for what is missing or too old.</summary>
+    /// <summary>Looks up linked roles or policies, fetching only those that are missing from the cache or expired.</summary>
     private async ValueTask<Outcome> FindLinkedAsync<T>(
         string secret, Links links, AgedCache<T> cache, string[] ids,
         Func<string, IReadOnlyList<string>, ValueTask<RpcResult<IReadOnlyList<T>>>> ask, Func<T, string> idOf, List<T> found)
@@ -211,7 +211,7 @@ internal sealed class RemoteTokenResolver(
                 if (!ExtendsCache || !wanted.TrueForAll(known.ContainsKey)) return Outcome.Down;
             }
 
-            // Without an answer what was known counts as new.
+            // If the RPC failed, extend the TTL of the cached values.
             foreach (string id in wanted)
             {
                 T? value = asked.Error is null ? asked.Value.FirstOrDefault(each => idOf(each) == id) : known[id].Value;
@@ -228,7 +228,7 @@ internal sealed class RemoteTokenResolver(
         return Outcome.Found;
     }
 
-    /// <param name="FreshUntil">When the first of all that it was worked out from is too old.</param>
+    /// <param name="FreshUntil">The earliest expiry of the token, roles and policies that the result was computed from.</param>
     private sealed record Ready(ResolvedToken Token, long FreshUntil);
 
     private sealed class Links

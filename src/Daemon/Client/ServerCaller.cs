@@ -3,16 +3,16 @@ using Consul.Fast.Daemon.Rpc;
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
-/// Sends an agent's calls to one server of its datacenter: the head of the list, which moves to the tail when a call fails,
-/// so that the next one meets another server. Thread safe.
+/// Sends an agent's RPCs to the first server in its datacenter's server list. When an RPC fails, that server moves to the end of the list,
+/// so that the next RPC uses another server. Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the servers.</param>
-/// <param name="servers">Which servers there are.</param>
-/// <param name="limiter">Bounds the calls that this agent starts; every try counts.</param>
-/// <param name="hold">For how long a call is repeated while there is no leader.</param>
+/// <param name="servers">The known servers.</param>
+/// <param name="limiter">Rate-limits this agent's RPCs; every attempt counts.</param>
+/// <param name="hold">How long an RPC is retried while there is no leader.</param>
 internal sealed class ServerCaller(RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimeProvider time)
 {
-    /// <summary>Failures are results with the texts of the reference, never exceptions.</summary>
+    /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         QueryRequest? read = method.AsRead(request);
@@ -27,13 +27,13 @@ internal sealed class ServerCaller(RpcPool pool, ServerList servers, RpcLimiter 
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
             servers.NotifyFailed(server);
-            // A call that never left certainly changed nothing. It is over all the same when this agent ends.
+            // An RPC that was never sent is always safe to retry, unless the agent is shutting down.
             bool isSent = response.Outcome != RpcOutcome.NotSent;
             bool canRepeat = isSent
                 ? RpcErrors.CanRetry(isRead: read is not null, error)
                 : !error.EndsWith(RpcErrors.PoolShutdown, StringComparison.Ordinal);
             if (cancellation.IsCancellationRequested || !canRepeat || held.IsOver) return RpcResult<TReply>.Fail(error);
-            // The next server may well be there; waiting is for when all have been tried.
+            // After a connection failure, try the next server immediately; back off only when all have been tried.
             if (isSent || ++unreached >= servers.Count) await held.PauseAsync(cancellation);
         }
     }

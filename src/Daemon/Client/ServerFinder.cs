@@ -4,13 +4,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>Keeps a client's list of servers in step with the LAN pool.</summary>
+/// <summary>Keeps a client's server list in sync with the LAN pool.</summary>
 internal sealed class ServerFinder(ServerList servers, string datacenter, ILogger logger)
 {
-    /// <summary>Raised when a server was found that there is something to tell.</summary>
+    /// <summary>Raised when a server of the local datacenter joins.</summary>
     public event Action? ServerUp;
 
-    /// <summary>Something happened in the LAN pool. Does not wait.</summary>
+    /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent happened)
     {
         if (!ServerTags.TryRead(happened.Member, out ServerTags server)) return;

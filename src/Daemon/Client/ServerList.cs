@@ -1,23 +1,23 @@
 namespace Consul.Fast.Daemon.Client;
 
-/// <summary>The servers of the agent's datacenter in the order of preference. Thread safe; reading takes no lock.</summary>
+/// <summary>The servers of the agent's datacenter, in order of preference. Thread safe; reads are lock-free.</summary>
 internal sealed class ServerList
 {
     private readonly Lock _gate = new();
     private volatile RpcServerAddress[] _servers = [];
 
-    /// <summary>Raised when servers came, went or were put in another order; not for one that failed a call.</summary>
+    /// <summary>Raised when servers are added, removed or reordered, but not when a server is rotated after a failed RPC.</summary>
     public event Action? Changed;
 
     public int Count => _servers.Length;
 
-    /// <summary>The server to call; null when none is known.</summary>
+    /// <summary>The preferred server, or null if none is known.</summary>
     public RpcServerAddress? Head => _servers is [var head, ..] ? head : null;
 
-    /// <summary>All servers, the one to call first.</summary>
+    /// <summary>All servers, with the preferred server first.</summary>
     public IReadOnlyList<RpcServerAddress> All => _servers;
 
-    /// <summary>Adds a server at the end, or replaces what was known of the server of that name.</summary>
+    /// <summary>Appends a server, or replaces the entry with the same node name.</summary>
     public void Add(RpcServerAddress server)
     {
         lock (_gate)
@@ -32,16 +32,14 @@ internal sealed class ServerList
         Changed?.Invoke();
     }
 
-    /// <summary>Forgets a server that left or failed.</summary>
+    /// <summary>Removes a server that left or failed.</summary>
     public void Remove(string node)
     {
         lock (_gate) _servers = [.. _servers.Where(server => server.Node != node)];
         Changed?.Invoke();
     }
 
-    /// <summary>
-    /// Takes over another order, unless the server in front is gone. Servers that are not in it come last.
-    /// </summary>
+    /// <summary>Applies a new order, unless its first server has been removed. Servers missing from the new order go last.</summary>
     public void Reorder(IReadOnlyList<RpcServerAddress> order)
     {
         lock (_gate)
@@ -53,7 +51,7 @@ internal sealed class ServerList
         Changed?.Invoke();
     }
 
-    /// <summary>Moves the server of a failed call to the end, unless another call did so already.</summary>
+    /// <summary>Moves a server to the end of the list after a failed RPC, unless a concurrent RPC has already done so.</summary>
     public void NotifyFailed(RpcServerAddress server)
     {
         lock (_gate)

@@ -1,18 +1,18 @@
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
-/// Spreads the agents of a datacenter over its servers: every few minutes it shuffles the list of servers and puts one in front
-/// that answers. Large clusters do it more rarely, so that servers see no more than 64 such agents a second.
+/// Balances a datacenter's clients across its servers. Every few minutes, it shuffles the server list and moves a healthy server to the
+/// front. The interval grows with the cluster size, so that a server sees at most 64 rebalances per second.
 /// </summary>
-/// <param name="isHealthy">Whether a server answers; does not throw.</param>
-/// <param name="clusterSize">Members of the LAN pool.</param>
+/// <param name="isHealthy">Pings a server; does not throw.</param>
+/// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
 internal sealed class ServerRebalancer(
     ServerList servers, Func<RpcServerAddress, Task<bool>> isHealthy, Func<int> clusterSize, TimeProvider time) : IAsyncDisposable
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PauseSpread = TimeSpan.FromMinutes(1);
 
-    /// <summary>What each node of the cluster adds to the pause.</summary>
+    /// <summary>How much each node in the cluster adds to the rebalance interval.</summary>
     private static readonly TimeSpan PausePerNode = TimeSpan.FromSeconds(1.0 / 64);
 
     private readonly CancellationTokenSource _stop = new();
@@ -27,7 +27,7 @@ internal sealed class ServerRebalancer(
         _stop.Dispose();
     }
 
-    /// <summary>Shuffles once; when no server answers, all stays as it is.</summary>
+    /// <summary>Rebalances once. Leaves the list unchanged if no server is healthy.</summary>
     internal async Task RebalanceAsync()
     {
         RpcServerAddress[] order = [.. servers.All];
@@ -44,7 +44,7 @@ internal sealed class ServerRebalancer(
         }
     }
 
-    /// <summary>The time until the next shuffle.</summary>
+    /// <summary>Returns the time until the next rebalance.</summary>
     internal static TimeSpan Pause(int nodes, int servers, double chance)
     {
         TimeSpan spread = PauseMin + (PauseSpread * chance);
@@ -65,7 +65,7 @@ internal sealed class ServerRebalancer(
         }
         catch (OperationCanceledException)
         {
-            // The agent stops.
+            // The agent is shutting down.
         }
     }
 }

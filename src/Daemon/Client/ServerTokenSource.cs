@@ -7,12 +7,12 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
-/// Asks by the calls of the service <c>ACL</c>: any server first, and the leader when that one does not know something. It may only not
-/// know it yet, and what does not exist is remembered for a while.
+/// Fetches ACL data through the <c>ACL</c> RPCs: first with a stale read, then from the leader if anything was not found. The first server
+/// may be lagging, and negative results are cached.
 /// </summary>
-/// <param name="services">Ready when the first token is asked for.</param>
-/// <param name="own">The datacenter of this agent.</param>
-/// <param name="asked">That of the servers that know the tokens.</param>
+/// <param name="services">Must be available by the time the first token is resolved.</param>
+/// <param name="own">The local datacenter.</param>
+/// <param name="asked">The datacenter whose servers resolve the tokens.</param>
 internal sealed class ServerTokenSource(Func<RpcServices> services, string own, string asked) : ITokenSource
 {
     public async ValueTask<RpcResult<AclToken?>> TokenAsync(string secret)
@@ -22,7 +22,7 @@ internal sealed class ServerTokenSource(Func<RpcServices> services, string own, 
             () => new TokenGetRequest { TokenId = secret, TokenIdType = TokenGetRequest.Secret, Token = secret },
             static response => response.Token is not null);
         if (found.Error is { } error) return RpcResult<AclToken?>.Fail(error);
-        // A token of another datacenter alone is as good as unknown here.
+        // Treat a token that is local to another datacenter as unknown.
         return RpcResult<AclToken?>.Ok(found.Value.Token is { Local: true } && asked != own ? null : found.Value.Token);
     }
 
@@ -39,7 +39,7 @@ internal sealed class ServerTokenSource(Func<RpcServices> services, string own, 
         RpcResult<TReply> answer = await AskAsync(method, create(), allowStale: true);
         if (answer.Error is { } error ? !AccessErrors.IsRefusal(error) : isWhole(answer.Value)) return answer;
         RpcResult<TReply> current = await AskAsync(method, create(), allowStale: false);
-        // Without a leader the first answer is the best there is.
+        // If there is no leader, fall back to the stale reply.
         return current.Error is null || AccessErrors.IsRefusal(current.Error) ? current : answer;
     }
 

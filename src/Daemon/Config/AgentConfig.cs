@@ -5,9 +5,9 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config;
 
 /// <summary>
-/// What the agent runs with: all sources merged, defaults filled in, derived values computed, everything validated.
-/// Immutable; a reload builds a new one. The defaults of the parts are Consul's, so <c>new AgentConfig()</c> with a few
-/// properties set serves tests.
+/// The agent's runtime configuration, with all sources merged, defaults applied, derived values computed and everything validated.
+/// Immutable; a reload builds a new instance. The sections default to Consul's values, so tests can use <c>new AgentConfig()</c> and set a
+/// few properties.
 /// </summary>
 internal sealed record AgentConfig
 {
@@ -15,7 +15,7 @@ internal sealed record AgentConfig
 
     public ServerConfig Server { get; init; } = new();
 
-    /// <summary>Timing and size of the Raft part.</summary>
+    /// <summary>Raft timing and size settings.</summary>
     public RaftConfig Raft { get; init; } = new();
 
     public AutopilotConfig Autopilot { get; init; } = new();
@@ -54,29 +54,29 @@ internal sealed record AgentConfig
 
     public UiConfig Ui { get; init; } = new();
 
-    /// <summary>Settings that are written somewhere and do nothing here.</summary>
+    /// <summary>Settings that are configured but have no effect.</summary>
     public IReadOnlyList<string> WithoutEffect { get; init; } = [];
 
-    /// <summary>Settings that a reload has read and only a restart applies.</summary>
+    /// <summary>Settings that changed in a reload but need a restart to take effect.</summary>
     public IReadOnlyList<string> WaitForRestart { get; init; } = [];
 
-    /// <summary>Services from files, in the order they are loaded; of equal ids the later one wins.</summary>
+    /// <summary>Service definitions from files, in load order. For duplicate IDs, the last definition wins.</summary>
     public IReadOnlyList<ServiceDefinition> ServiceDefinitions { get; init; } = [];
 
-    /// <summary>Checks from files that stand outside a service.</summary>
+    /// <summary>Check definitions from files that are not nested in a service.</summary>
     public IReadOnlyList<CheckType> CheckDefinitions { get; init; } = [];
 
-    /// <summary>Configuration entries that a new cluster begins with, in their normal form.</summary>
+    /// <summary>Normalized config entries that bootstrap a new cluster.</summary>
     public IReadOnlyList<IConfigEntry> BootstrapEntries { get; init; } = [];
 
-    /// <summary>Watches as written; the watch part checks their fields.</summary>
+    /// <summary>Raw watch definitions; the watch subsystem validates their fields.</summary>
     public IReadOnlyList<FreeMap> Watches { get; init; } = [];
 
     public bool GetsCertificateFromServers => AutoEncrypt.Tls || AutoConfig.Enabled;
 
-    /// <summary>HTTPS is configured on a TCP address; Unix sockets never use TLS.</summary>
+    /// <summary>Whether HTTPS is configured on a TCP address; Unix sockets never use TLS.</summary>
     public bool HasHttpsPort => Addresses.Https.Any(static address => address.EndPoint is not null);
 
-    /// <summary>HTTPS has a certificate: from its files, or from the servers when no file is named.</summary>
+    /// <summary>Whether HTTPS has a certificate: from files, or from the servers if no file is configured.</summary>
     public bool HasHttpsCertificate => Tls.ForHttps() is { CertFile.Length: > 0 } tls ? tls.KeyFile.Length > 0 : GetsCertificateFromServers;
 }

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Daemon.Config;
 
-/// <summary>Networks in CIDR notation; bits behind the prefix are ignored.</summary>
+/// <summary>Parses networks in CIDR notation; host bits are ignored.</summary>
 internal static class Cidr
 {
     public static bool TryParse(string text, out IPNetwork network)
@@ -15,7 +15,7 @@ internal static class Cidr
         if (!int.TryParse(text.AsSpan(slash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out int length)) return false;
         byte[] bytes = address.GetAddressBytes();
         if (length > bytes.Length * 8) return false;
-        // Of an IPv4 address four parts are wanted, which the parser above does not insist on.
+        // Require all four octets of an IPv4 address; IPAddress.TryParse also accepts shorter forms.
         if (address.AddressFamily == AddressFamily.InterNetwork && text.AsSpan(0, slash).Count('.') != 3) return false;
         for (int i = 0; i < bytes.Length; i++)
         {

@@ -3,25 +3,25 @@ using Consul.Fast.Daemon.Config.Templates;
 
 namespace Consul.Fast.Daemon.Config;
 
-/// <summary>What the configuration reads from the host; tests give their own.</summary>
-/// <param name="Variables">Environment variables; those that do not configure an agent may be missing.</param>
+/// <summary>The host information that the configuration depends on. Tests substitute their own.</summary>
+/// <param name="Variables">Environment variables; may omit those that are irrelevant to the agent's configuration.</param>
 internal sealed record ConfigEnvironment(
     IReadOnlyDictionary<string, string> Variables, INetworkInterfaces Interfaces, Func<string> HostName)
 {
-    /// <summary>Consul's variable for <c>auto_config.intro_token</c>; empty when it is not set.</summary>
+    /// <summary>The value of <c>CONSUL_INTRO_TOKEN</c>, which overrides <c>auto_config.intro_token</c>; empty if unset.</summary>
     public string IntroToken { get; init; } = "";
 
-    /// <summary>The interfaces as they are at each call, also in a <see cref="Snapshot"/>; for templates in reloadable keys.</summary>
+    /// <summary>The live network interfaces, uncached even in a <see cref="Snapshot"/>. Used for templates in reloadable keys.</summary>
     public INetworkInterfaces CurrentInterfaces { get; } = Interfaces;
 
-    /// <summary>This host, with the given variables.</summary>
+    /// <summary>Returns this host's environment with the given variables.</summary>
     public static ConfigEnvironment ForHost(IReadOnlyDictionary<string, string> variables) =>
         new(variables, new HostNetworkInterfaces(), ReadHostName)
         {
             IntroToken = Environment.GetEnvironmentVariable("CONSUL_INTRO_TOKEN") ?? "",
         };
 
-    /// <summary>This host without the variables that stand for keys and flags.</summary>
+    /// <summary>Returns this host's environment without the variables that map to keys and flags.</summary>
     public static ConfigEnvironment ForHost() => ForHost(new Dictionary<string, string>());
 
     /// <summary>

@@ -1,4 +1,4 @@
 namespace Consul.Fast.Daemon.Config;
 
-/// <summary>The configuration cannot be used; the message is the text users see.</summary>
+/// <summary>Thrown for an invalid configuration. The message is shown to the user.</summary>
 internal sealed class ConfigException(string message, Exception? inner = null) : Exception(message, inner);

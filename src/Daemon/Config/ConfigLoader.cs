@@ -5,34 +5,36 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Config;
 
-/// <summary>Where configuration comes from, in the words of the command line; null means not given there.</summary>
-/// <param name="Flags">Values of flags, not yet decoded.</param>
+/// <summary>The configuration sources given on the command line; null means that an option was not given.</summary>
+/// <param name="Flags">Flag values, not yet decoded.</param>
 /// <param name="Files">Files and directories in order.</param>
-/// <param name="DefinitionsOnly">No agent will run with it; what counts are the services and checks.</param>
+/// <param name="DefinitionsOnly">Only the service and check definitions are used; no agent will run with this configuration.</param>
 internal sealed record ConfigInput(
     ConfigObject Flags, IReadOnlyList<string> Files, string? Format, IReadOnlyList<string> Hcl, bool? Dev, bool DefinitionsOnly = false)
 {
-    /// <summary>What the servers gave, not yet decoded; every other source beats it.</summary>
+    /// <summary>Settings received from the servers, not yet decoded. They have the lowest precedence.</summary>
     public ConfigObject? Given { get; init; }
 }
 
-/// <param name="Warnings">To be shown or logged; they change nothing.</param>
-/// <param name="NotYetEffective">Keys that ask for something by a part that is not built.</param>
+/// <param name="Warnings">Warnings to print or log; they do not affect the configuration.</param>
+/// <param name="NotYetEffective">Keys that request a feature that is not implemented.</param>
 /// <param name="Source">All sources merged; templates are not evaluated and defaults are not filled in.</param>
-/// <param name="Environment">The host as this load saw it.</param>
+/// <param name="Environment">The host environment used for this load.</param>
 internal sealed record LoadedConfig(
     AgentConfig Config, IReadOnlyList<string> Warnings, IReadOnlyList<string> NotYetEffective, ConfigObject Source,
     ConfigEnvironment Environment);
 
 /// <summary>
-/// Loads the configuration from all sources: flags beat the environment, the environment beats files; lists are joined.
+/// Loads the configuration from all sources. Flags override the environment, and the environment overrides files; lists are concatenated.
 /// </summary>
 internal static class ConfigLoader
 {
-    /// <summary>Where an agent belongs: that a default took the place of nothing should be seen.</summary>
+    /// <summary>
+    /// Keys that determine the agent's place in the cluster, so falling back from an empty value to the default gets a warning.
+    /// </summary>
     private static readonly string[] EssentialKeys = ["datacenter", "bind_addr"];
 
-    /// <exception cref="ConfigException">The configuration cannot be used.</exception>
+    /// <exception cref="ConfigException">The configuration is invalid.</exception>
     public static LoadedConfig Load(ConfigInput input, ConfigEnvironment environment)
     {
         var warnings = new List<string>();
@@ -42,7 +44,7 @@ internal static class ConfigLoader
         }
         catch (ConfigException e) when (warnings.Count > 0)
         {
-            // A file that was skipped, or a variable that names nothing, is often why something is missing.
+            // Include the warnings: a skipped file or an unrecognized variable often explains a missing setting.
             throw new ConfigException($"{e.Message.TrimEnd('\n')}\n{string.Join('\n', warnings)}", e);
         }
     }
@@ -52,14 +54,14 @@ internal static class ConfigLoader
         var variables = new EnvironmentSource(environment.Variables);
         ConfigObject flags = SourceDecoder.Decode(input.Flags, "flags");
         ConfigObject variableValues = SourceDecoder.Decode(variables.Read(), "environment");
-        // Not an error, as in a file: variables come from all around, and one that is no setting must not keep an agent down.
+        // Unlike unknown keys in a file, unknown variables only warn: the environment is shared and must not keep the agent from starting.
         warnings.AddRange(variables.Remarks());
         if (environment.Variables.Keys.Any(static name => name.StartsWith("HCP_", StringComparison.Ordinal)))
             warnings.Add("HCP_* variables have no effect: this program does not connect to HCP");
         bool devMode = input.Dev ?? variables.Dev() ?? false;
         string format = input.Format ?? variables.Format() ?? "";
 
-        // Top-level lists come first, so that in a joined list the entries of flags stand before those of files.
+        // Top-level lists come first, so that entries from flags precede entries from files in a concatenated list.
         List<ConfigObject> sources = [TopLevelLists(flags, wanted: true), TopLevelLists(variableValues, wanted: true)];
         if (input.Given is { } given) sources.Insert(0, SourceDecoder.Decode(given, "the settings from the servers"));
         sources.AddRange(FileSource.Read([.. variables.ConfigFiles(), .. input.Files], format, warnings));

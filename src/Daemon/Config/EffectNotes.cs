@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Config;
 
-/// <summary>What the agent and <c>validate</c> say about keys that are accepted and do nothing.</summary>
+/// <summary>The messages that the agent and <c>validate</c> print for keys that are accepted but have no effect.</summary>
 internal static class EffectNotes
 {
-    /// <summary>A line for each that has a reason of its own, and one for all others.</summary>
+    /// <summary>Returns one line per key with a specific explanation, and one line for all remaining keys.</summary>
     public static IEnumerable<string> Of(LoadedConfig loaded)
     {
         IReadOnlyList<string> keys = loaded.NotYetEffective;

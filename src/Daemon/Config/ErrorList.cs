@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config;
 
-/// <summary>The layout of several errors in one message.</summary>
+/// <summary>Formats several errors as one message.</summary>
 internal static class ErrorList
 {
     public static string Format(IReadOnlyList<string> errors)
@@ -9,7 +9,7 @@ internal static class ErrorList
         return $"{head}\n{string.Concat(errors.Select(static error => $"\t* {error}\n"))}\n";
     }
 
-    /// <summary>The same for values that do not fit, in byte order.</summary>
+    /// <summary>Formats decoding errors as one message, in ordinal order.</summary>
     public static string FormatDecoding(IReadOnlyCollection<string> errors)
     {
         string lines = string.Join('\n', errors.Order(StringComparer.Ordinal).Select(static error => "* " + error));

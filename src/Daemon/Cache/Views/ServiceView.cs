@@ -8,14 +8,14 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Cache.Views;
 
 /// <summary>
-/// The health of one service, kept up to date while anybody asks for it. All who ask for the service share it; reading takes no
-/// lock. Thread safe.
+/// A materialized view of one service's health, shared by all requests for the service and updated while it is in use. Reads are lock-free.
+/// Thread safe.
 /// </summary>
 internal sealed class ServiceView
 {
     /// <summary>
-    /// Failures that those who wait for a change do not hear of: the connection that broke, and a server that is not gone from the
-    /// list yet.
+    /// Consecutive failures hidden from blocking queries: one for the broken connection, and one for a dead server that is still in the
+    /// server list.
     /// </summary>
     private const int HiddenFailures = 2;
 
@@ -37,7 +37,7 @@ internal sealed class ServiceView
     private TimeSpan? _lostAt;
     private TimeSpan? _followingSince;
 
-    /// <summary>Of the last state that anybody saw.</summary>
+    /// <summary>Index of the last state made visible to requests.</summary>
     private ulong _shownIndex;
 
     /// <summary>The highest shown index that was replaced by a lower one; 0 if the index never moved backwards.</summary>
@@ -63,19 +63,19 @@ internal sealed class ServiceView
 
     public ViewKey Key { get; }
 
-    /// <summary>The key as one text; no other view has the same.</summary>
+    /// <summary>The key as a string, unique to this view.</summary>
     public string Name { get; }
 
-    /// <summary>The last known state; null while there is none.</summary>
+    /// <summary>The last known state, or null if there is none.</summary>
     public ServiceState? State => _state;
 
-    /// <summary>When the last request came or ended.</summary>
+    /// <summary>When the last request started or finished.</summary>
     public TimeSpan AskedAt => new(Volatile.Read(ref _askedAt));
 
-    /// <summary>Requests that wait for a change.</summary>
+    /// <summary>Number of requests blocked on this view.</summary>
     public int Waiting => Volatile.Read(ref _waiting);
 
-    /// <summary>How old the state may be.</summary>
+    /// <summary>Upper bound on the staleness of the state.</summary>
     public TimeSpan Age
     {
         get
@@ -97,7 +97,7 @@ internal sealed class ServiceView
 
     public void Stop() => _ = StopAsync();
 
-    /// <summary>Waits for a state after an index, and gives the last one when the time is over.</summary>
+    /// <summary>Waits for a state with a higher index. Returns the latest state on timeout.</summary>
     public async ValueTask<RpcResult<ServiceState>> WaitAsync(ulong index, TimeSpan limit, CancellationToken cancellation)
     {
         TimeSpan start = _views.Now;
@@ -111,7 +111,7 @@ internal sealed class ServiceView
                 TimeSpan left;
                 lock (_gate)
                 {
-                    // An index that went back is news too: the servers have another state, restored from a snapshot.
+                    // An index that moved backwards is also a change: the servers were restored from a snapshot.
                     if (_state is { } state && (state.Index > index || state.Index < known)) return state;
                     left = start + IndexRollback.LimitWait(limit, index, _shownIndex, _state is null ? 0 : _rolledBackFrom) - _views.Now;
                     news = _news.Task;
@@ -134,15 +134,15 @@ internal sealed class ServiceView
         }
     }
 
-    /// <summary>A subscription begins.</summary>
-    /// <returns>The index to go on from.</returns>
+    /// <summary>Starts a new subscription.</summary>
+    /// <returns>The index to resume from.</returns>
     public ulong Begin()
     {
         lock (_gate) return _events.Begin();
     }
 
-    /// <summary>Takes the next event of a subscription.</summary>
-    /// <returns>False when it makes no sense.</returns>
+    /// <summary>Applies the next subscription event.</summary>
+    /// <returns>False if the event is invalid in the current state.</returns>
     public bool Apply(SubscriptionEvent next)
     {
         lock (_gate)
@@ -153,7 +153,7 @@ internal sealed class ServiceView
         }
     }
 
-    /// <summary>Takes a whole state.</summary>
+    /// <summary>Replaces the whole state.</summary>
     public void Replace(ulong index, IReadOnlyList<CheckServiceNode> instances)
     {
         lock (_gate)
@@ -163,7 +163,7 @@ internal sealed class ServiceView
         }
     }
 
-    /// <summary>The pause after so many failures in a row.</summary>
+    /// <summary>Returns the backoff for a number of consecutive failures.</summary>
     internal static TimeSpan Pause(int failures, double chance)
     {
         if (failures <= 1) return TimeSpan.Zero;
@@ -190,12 +190,12 @@ internal sealed class ServiceView
             await PauseAsync(End(end));
         }
 
-        // Whoever came in the last moment starts anew.
+        // Wake requests that arrived during shutdown, so that they retry on a new view.
         lock (_gate) _news.TrySetResult(RpcErrors.Canceled);
     }
 
-    /// <summary>Takes note that the view is not kept up to date any more.</summary>
-    /// <returns>How long to wait with the next attempt.</returns>
+    /// <summary>Records that the feed has ended and the view is not receiving updates.</summary>
+    /// <returns>The backoff before the next attempt.</returns>
     private TimeSpan End(in FeedEnd end)
     {
         if (end.Kind == FeedEndKind.Moved) return TimeSpan.Zero;
@@ -204,7 +204,7 @@ internal sealed class ServiceView
         lock (_gate)
         {
             TimeSpan now = _views.Now;
-            // One that lasted was a connection, though it told nothing.
+            // A long-lived subscription counts as a success, even if it delivered no events.
             if (now - _followingSince >= CacheEntry.ConnectedAfter) _failures = 0;
             failures = ++_failures;
             _followingSince = null;
@@ -225,13 +225,13 @@ internal sealed class ServiceView
         return Pause(failures, Random.Shared.NextDouble());
     }
 
-    /// <summary>Ends early for a request that has to wait.</summary>
+    /// <summary>Waits for the backoff, or until a request blocks on the view.</summary>
     private Task PauseAsync(TimeSpan pause) => pause <= TimeSpan.Zero ? Task.CompletedTask : WaitForRequestAsync(pause);
 
     private async Task WaitForRequestAsync(TimeSpan pause) =>
         await _wanted.Task.WaitAsync(pause, _views.Time, _stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <summary>Under the lock.</summary>
+    /// <summary>Publishes the feed's state, or withholds it if its index moved backwards. The caller holds the lock.</summary>
     private void Publish()
     {
         _failures = 0;
@@ -295,7 +295,7 @@ internal sealed class ServiceView
         Tell(null);
     }
 
-    /// <summary>Wakes who waits. Under the lock.</summary>
+    /// <summary>Wakes all waiting requests. The caller holds the lock.</summary>
     private void Tell(string? error)
     {
         _news.SetResult(error);

@@ -8,13 +8,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache.Views;
 
-/// <summary>The views of all services that are asked for on this agent. Thread safe.</summary>
+/// <summary>The materialized views of all services queried on this agent. Thread safe.</summary>
 internal sealed class ServiceViews : IDisposable
 {
-    /// <summary>More services than one host asks for. Each costs the servers a subscription.</summary>
+    /// <summary>Exceeds the number of services that one host typically queries. Each view costs the servers a subscription.</summary>
     private const int DefaultCapacity = 4096;
 
-    /// <summary>How long a view is kept that nobody asks for.</summary>
+    /// <summary>How long an unused view is retained.</summary>
     internal static readonly TimeSpan IdleTime = TimeSpan.FromMinutes(20);
 
     private static readonly TimeSpan SweepInterval = TimeSpan.FromMinutes(1);
@@ -29,10 +29,10 @@ internal sealed class ServiceViews : IDisposable
     private readonly long _start;
     private readonly ITimer _sweeper;
 
-    /// <param name="feed">Keeps them up to date.</param>
+    /// <param name="feed">Keeps the views up to date.</param>
     /// <param name="authorizer">Checks that a token's permissions are still those that its view was created with.</param>
-    /// <param name="datacenter">The agent's own.</param>
-    /// <param name="capacity">Views kept, unless more than that have requests waiting.</param>
+    /// <param name="datacenter">The local datacenter.</param>
+    /// <param name="capacity">Maximum number of views. Views with waiting requests are never evicted, so they may exceed it.</param>
     public ServiceViews(
         IViewFeed feed, DeliveryAuthorizer authorizer, string datacenter, TimeProvider time, ILogger logger, int capacity = DefaultCapacity)
     {
@@ -84,7 +84,7 @@ internal sealed class ServiceViews : IDisposable
         return view;
     }
 
-    /// <summary>Waits for a state after the index that the request has, and gives the last one when its time is over.</summary>
+    /// <summary>Waits for a state newer than the request's index. Returns the latest state when the wait time expires.</summary>
     public async ValueTask<RpcResult<ServiceState>> WaitAsync(ServiceView view, ServiceSpecificRequest request)
     {
         TimeSpan limit = request.MaxQueryTime <= TimeSpan.Zero ? DefaultWait : request.MaxQueryTime;
@@ -115,7 +115,7 @@ internal sealed class ServiceViews : IDisposable
 
     internal static string NoAnswer(TimeSpan limit) => $"no answer from the servers within {GoDuration.Format(limit)}";
 
-    /// <summary>Forgets a view. Later requests begin a new one.</summary>
+    /// <summary>Removes and stops a view. Later requests create a new view.</summary>
     internal void Drop(ServiceView view)
     {
         if (_views.TryRemove(KeyValuePair.Create(view.Key, view))) view.Stop();
@@ -137,7 +137,7 @@ internal sealed class ServiceViews : IDisposable
         }
     }
 
-    /// <summary>Drops those not asked for the longest: some at once, so that not every new one has to look for room.</summary>
+    /// <summary>Evicts the least recently used idle views in a batch, so that not every new view triggers an eviction.</summary>
     private void MakeRoom()
     {
         IEnumerable<ServiceView> idle = _views.Values.Where(static view => view.Waiting == 0).OrderBy(static view => view.AskedAt);

@@ -3,12 +3,12 @@ using Consul.Fast.Daemon.Streaming.Wire;
 
 namespace Consul.Fast.Daemon.Cache.Views;
 
-/// <summary>What a view is about. Everything else that requests ask for is picked out of the view.</summary>
-/// <param name="Service">In lower case: names differ in more than that.</param>
-/// <param name="Token">The servers tell only what it allows to see.</param>
+/// <summary>Identifies a view. All other request parameters are applied as filters on the view's state.</summary>
+/// <param name="Service">Lowercased, because service names are case-insensitive.</param>
+/// <param name="Token">The ACL token. The servers send only what it is allowed to read.</param>
 internal readonly record struct ViewKey(SubscriptionTopic Topic, string Datacenter, string Service, string Token)
 {
-    /// <param name="ownDatacenter">Meant by requests that name none.</param>
+    /// <param name="ownDatacenter">The default for requests that specify no datacenter.</param>
     public static ViewKey Of(ServiceSpecificRequest request, string ownDatacenter) => new(
         request.Connect ? SubscriptionTopic.ServiceHealthConnect : SubscriptionTopic.ServiceHealth,
         request.Datacenter.Length == 0 ? ownDatacenter : request.Datacenter,

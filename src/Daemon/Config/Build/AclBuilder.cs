@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Access control; the keys inside <c>acl</c> win over their older spellings at the top level.</summary>
+/// <summary>Builds the ACL configuration. Keys in the <c>acl</c> block take precedence over their legacy top-level equivalents.</summary>
 internal sealed class AclBuilder(ConfigReader reader)
 {
     /// <summary>

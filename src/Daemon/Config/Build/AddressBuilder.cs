@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Derives all addresses and ports from what is configured.</summary>
+/// <summary>Derives all addresses and ports from the configuration.</summary>
 internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces interfaces, bool devMode)
 {
     private const string AnyRefused = "cannot be 0.0.0.0, :: or [::]";
@@ -79,7 +79,7 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
         string text = reader.Text("bind_addr", devMode ? "127.0.0.1" : "0.0.0.0");
         int errors = reader.Errors.Count;
         string[] words = reader.Expand("bind_addr", text);
-        // The real reason is better than the remark that nothing came out.
+        // Report the template error, which is more useful than "cannot be empty".
         if (reader.Errors.Count > errors) throw new ConfigException(reader.Errors[^1]);
         if (words.Length == 0) throw new ConfigException("bind_addr cannot be empty");
         if (words.Length > 1)

@@ -4,12 +4,12 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Reads address values: templates are expanded, faults collected.</summary>
+/// <summary>Reads address values, expanding templates and collecting errors.</summary>
 internal sealed class AddressReader(ConfigReader reader)
 {
     private const string UnixScheme = "unix://";
 
-    /// <summary>The one IP address of a key; null when it is not set or wrong.</summary>
+    /// <summary>Returns a key's single IP address, or null if it is unset or invalid.</summary>
     public IPAddress? Single(string path)
     {
         string text = reader.Text(path);
@@ -23,7 +23,7 @@ internal sealed class AddressReader(ConfigReader reader)
         return null;
     }
 
-    /// <summary>All listen addresses of a key, each with a port; null when it is not set.</summary>
+    /// <summary>Returns all listen addresses of a key, each with the given port, or null if the key is unset.</summary>
     public IReadOnlyList<ListenAddress>? Many(string path, int port)
     {
         string text = reader.Text(path);
@@ -41,7 +41,7 @@ internal sealed class AddressReader(ConfigReader reader)
 
     public static bool IsUnix(string word) => word.StartsWith(UnixScheme, StringComparison.Ordinal);
 
-    /// <summary>An IP address, IPv6 perhaps in brackets. Abbreviated IPv4 addresses are no addresses.</summary>
+    /// <summary>Parses an IP address. IPv6 addresses may be bracketed; abbreviated IPv4 addresses are rejected.</summary>
     public static bool TryParseIp(string word, [System.Diagnostics.CodeAnalysis.NotNullWhen(true)] out IPAddress? address)
     {
         address = null;

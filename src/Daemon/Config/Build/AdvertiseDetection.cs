@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Templates;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Finds the address to advertise when the agent binds to all of them: there must be exactly one candidate.</summary>
+/// <summary>Detects the advertise address when the agent binds to all interfaces. There must be exactly one candidate.</summary>
 internal static class AdvertiseDetection
 {
     private static readonly IPNetwork[] PrivateIPv4 = Parse(
@@ -40,7 +40,7 @@ internal static class AdvertiseDetection
         InterfaceAddress[] found = [.. all
             .Where(static address => address.IsIPv4 && address.Flags.HasFlag(InterfaceFlags.Up) && IsIn(PrivateIPv4, address))];
         InterfaceAddress[] outside = [.. found.Where(static address => !address.Flags.HasFlag(InterfaceFlags.Loopback))];
-        // Loopback counts only when nothing else has an address.
+        // Use loopback only if no other interface has a private address.
         return outside.Length > 0 ? outside : found;
     }
 

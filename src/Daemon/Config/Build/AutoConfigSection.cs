@@ -4,12 +4,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Reads the block <c>auto_config</c> and checks it against the role of the agent.</summary>
+/// <summary>Reads the <c>auto_config</c> block and validates it against the agent's role.</summary>
 internal static class AutoConfigSection
 {
     private const string Static = "auto_config.authorization.static.";
 
-    /// <param name="variable">The intro token of the environment; empty for none.</param>
+    /// <param name="variable">The intro token from the environment; empty if unset.</param>
     public static AutoConfigSettings Read(ConfigReader reader, string variable)
     {
         if (variable.Length > 0 && reader.Has("auto_config.intro_token"))
@@ -32,7 +32,7 @@ internal static class AutoConfigSection
         };
     }
 
-    /// <exception cref="ConfigException">The agent cannot do what the block asks for.</exception>
+    /// <exception cref="ConfigException">The block conflicts with the agent's role or other settings.</exception>
     public static void Check(AgentConfig config, List<string> warnings)
     {
         AutoConfigSettings settings = config.AutoConfig;

@@ -4,12 +4,12 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>The configuration entries that a new cluster begins with: <c>config_entries.bootstrap</c>.</summary>
+/// <summary>The config entries that bootstrap a new cluster: <c>config_entries.bootstrap</c>.</summary>
 internal static class BootstrapEntries
 {
     private const string Key = "config_entries.bootstrap";
 
-    /// <summary>Reads and checks all of them.</summary>
+    /// <summary>Reads and validates all bootstrap entries.</summary>
     public static IReadOnlyList<IConfigEntry> Read(ConfigReader reader)
     {
         var entries = new List<IConfigEntry>();

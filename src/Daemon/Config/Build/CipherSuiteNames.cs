@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>The names of cipher suites that configuration may use.</summary>
+/// <summary>The cipher suite names accepted in the configuration.</summary>
 internal static class CipherSuiteNames
 {
     private static readonly HashSet<string> Known = new(StringComparer.Ordinal)
@@ -14,7 +14,7 @@ internal static class CipherSuiteNames
         "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305", "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305",
     };
 
-    /// <param name="key">The setting that lists them.</param>
+    /// <param name="key">The key that lists the cipher suites.</param>
     public static IReadOnlyList<string> Read(ConfigReader reader, string key)
     {
         string[] names = reader.Text(key).Split(

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>The keys of a decoded block; faults of values go to the reader's errors.</summary>
+/// <summary>Reads the keys of a decoded block. Invalid values are added to the reader's errors.</summary>
 internal sealed class ConfigBlock(ConfigObject block, ConfigReader reader) : BlockFields
 {
     public override bool Has(string key) => block[key] is not null;
@@ -16,7 +16,7 @@ internal sealed class ConfigBlock(ConfigObject block, ConfigReader reader) : Blo
     public override long Int(string key, string? alias = null, long value = 0) =>
         block[key] is long number ? Math.Clamp(number, int.MinValue, int.MaxValue) : value;
 
-    /// <summary>Of the definitions only checks have durations.</summary>
+    /// <summary>Errors name a check, because checks are the only definitions with durations.</summary>
     public override long DurationNs(string key, string? alias = null) =>
         Has(key) ? reader.DurationNs($"check[{Text("id")}].{key}", Text(key)) : 0;
 

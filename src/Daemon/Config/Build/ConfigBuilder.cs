@@ -22,11 +22,11 @@ internal sealed class ConfigBuilder
 
     public IReadOnlyList<string> Warnings => _reader.Warnings;
 
-    /// <summary>Keys that would do something, if the part they belong to were built.</summary>
+    /// <summary>Configured keys that have no effect because their feature is not implemented.</summary>
     public IReadOnlyList<string> NotYetEffective => MissingParts.Find(_merged, _reader);
 
-    /// <param name="definitionsOnly">Nothing will run with it but the services and checks.</param>
-    /// <exception cref="ConfigException">The first fault found, or all faults of values together.</exception>
+    /// <param name="definitionsOnly">Whether only the service and check definitions will be used.</param>
+    /// <exception cref="ConfigException">The first error found, or all invalid values in one message.</exception>
     public AgentConfig Build(bool definitionsOnly)
     {
         var addressBuilder = new AddressBuilder(_reader, _environment.Interfaces, _devMode);

@@ -9,14 +9,14 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>
-/// Typed access to the merged configuration. Values whose form is wrong are collected as errors and read as their
-/// default, so that all of them are reported together.
+/// Typed access to the merged configuration. Malformed values are recorded as errors and read as their default, so that all errors are
+/// reported together.
 /// </summary>
 internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment environment)
 {
     private const int MaxPort = 65535;
 
-    /// <summary>Faults of values found so far.</summary>
+    /// <summary>The errors for invalid values found so far.</summary>
     public List<string> Errors { get; } = [];
 
     public List<string> Warnings { get; } = [];
@@ -42,7 +42,7 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     public SortedMap<string> StringMap(string path) =>
         SortedMap<string>.Create((Object(path)?.Pairs ?? []).Select(static pair => KeyValuePair.Create(pair.Key, (string)pair.Value!)));
 
-    /// <summary>The first of several spellings that is set, else the default.</summary>
+    /// <summary>Returns the value of the first key that is set, or the default.</summary>
     public string FirstText(string value, params ReadOnlySpan<string> paths)
     {
         foreach (string path in paths)
@@ -56,7 +56,7 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     public TimeSpan Duration(string path, TimeSpan value = default) =>
         Raw(path) is string text ? GoDuration.ToTimeSpan(DurationNs(path, text)) : value;
 
-    /// <summary>Nanoseconds of a duration that is called <paramref name="name"/> in errors.</summary>
+    /// <summary>Parses a duration into nanoseconds. Errors refer to it as <paramref name="name"/>.</summary>
     public long DurationNs(string name, string text)
     {
         if (!GoDuration.TryParse(text, out long nanoseconds, out string error))
@@ -67,7 +67,7 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
         return nanoseconds;
     }
 
-    /// <summary>A port; -1 when off.</summary>
+    /// <summary>Returns a port, or -1 if it is disabled.</summary>
     public int Port(string path, int value)
     {
         long port = Long(path, value);
@@ -77,7 +77,9 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
         return value;
     }
 
-    /// <summary>The IP addresses of a list that is called <paramref name="name"/> in the warnings about its other texts.</summary>
+    /// <summary>
+    /// Returns the IP addresses in a list. Invalid entries produce a warning that refers to the list as <paramref name="name"/>.
+    /// </summary>
     public IReadOnlyList<IPAddress> ReadableAddresses(string path, string name)
     {
         var addresses = new List<IPAddress>();
@@ -123,7 +125,7 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
         }
     }
 
-    /// <summary>All texts of a list, of those with a template the words that come out.</summary>
+    /// <summary>Returns the entries of a list, with each template replaced by the words it expands to.</summary>
     public IReadOnlyList<string> ExpandAll(string path) => [.. Strings(path).Where(static text => text.Length > 0).SelectMany(text =>
         IsAddressTemplate(text) ? Expand(path, text) : [text])];
 

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Checks values that are well formed but cannot be used; the first one found ends the load.</summary>
+/// <summary>Validates values that are well formed but unusable. The first error aborts the load.</summary>
 internal static class ConfigValidator
 {
     private static readonly string[] ReservedAltDomains = ["service", "connect", "node", "query", "addr"];
@@ -34,7 +34,7 @@ internal static class ConfigValidator
         CheckCollisions(config.Addresses);
     }
 
-    /// <summary>Faults that depend on the role, looked at last.</summary>
+    /// <summary>Validates the settings that depend on whether the agent is a server. Runs last.</summary>
     public static void CheckRoles(AgentConfig config, ConfigReader reader)
     {
         bool server = config.Server.Enabled;
@@ -194,7 +194,7 @@ internal static class ConfigValidator
             + "See https://www.consul.io/docs/upgrade-specific.html for more information.");
     }
 
-    /// <summary>Two uses of the same end point; a wildcard and a specific address are different here.</summary>
+    /// <summary>Rejects two uses of the same endpoint. A wildcard address and a specific address are treated as different.</summary>
     private static void CheckCollisions(AddressConfig addresses)
     {
         var uses = new Dictionary<string, string>(StringComparer.Ordinal);

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Remarks on configurations that work but are probably not meant so.</summary>
+/// <summary>Warnings about configurations that work but are probably unintended.</summary>
 internal static class ConfigWarnings
 {
     private const int MaxDnsLabel = 63;

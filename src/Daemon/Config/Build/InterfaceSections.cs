@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>The parts of the configuration about HTTP, DNS, the UI, limits and telemetry.</summary>
+/// <summary>Builds the HTTP, DNS, UI, limits and telemetry sections of the configuration.</summary>
 internal static class InterfaceSections
 {
     private const int DnsPort = 53;

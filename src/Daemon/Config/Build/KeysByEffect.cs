@@ -3,11 +3,13 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Finds the keys that are set without effect.</summary>
+/// <summary>Finds keys that are set but have no effect.</summary>
 internal static class KeysByEffect
 {
-    /// <summary>Paths of set keys with the given effect; of a block only the block, when all its keys have it.</summary>
-    /// <param name="counts">Leaves keys out; null takes all.</param>
+    /// <summary>
+    /// Returns the paths of the set keys with the given effect. A block whose keys all have that effect is reported as a single path.
+    /// </summary>
+    /// <param name="counts">Filters the keys; null includes all.</param>
     public static IReadOnlyList<string> Find(ConfigObject merged, KeyEffect effect, Func<ConfigKey, bool>? counts = null)
     {
         var found = new List<string>();

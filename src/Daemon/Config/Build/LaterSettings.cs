@@ -2,7 +2,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Checks the values of later settings, also where they have no effect: a typing mistake would be found on the way back.</summary>
+/// <summary>
+/// Validates settings from newer Consul versions even if they have no effect here, so that a typo is caught before a migration back to
+/// Consul.
+/// </summary>
 internal static class LaterSettings
 {
     private const int SegmentMegabytesMax = 1024;
@@ -16,7 +19,7 @@ internal static class LaterSettings
         ("server_rejoin_age_max", TimeSpan.FromHours(6)),
     ];
 
-    /// <exception cref="ConfigException">A value cannot be used; the message says why.</exception>
+    /// <exception cref="ConfigException">A value is invalid; the message says why.</exception>
     public static void Check(ConfigReader reader)
     {
         foreach (string experiment in reader.Strings("experiments").Where(s_otherCatalog.Contains))
@@ -37,7 +40,7 @@ internal static class LaterSettings
         if (reader.Text("locality.zone").Length > 0 && reader.Text("locality.region").Length == 0)
             throw new ConfigException("locality is invalid: zone cannot be set without region");
         CheckIntentionPolicy(reader);
-        // Only warnings: agents have started with such files, and must go on doing so.
+        // Only warn: agents with such files must keep starting.
         foreach ((string key, TimeSpan least) in s_durations.Where(each => reader.Has(each.Key)))
         {
             if (!GoDuration.TryParse(reader.Text(key), out long nanoseconds, out _) || GoDuration.ToTimeSpan(nanoseconds) < least)
@@ -45,7 +48,10 @@ internal static class LaterSettings
         }
     }
 
-    /// <summary>Connections that no intention speaks of follow the default policy of access control; the key may only agree.</summary>
+    /// <summary>
+    /// Validates <c>default_intention_policy</c>. Connections that match no intention follow the ACL default policy, so the key cannot
+    /// override it.
+    /// </summary>
     private static void CheckIntentionPolicy(ConfigReader reader)
     {
         const string Key = "default_intention_policy";

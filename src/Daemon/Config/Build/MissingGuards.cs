@@ -3,19 +3,19 @@ using Consul.Fast.Daemon.Config.Schema;
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>
-/// Refuses settings that ask for protection by a part that is not built: the agent would be open although it is configured as
-/// protected.
+/// Rejects security settings whose feature is not implemented. Otherwise the agent would be unprotected although its configuration says it
+/// is protected.
 /// </summary>
 internal static class MissingGuards
 {
-    /// <summary>What to do about every such key.</summary>
+    /// <summary>The suggested fix for each such key.</summary>
     private static readonly Dictionary<string, string> Remedies = new(StringComparer.Ordinal)
     {
         ["connect.enable_mesh_gateway_wan_federation"] = "mesh gateways are not available yet. Remove it only if traffic between "
             + "datacenters may go without them.",
     };
 
-    /// <exception cref="ConfigException">Something is to be protected that would not be.</exception>
+    /// <exception cref="ConfigException">The configuration requests a protection that is not implemented.</exception>
     public static void Check(ConfigReader reader)
     {
         string[] faults = [.. KeyTable.All().Where(key => key.Effect == KeyEffect.MissingGuard && Asks(reader, key))

@@ -4,12 +4,12 @@ using Consul.Fast.Daemon.Config.Sources;
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>
-/// Finds the settings of parts that are not built. Only those count that would do something: who writes that a part is to stay
-/// off, or settings of one that is off, misses nothing.
+/// Finds settings for features that are not implemented. Reports only settings that would have an effect, so neither a setting that
+/// disables a feature nor the settings of a disabled feature.
 /// </summary>
 internal static class MissingParts
 {
-    /// <summary>Keys by their beginning, and when the part they belong to is on.</summary>
+    /// <summary>Key prefixes, each with a test for whether the feature they belong to is enabled.</summary>
     private static readonly (string[] Keys, Func<ConfigReader, bool> IsOn)[] Switches =
     [
         (["addresses.grpc", "tls.grpc"], static reader => reader.Int("ports.grpc") > 0 || reader.Int("ports.grpc_tls") > 0),
@@ -31,13 +31,13 @@ internal static class MissingParts
         return Differs(key, reader);
     }
 
-    /// <summary>Whether the value is another than that of an agent without the part.</summary>
+    /// <summary>Returns whether the value requests something other than this agent's behavior without the feature.</summary>
     private static bool Differs(ConfigKey key, ConfigReader reader) => key.Path switch
     {
         "ports.grpc" or "ports.grpc_tls" => reader.Int(key.Path) > 0,
-        // It is what happens here.
+        // True matches this agent's behavior.
         "telemetry.retry_failed_connection" => !reader.Flag(key.Path, true),
-        // Both are understood.
+        // Both protocol versions are supported.
         "protocol" => false,
         _ => key.Type != KeyType.Bool || reader.Flag(key.Path),
     };

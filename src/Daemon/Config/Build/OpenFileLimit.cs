@@ -2,14 +2,14 @@ using System.Globalization;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>The limit on open files that the system gives this process.</summary>
+/// <summary>Checks the configuration against the process's open file limit.</summary>
 internal static class OpenFileLimit
 {
-    /// <summary>Files the agent needs besides its clients' connections.</summary>
+    /// <summary>File descriptors that the agent needs in addition to client connections.</summary>
     private const int Reserved = 20;
     private const string LimitsFile = "/proc/self/limits";
 
-    /// <exception cref="ConfigException">One client could use up all files.</exception>
+    /// <exception cref="ConfigException">A single client could exhaust all file descriptors.</exception>
     public static void Check(int maxConnectionsPerClient)
     {
         if (maxConnectionsPerClient <= 0 || Read() is not { } limit || maxConnectionsPerClient + Reserved <= limit) return;
@@ -18,7 +18,7 @@ internal static class OpenFileLimit
             + $"needs at least {maxConnectionsPerClient + Reserved}");
     }
 
-    /// <summary>The soft limit; null where it is unknown or there is none.</summary>
+    /// <summary>Returns the soft limit, or null if it is unknown or unlimited.</summary>
     private static long? Read()
     {
         if (!File.Exists(LimitsFile)) return null;

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Builds the parts of the configuration whose defaults depend on the role or on development mode.</summary>
+/// <summary>Builds the configuration sections whose defaults depend on the agent's role or on dev mode.</summary>
 internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment environment, bool devMode)
 {
     private readonly bool _server = reader.Flag("server", devMode);
@@ -176,7 +176,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         IpSan = reader.ReadableAddresses("auto_encrypt.ip_san", "AutoEncrypt.IPSAN"),
     };
 
-    /// <summary>Who is to hand out certificates of the mesh's authority turns the mesh on.</summary>
+    /// <summary>Builds the Connect section. Auto-encrypt and auto-config need the Connect CA, so they enable Connect implicitly.</summary>
     public ConnectConfig Connect() => new()
     {
         Enabled = reader.Flag("connect.enabled", devMode) || reader.Flag("auto_encrypt.allow_tls") || reader.Flag("auto_config.enabled"),
@@ -197,7 +197,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         SyslogFacility = reader.Text("syslog_facility", "LOCAL0"),
     };
 
-    /// <summary>The newer names of the versions mean the same.</summary>
+    /// <summary>Maps the newer TLS version names to the equivalent older names.</summary>
     private static string MinVersion(string name) => name switch
     {
         "TLSv1_0" => "tls10",
@@ -207,14 +207,14 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         _ => name,
     };
 
-    /// <summary>The block <c>tls.https</c> over what is shared; null without one.</summary>
+    /// <summary>Overlays the <c>tls.https</c> block on the shared TLS settings. Returns null if there is no such block.</summary>
     private TlsConfig? OwnHttps(TlsConfig shared)
     {
         const string Block = "tls.https";
         if (reader.Object(Block) is not { } block || block.Pairs.All(static pair => pair.Value is null)) return null;
         string[] files = [.. ((string[])["ca_file", "ca_path", "cert_file", "key_file"])
             .Where(name => reader.Text($"{Block}.{name}").Length > 0)];
-        // One kind of source for authorities replaces the other.
+        // Setting either ca_file or ca_path overrides both shared values.
         bool ownAuthorities = files.Any(static name => name.StartsWith("ca_", StringComparison.Ordinal));
         return shared with
         {

@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>The rules of service definitions that span several fields.</summary>
+/// <summary>Validates the service definition rules that span several fields.</summary>
 internal static class ServiceValidator
 {
-    /// <exception cref="ConfigException">A definition breaks a rule.</exception>
+    /// <exception cref="ConfigException">A definition is invalid.</exception>
     public static void Check(IEnumerable<ServiceDefinition> services)
     {
         foreach (ServiceDefinition service in services)

@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Reads and checks <c>ui_config.metrics_provider</c> with its files and options, and <c>ui_config.metrics_proxy</c>.</summary>
+/// <summary>Reads and validates <c>ui_config.metrics_provider</c> with its files and options, and <c>ui_config.metrics_proxy</c>.</summary>
 internal static class UiMetricsSection
 {
     private const string Options = "ui_config.metrics_provider_options_json";

@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config.Definitions;
 
 /// <summary>
-/// The keys of one block, by type. A reader asks for every key that its block may have, so running it on
-/// <see cref="Schema.KeyCollector"/> gives the schema of the block.
+/// Typed access to the keys of one block. A reader requests every key that its block allows, so running it against
+/// <see cref="Schema.KeyCollector"/> yields the block's schema.
 /// </summary>
-/// <remarks>An <c>alias</c> is another spelling that files may use. Lists, maps and blocks are null when the key is not set.</remarks>
+/// <remarks>An <c>alias</c> is an alternative key name that files may use. Lists, maps and blocks are null if the key is not set.</remarks>
 internal abstract class BlockFields
 {
     public abstract bool Has(string key);
@@ -15,7 +15,7 @@ internal abstract class BlockFields
 
     public abstract bool Flag(string key, string? alias = null);
 
-    /// <summary>Null when the key is not set.</summary>
+    /// <summary>Returns a boolean, or null if the key is not set.</summary>
     public bool? OptionalFlag(string key)
     {
         bool value = Flag(key);
@@ -23,8 +23,8 @@ internal abstract class BlockFields
     }
 
     /// <param name="key">The key.</param>
-    /// <param name="alias">Another spelling.</param>
-    /// <param name="value">The result when the key is not set.</param>
+    /// <param name="alias">An alternative key name.</param>
+    /// <param name="value">The default if the key is not set.</param>
     public abstract long Int(string key, string? alias = null, long value = 0);
 
     public abstract long DurationNs(string key, string? alias = null);

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Config.Definitions;
 
 /// <summary>
-/// Asks for methods that read structures and their parts from blocks of configuration files, each with the name of its structure.
-/// Where the class has such a method itself, the generated one is called <c>…Fields</c>.
+/// Generates methods that read the given types, and their nested types, from configuration blocks. Each method is named after its type. If
+/// the class already defines that method, the generated method is named <c>…Fields</c>.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class BlockReadersAttribute(params Type[] types) : Attribute

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Config.Definitions;
 [BlockReaders(typeof(ServiceDefinition))]
 internal static partial class DefinitionReader
 {
-    /// <summary>A service. Its single check joins the list, behind what is there.</summary>
+    /// <summary>Reads a service definition. Its <c>check</c> is appended to <c>checks</c>.</summary>
     public static ServiceDefinition ServiceDefinition(BlockFields fields)
     {
         ServiceDefinition read = ServiceDefinitionFields(fields);
@@ -22,11 +22,11 @@ internal static partial class DefinitionReader
         return service;
     }
 
-    /// <summary>Files may give one of the two alone.</summary>
+    /// <summary>Reads service weights. A file may set only one of the two weights.</summary>
     public static ServiceWeights ServiceWeights(BlockFields fields) =>
         new(fields.Int("passing", value: 1), fields.Int("warning", value: 1));
 
-    /// <summary>Unknown kinds mean an ordinary service.</summary>
+    /// <summary>Treats an unknown kind as a typical service.</summary>
     private static string Kind(string kind) => kind
         is ServiceKinds.ConnectProxy or ServiceKinds.MeshGateway or ServiceKinds.TerminatingGateway or ServiceKinds.IngressGateway
         ? kind : "";

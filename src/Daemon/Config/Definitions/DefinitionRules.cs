@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Definitions;
 
-/// <summary>Rules for values that files and the HTTP API share. Each answers the text of the first fault, or null.</summary>
+/// <summary>Validation rules shared by configuration files and the HTTP API. Each rule returns the first error message, or null.</summary>
 internal static class DefinitionRules
 {
     public static string? WeightsFault(ServiceWeights? weights)

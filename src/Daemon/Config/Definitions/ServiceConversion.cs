@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Definitions;
 
-/// <summary>Turns a service definition into the record that the agent and the catalog keep.</summary>
+/// <summary>Converts a service definition to the record that the agent and the catalog store.</summary>
 internal static class ServiceConversion
 {
     private const string Ipv4Suffix = "_ipv4";
@@ -27,11 +27,11 @@ internal static class ServiceConversion
         Connect = definition.Connect is { Native: true } ? new ServiceConnect(true, null) : ServiceConnect.None,
     };
 
-    /// <summary>The service with the sidecar that its definition asks for, for the rules that look at both.</summary>
+    /// <summary>Converts a service and retains its sidecar definition, for validation rules that cover both.</summary>
     public static NodeService ToServiceWithSidecar(ServiceDefinition definition) =>
         ToService(definition) with { Connect = definition.Connect ?? ServiceConnect.None };
 
-    /// <summary>An upstream that names no type is a service.</summary>
+    /// <summary>Defaults each upstream's destination type to <c>service</c>.</summary>
     public static ServiceProxy WithDestinationTypes(ServiceProxy proxy) =>
         proxy.Upstreams is not { } upstreams || upstreams.All(static upstream => upstream.DestinationType.Length > 0)
             ? proxy
@@ -44,7 +44,7 @@ internal static class ServiceConversion
                 ],
             };
 
-    /// <summary>Adds the tagged addresses that a service with an IP address has by default.</summary>
+    /// <summary>Adds the default tagged addresses of a service that has an IP address.</summary>
     private static SortedMap<ServiceAddress>? WithAddressesOfFamily(ServiceDefinition definition)
     {
         if (!IPAddress.TryParse(definition.Address, out IPAddress? address)) return definition.TaggedAddresses;

@@ -5,21 +5,21 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config.Definitions;
 
 /// <summary>
-/// The rules for mesh kinds of services, beyond those for every service. Agents and servers use the same ones, so that what an
-/// agent accepts can be synced.
+/// Additional validation rules for proxies, gateways and sidecars. Agents and servers share these rules, so that any service an agent
+/// accepts can be synced.
 /// </summary>
 internal static class ServiceKindRules
 {
     private const string Wildcard = "*";
 
-    /// <summary>All faults of a service as one text, or null.</summary>
+    /// <summary>Returns all validation errors as one message, or null if the service is valid.</summary>
     public static string? Check(NodeService service)
     {
         List<string> faults = Faults(service);
         return faults.Count == 0 ? null : ErrorList.Format(faults);
     }
 
-    /// <summary>In the order in which they are reported.</summary>
+    /// <summary>Returns the validation errors in reporting order.</summary>
     public static List<string> Faults(NodeService service)
     {
         var faults = new List<string>();
@@ -79,7 +79,7 @@ internal static class ServiceKindRules
         if (upstream.DestinationType is not ("" or "service" or "prepared_query"))
             return $"unknown upstream destination type: {GoText.Quote(upstream.DestinationType)}";
         if (upstream.DestinationName.Length == 0) return "upstream destination name cannot be empty";
-        // What comes from central configuration stands for many destinations and has no listener of its own.
+        // A centrally configured upstream can match many destinations and has no listener of its own.
         if (upstream.CentrallyConfigured) return null;
         if (upstream.DestinationName == Wildcard) return "upstream destination name cannot be a wildcard";
         return (upstream.LocalBindPort != 0, upstream.LocalBindSocketPath.Length > 0) switch

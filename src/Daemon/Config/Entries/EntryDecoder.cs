@@ -4,11 +4,11 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Config.Entries;
 
-/// <summary>Makes a configuration entry of what users write, be it JSON or HCL. Never throws.</summary>
+/// <summary>Decodes a config entry from user-written JSON or HCL. Never throws.</summary>
 internal static class EntryDecoder
 {
-    /// <param name="written">The keys as they stand.</param>
-    /// <param name="error">Why it is none.</param>
+    /// <param name="written">The parsed input, with the keys as written.</param>
+    /// <param name="error">The error message if decoding fails.</param>
     public static bool TryDecode(ConfigObject written, [NotNullWhen(true)] out IConfigEntry? entry, out string error)
     {
         entry = null;

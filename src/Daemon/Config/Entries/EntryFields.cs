@@ -8,9 +8,9 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config.Entries;
 
 /// <summary>
-/// The fields of one object in a configuration entry, read as generously as Consul does: names without regard to case, texts for
-/// numbers, one value for a list of one and the other way round. A field that is <c>null</c> is not given; a null in a list or a map
-/// is the empty value, except in a free-form map, where Consul's servers cannot decode it. A getter never throws.
+/// The fields of one object in a config entry, decoded as leniently as in Consul: names are case-insensitive, strings convert to numbers,
+/// and a single value and a one-element list are interchangeable. A <c>null</c> field is unset. A null in a list or map is the zero value,
+/// except in a free-form map, where Consul's servers cannot decode it. Getters never throw.
 /// </summary>
 /// <remarks><c>key</c> is the field's name in configuration files.</remarks>
 internal sealed class EntryFields
@@ -28,8 +28,8 @@ internal sealed class EntryFields
         _read = new bool[source.Pairs.Count];
     }
 
-    /// <summary>Reads an object; keys that the reader does not ask for are faults.</summary>
-    /// <param name="path">Where it stands; empty for the entry itself.</param>
+    /// <summary>Decodes an object. Keys that the reader does not request are reported as errors.</summary>
+    /// <param name="path">The object's path; empty for the entry itself.</param>
     public static T Read<T>(ConfigObject source, string path, EntryFaults faults, Func<EntryFields, T> read)
     {
         var fields = new EntryFields(source, path, faults);
@@ -69,7 +69,7 @@ internal sealed class EntryFields
 
     public long? IntIfSet(string name, string key) => Find(name, key) is { } value ? Number(value, PathOf(name), "int") : null;
 
-    /// <param name="type">Its size: larger numbers are refused, because servers could not read them.</param>
+    /// <param name="type">The Go integer type. Larger numbers are rejected, because the servers could not decode them.</param>
     public ulong UInt(string name, string key, string type = "uint64") =>
         Find(name, key) is { } value ? Unsigned(value, PathOf(name), type) : 0;
 
@@ -91,7 +91,7 @@ internal sealed class EntryFields
         }
     }
 
-    /// <summary>A text such as <c>10s</c>, or a number of nanoseconds.</summary>
+    /// <summary>Reads a duration: a string such as <c>10s</c>, or a number of nanoseconds.</summary>
     public long DurationNs(string name, string key)
     {
         object? value = Only(Find(name, key));
@@ -136,7 +136,9 @@ internal sealed class EntryFields
     public T? Part<T>(string name, string key, Func<EntryFields, T> read)
         where T : class => Find(name, key) is { } value ? Part(value, PathOf(name), read) : null;
 
-    /// <summary>Settings with any keys. Lists of one are their item there too, since repeated blocks come as lists.</summary>
+    /// <summary>
+    /// Reads a map with arbitrary keys. One-element lists are unwrapped here too, because repeated blocks are parsed as lists.
+    /// </summary>
     public FreeMap? FreeMap(string name, string key)
     {
         if (Find(name, key) is not { } value || AsMap(value, PathOf(name)) is not { } map) return null;
@@ -161,7 +163,9 @@ internal sealed class EntryFields
         }
     }
 
-    /// <summary>The value of a field. The exact name counts before other spellings, which are then unknown keys.</summary>
+    /// <summary>
+    /// Returns the value of a field. The exact name takes precedence over other spellings, which then count as unknown keys.
+    /// </summary>
     private object? Find(string name, string key)
     {
         int found = -1;
@@ -222,7 +226,7 @@ internal sealed class EntryFields
         return only as ConfigObject;
     }
 
-    /// <summary>A map may come in pieces, of which the last one counts for a key.</summary>
+    /// <summary>Converts a value to a map. A list of maps is merged, and the last value of a key wins.</summary>
     private ConfigObject? AsMap(object value, string path)
     {
         if (Only(value) is not List<object?> pieces) return AsObject(value, path);
@@ -253,7 +257,7 @@ internal sealed class EntryFields
         }
     }
 
-    /// <param name="parse">What errors call the way from a text to the number.</param>
+    /// <param name="parse">The suffix of the Go <c>strconv</c> function named in error messages: <c>Int</c> or <c>Uint</c>.</param>
     private long Number(object value, string path, string type, string parse = "Int")
     {
         switch (Only(value))
@@ -287,7 +291,7 @@ internal sealed class EntryFields
         return 0;
     }
 
-    /// <summary>A list of one stands for its item.</summary>
+    /// <summary>Unwraps a one-element list.</summary>
     private static object? Only(object? value) => value is List<object?> { Count: 1 } list ? list[0] : value;
 
     private void NoValue(string path) => _faults.Add($"'{path}' is null, and needs a value");

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Config.Entries;
 
-/// <summary>Reads the kinds of configuration entries.</summary>
+/// <summary>Generated decoders for each config entry kind.</summary>
 [EntryReaders(
     typeof(ServiceConfigEntry), typeof(ProxyConfigEntry), typeof(ServiceRouterConfigEntry), typeof(ServiceSplitterConfigEntry),
     typeof(ServiceResolverConfigEntry), typeof(IngressGatewayConfigEntry), typeof(TerminatingGatewayConfigEntry),

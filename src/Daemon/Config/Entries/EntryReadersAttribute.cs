@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Entries;
 
-/// <summary>Asks for methods that read structures and their parts as users write configuration entries.</summary>
+/// <summary>Generates methods that decode the given types, and their nested types, from user-written config entries.</summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class EntryReadersAttribute(params Type[] types) : Attribute
 {

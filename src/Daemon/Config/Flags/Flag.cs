@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Flags;
 
-/// <summary>One flag of a <see cref="FlagSet"/>: its name, its description and what was given for it.</summary>
+/// <summary>A flag in a <see cref="FlagSet"/>: its name, description and value.</summary>
 internal abstract class Flag
 {
     private protected Flag(string name, string usage, bool shared)
@@ -13,13 +13,13 @@ internal abstract class Flag
     /// <summary>The name without dashes.</summary>
     public string Name { get; }
 
-    /// <summary>The description, without the back quotes around its placeholder.</summary>
+    /// <summary>The description, without the backquotes around its placeholder.</summary>
     public string Usage { get; }
 
-    /// <summary>The back-quoted word of the description, or null.</summary>
+    /// <summary>The backquoted word in the description, or null.</summary>
     public string? Placeholder { get; }
 
-    /// <summary>True for the flags that every command talking HTTP has; help lists them apart.</summary>
+    /// <summary>True for the flags common to all commands that use the HTTP API. The help lists them separately.</summary>
     public bool Shared { get; }
 
     /// <summary>True once a value was given on the command line.</summary>
@@ -28,13 +28,15 @@ internal abstract class Flag
     /// <summary>A boolean flag takes its value only after <c>=</c> and means true without one.</summary>
     public abstract bool IsBoolean { get; init; }
 
-    /// <summary>The word for the value when the description names none; empty for booleans.</summary>
+    /// <summary>The value's name in the help if the description has no placeholder; empty for booleans.</summary>
     public abstract string TypeWord { get; }
 
-    /// <summary>The default as help prints it; empty for a zero value.</summary>
+    /// <summary>The default value as printed in the help; empty for a zero value.</summary>
     public abstract string DefaultText { get; }
 
-    /// <summary>Takes one value. <paramref name="error"/> is Go's reason: <c>parse error</c>, <c>value out of range</c>, …</summary>
+    /// <summary>
+    /// Parses and sets a value. <paramref name="error"/> is Go's error text, such as <c>parse error</c> or <c>value out of range</c>.
+    /// </summary>
     public abstract bool TrySet(string value, out string error);
 
     private static (string? Placeholder, string Usage) Unquote(string usage)

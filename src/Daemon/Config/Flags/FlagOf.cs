@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Flags;
 
-/// <summary>Reads one value of a flag; <paramref name="current"/> is the value so far (lists append to it).</summary>
+/// <summary>Parses one flag value. <paramref name="current"/> is the previous value, which list flags append to.</summary>
 internal delegate bool FlagParser<T>(string text, T current, out T value, out string error);
 
 /// <summary>A flag with a typed value. Handles stay valid after parsing: read <see cref="Value"/> and <see cref="Flag.IsSet"/>.</summary>
@@ -17,7 +17,7 @@ internal sealed class Flag<T> : Flag
         _parse = parse;
     }
 
-    /// <summary>The given value, else the default.</summary>
+    /// <summary>The parsed value, or the default.</summary>
     public T Value { get; private set; }
 
     public override bool IsBoolean { get; init; } = typeof(T) == typeof(bool);

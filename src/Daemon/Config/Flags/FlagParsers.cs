@@ -3,13 +3,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Flags;
 
-/// <summary>Parsers of flag values, with Go's syntax and error texts.</summary>
+/// <summary>Flag value parsers that match Go's syntax and error messages.</summary>
 internal static class FlagParsers
 {
     private const string ParseError = "parse error";
     public const string RangeError = "value out of range";
 
-    /// <summary>The spellings of a boolean that Go's <c>strconv.ParseBool</c> knows.</summary>
+    /// <summary>Parses the boolean spellings that Go's <c>strconv.ParseBool</c> accepts.</summary>
     public static bool TryParseBool(string text, out bool value)
     {
         value = text is "1" or "t" or "T" or "true" or "TRUE" or "True";
@@ -51,7 +51,7 @@ internal static class FlagParsers
         return TryParseMagnitude(text, out value, ref error);
     }
 
-    /// <summary>Nanoseconds.</summary>
+    /// <summary>Parses a Go duration into nanoseconds.</summary>
     public static bool Duration(string text, long current, out long value, out string error)
     {
         bool valid = GoDuration.TryParse(text, out value, out _);
@@ -78,7 +78,9 @@ internal static class FlagParsers
         return true;
     }
 
-    /// <summary>An unsigned number in Go's base-0 notation: decimal, <c>0x</c>, <c>0o</c> or <c>0</c>, <c>0b</c>.</summary>
+    /// <summary>
+    /// Parses an unsigned number in Go's base-0 notation: decimal, or prefixed with <c>0x</c>, <c>0o</c>, <c>0</c> or <c>0b</c>.
+    /// </summary>
     private static bool TryParseMagnitude(ReadOnlySpan<char> text, out ulong value, ref string error)
     {
         value = 0;

@@ -6,8 +6,8 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Config.Flags;
 
 /// <summary>
-/// The flags of one command and the parser for them, with the rules of Go's <c>flag</c> package: one or two dashes,
-/// <c>-name=value</c> or <c>-name value</c>, booleans without a value, the first positional or <c>--</c> ends the flags.
+/// Defines and parses a command's flags by the rules of Go's <c>flag</c> package: one or two dashes, <c>-name=value</c> or <c>-name
+/// value</c>, and booleans without a value. The first positional argument or <c>--</c> ends the flags.
 /// </summary>
 internal sealed class FlagSet
 {
@@ -17,15 +17,17 @@ internal sealed class FlagSet
     /// <summary>All flags, sorted by name.</summary>
     public IReadOnlyCollection<Flag> All => _flags.Values;
 
-    /// <summary>The positionals left by <see cref="TryParse"/>.</summary>
+    /// <summary>The positional arguments left by <see cref="TryParse"/>.</summary>
     public string[] Arguments { get; private set; } = [];
 
-    /// <summary>After a <see cref="TryParse"/> that failed: what was probably meant, in brackets with a blank before; or empty.</summary>
+    /// <summary>
+    /// After a failed <see cref="TryParse"/>, a "did you mean" suggestion in parentheses with a leading space; empty if there is none.
+    /// </summary>
     public string Hint { get; private set; } = "";
 
-    /// <summary>Adds a flag; the others of its kind are <see cref="Bool"/>, <see cref="Int"/>, … A name is added once.</summary>
-    /// <param name="usage">The description; a back-quoted word in it names the value in help.</param>
-    /// <param name="shared">True for the flags common to all commands that talk HTTP.</param>
+    /// <summary>Adds a string flag; see <see cref="Bool"/>, <see cref="Int"/> and the like for other types. Names must be unique.</summary>
+    /// <param name="usage">The description. A backquoted word in it names the value in the help.</param>
+    /// <param name="shared">True for the flags common to all commands that use the HTTP API.</param>
     public Flag<string> String(string name, string usage, string value = "", bool shared = false) =>
         Add(new Flag<string>(name, usage, value, shared ? "value" : "string", Quoted(value), FlagParsers.String, shared));
 
@@ -38,20 +40,20 @@ internal sealed class FlagSet
     public Flag<ulong> UInt(string name, string usage, ulong value = 0) =>
         Add(new Flag<ulong>(name, usage, value, "uint", Default(value), FlagParsers.UInt, false));
 
-    /// <summary>A duration in nanoseconds.</summary>
+    /// <summary>Adds a duration flag. The value is in nanoseconds.</summary>
     public Flag<long> Duration(string name, string usage, long value = 0) =>
         Add(new Flag<long>(name, usage, value, "duration", value == 0 ? "" : GoDuration.Format(value), FlagParsers.Duration, false));
 
-    /// <summary>A flag that may be repeated; every value is kept in order.</summary>
+    /// <summary>Adds a repeatable flag that collects all values in order.</summary>
     public Flag<List<string>> Strings(string name, string usage) =>
         Add(new Flag<List<string>>(name, usage, [], "value", "", FlagParsers.Strings, false));
 
-    /// <summary>A repeated <c>-name=key=value</c>, split at the first equals sign of the value.</summary>
+    /// <summary>Adds a repeatable <c>-name=key=value</c> flag. The value is split at its first equals sign.</summary>
     public Flag<SortedDictionary<string, string>> Map(string name, string usage) =>
         Add(new Flag<SortedDictionary<string, string>>(name, usage, new(StringComparer.Ordinal), "value", "", FlagParsers.Map, false));
 
     /// <summary>
-    /// Reads flags up to the first positional. False at the first fault; <paramref name="error"/> is then the text to
+    /// Parses flags up to the first positional argument. Returns false at the first error; <paramref name="error"/> is then the message to
     /// print before <see cref="WriteUsage"/>.
     /// </summary>
     public bool TryParse(ReadOnlySpan<string> args, out string error)
@@ -75,14 +77,14 @@ internal sealed class FlagSet
     }
 
     /// <summary>
-    /// A flag of this set after the first positional argument, where it is not parsed as one; null when there is none, or after
-    /// <c>--</c>, which ends the flags.
+    /// Returns a known flag that follows the first positional argument and was therefore not parsed. Returns null if there is none, or if
+    /// <c>--</c> ended the flags.
     /// </summary>
-    /// <param name="from">The first positional that cannot be any text.</param>
+    /// <param name="from">The index of the first positional argument to check; earlier arguments may be arbitrary text.</param>
     public string? Misplaced(int from) => _takesAnything ? null : Arguments.Skip(from).FirstOrDefault(
         argument => argument.StartsWith('-') && _flags.ContainsKey(argument.TrimStart('-').Split('=')[0]));
 
-    /// <summary>The plain list of flags that follows the message about a wrong one.</summary>
+    /// <summary>Writes the plain flag list that follows the error message for an invalid flag.</summary>
     public void WriteUsage(TextWriter output)
     {
         var text = new StringBuilder("Usage:\n");
@@ -100,7 +102,7 @@ internal sealed class FlagSet
         output.Write(text.ToString());
     }
 
-    /// <summary>Adds a flag with a reader of its own.</summary>
+    /// <summary>Adds a flag with a custom parser.</summary>
     public Flag<T> Add<T>(Flag<T> flag)
     {
         _flags.Add(flag.Name, flag);

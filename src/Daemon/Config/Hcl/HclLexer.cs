@@ -4,7 +4,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Hcl;
 
-/// <summary>Cuts an HCL text (version 1 of the language) into tokens.</summary>
+/// <summary>Tokenizes HCL version 1.</summary>
 /// <param name="crEndsComment">
 /// Whether a CR ends a line comment as an LF does. Otherwise a comment hides the rest of a text with CR-only line endings, as in Consul.
 /// </param>
@@ -20,7 +20,7 @@ internal sealed class HclLexer(string text, bool crEndsComment = true)
 
     private char Following => _position + 1 < text.Length ? text[_position + 1] : '\0';
 
-    /// <exception cref="HclException">The text is no token.</exception>
+    /// <exception cref="HclException">The input is not a valid token.</exception>
     public HclToken Next()
     {
         SkipBlanksAndComments();
@@ -42,7 +42,7 @@ internal sealed class HclLexer(string text, bool crEndsComment = true)
         }
     }
 
-    /// <summary>The character here, with its number when the eye may take it for another or not see it.</summary>
+    /// <summary>Formats the current character for an error message, with its code point if it is invisible or easily confused.</summary>
     private string Shown()
     {
         Rune rune = Rune.TryGetRuneAt(text, _position, out Rune whole) ? whole : Rune.ReplacementChar;
@@ -122,7 +122,7 @@ internal sealed class HclLexer(string text, bool crEndsComment = true)
         throw new HclException(_line, column, $"illegal number {word}");
     }
 
-    /// <summary>A sign belongs to a number behind its exponent's letter.</summary>
+    /// <summary>Returns whether the current character continues a number. A sign does so only after the exponent letter.</summary>
     private bool IsNumberPart() =>
         char.IsAsciiLetterOrDigit(Current) || Current == '.' || (Current is '+' or '-' && text[_position - 1] is 'e' or 'E');
 
@@ -147,7 +147,7 @@ internal sealed class HclLexer(string text, bool crEndsComment = true)
                 continue;
             }
 
-            // Inside ${ } everything is kept as it is, quotes included.
+            // Everything inside ${ } is preserved verbatim, including quotes.
             if (braces == 0 && c == '$' && Following == '{')
             {
                 braces = 1;
@@ -236,7 +236,9 @@ internal sealed class HclLexer(string text, bool crEndsComment = true)
         }
     }
 
-    /// <summary>Indented documents lose the blanks in front of the closing line, when every line has them.</summary>
+    /// <summary>
+    /// Joins heredoc lines. An indented heredoc is stripped of the closing line's indentation if every line starts with it.
+    /// </summary>
     private static string Join(List<string> lines, bool indented, string closing)
     {
         string indent = closing[..(closing.Length - closing.TrimStart().Length)];

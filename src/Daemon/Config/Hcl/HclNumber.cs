@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Consul.Fast.Daemon.Config.Hcl;
 
 /// <summary>
-/// Reads numbers: decimal, <c>0x</c> hexadecimal, leading <c>0</c> octal, fractions and exponents, each perhaps
-/// negative.
+/// Parses optionally negative numbers: decimal, hexadecimal with <c>0x</c>, octal with a leading <c>0</c>, and floats with a fraction or
+/// exponent.
 /// </summary>
 internal static class HclNumber
 {

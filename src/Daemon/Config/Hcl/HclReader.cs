@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Config.Hcl;
 
-/// <summary>Reads an HCL text (version 1 of the language) into the tree that JSON texts give as well.</summary>
+/// <summary>Parses HCL version 1 into the same tree that the JSON parser produces.</summary>
 internal sealed class HclReader
 {
-    /// <summary>Deeper nesting is refused before it can exhaust the stack.</summary>
+    /// <summary>Deeper nesting is rejected before it can overflow the stack.</summary>
     private const int MaxDepth = 64;
 
     private readonly HclLexer _lexer;
@@ -18,7 +18,7 @@ internal sealed class HclReader
         _token = _lexer.Next();
     }
 
-    /// <param name="error">What is wrong, beginning with the place: <c>At 3:7: </c>.</param>
+    /// <param name="error">The error message, prefixed with the position: <c>At 3:7: </c>.</param>
     public static bool TryParse(string text, out ConfigObject root, out string error)
     {
         root = new ConfigObject();
@@ -36,7 +36,7 @@ internal sealed class HclReader
         }
     }
 
-    /// <summary>One comma may follow every item, on any level.</summary>
+    /// <summary>Reads an item and its optional trailing comma, which is allowed at every level.</summary>
     private void ReadItemAndComma(ConfigObject target)
     {
         ReadItem(target);
@@ -75,7 +75,7 @@ internal sealed class HclReader
         Add(target, keys[0], value);
     }
 
-    /// <summary>Of equal scalars the last one counts; equal blocks form a list.</summary>
+    /// <summary>Adds a value. For a repeated key, the last scalar wins, and blocks form a list.</summary>
     private static void Add(ConfigObject target, string key, object? value)
     {
         object? previous = target[key];
@@ -177,6 +177,8 @@ internal sealed class HclReader
         _ => "COMMA",
     };
 
-    /// <summary>Made of repeated blocks, so a further block of the same name joins it; a written list is replaced.</summary>
+    /// <summary>
+    /// A list built from repeated blocks. Another block with the same name is appended to it, whereas it would replace a list literal.
+    /// </summary>
     private sealed class BlockList : List<object?>;
 }

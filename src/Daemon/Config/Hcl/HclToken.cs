@@ -16,13 +16,15 @@ internal enum HclTokenKind
     Comma,
 }
 
-/// <summary>One token. <see cref="Value"/> is the decoded value of texts, numbers and bools, otherwise the text itself.</summary>
+/// <summary>
+/// An HCL token. <see cref="Value"/> is the decoded value for strings, numbers and booleans, and the source text otherwise.
+/// </summary>
 internal readonly record struct HclToken(HclTokenKind Kind, object? Value, int Line, int Column)
 {
     public string Text => Value as string ?? "";
 }
 
-/// <summary>A text that is not HCL; the message begins with the place, <c>At 3:7: </c>.</summary>
+/// <summary>An HCL syntax error. The message starts with the position: <c>At 3:7: </c>.</summary>
 internal class HclException(int line, int column, string reason) : Exception($"At {line}:{column}: {reason}")
 {
     /// <summary>Line and column.</summary>
@@ -31,5 +33,5 @@ internal class HclException(int line, int column, string reason) : Exception($"A
     public string Reason => reason;
 }
 
-/// <summary>A character that begins nothing.</summary>
+/// <summary>A syntax error for a character that cannot start a token.</summary>
 internal sealed class HclCharacterException(int line, int column, string reason) : HclException(line, column, reason);

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Access control.</summary>
+/// <summary>ACL settings.</summary>
 internal sealed record AclConfig
 {
     public bool Enabled { get; init; }
@@ -8,7 +8,7 @@ internal sealed record AclConfig
     /// <summary><c>allow</c> or <c>deny</c>.</summary>
     public string DefaultPolicy { get; init; } = "allow";
 
-    /// <summary>What becomes of a request that no rule matches: without access control it is allowed, whatever is configured.</summary>
+    /// <summary>The effective policy for requests that match no rule. It is always <c>allow</c> when ACLs are disabled.</summary>
     public string AppliedPolicy => Enabled ? DefaultPolicy : "allow";
 
     /// <summary><c>allow</c>, <c>deny</c>, <c>extend-cache</c> or <c>async-cache</c>.</summary>
@@ -29,20 +29,20 @@ internal sealed record AclConfig
     public AclTokens Tokens { get; init; } = new();
 }
 
-/// <summary>Secrets the agent uses; empty when not configured.</summary>
+/// <summary>The token secrets that the agent uses; empty if not configured.</summary>
 internal sealed record AclTokens
 {
     public string Agent { get; init; } = "";
 
     public string AgentMaster { get; init; } = "";
 
-    /// <summary>For requests that bring none.</summary>
+    /// <summary>The token for requests that carry none.</summary>
     public string Default { get; init; } = "";
 
-    /// <summary>For look-ups by DNS; empty for the default token.</summary>
+    /// <summary>The token for DNS lookups; empty to use the default token.</summary>
     public string Dns { get; init; } = "";
 
-    /// <summary>For services and checks from files that have none of their own; empty for the default token.</summary>
+    /// <summary>The token for services and checks from files that specify none; empty to use the default token.</summary>
     public string FileRegistration { get; init; } = "";
 
     public string Master { get; init; } = "";

@@ -2,18 +2,18 @@ using System.Net;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Certificates of client agents that the servers hand out.</summary>
+/// <summary>Auto-encrypt settings. Servers issue TLS certificates to client agents.</summary>
 internal sealed record AutoEncryptConfig
 {
-    /// <summary>This client gets its certificate from the servers.</summary>
+    /// <summary>Whether this client gets its certificate from the servers.</summary>
     public bool Tls { get; init; }
 
-    /// <summary>This server gives clients theirs.</summary>
+    /// <summary>Whether this server issues certificates to clients.</summary>
     public bool AllowTls { get; init; }
 
-    /// <summary>More names for the certificate.</summary>
+    /// <summary>Additional DNS SANs for the certificate.</summary>
     public IReadOnlyList<string> DnsSan { get; init; } = [];
 
-    /// <summary>More addresses for it.</summary>
+    /// <summary>Additional IP SANs for the certificate.</summary>
     public IReadOnlyList<IPAddress> IpSan { get; init; } = [];
 }

@@ -1,32 +1,32 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>How the agent runs checks and keeps the catalog in step.</summary>
+/// <summary>Settings for running checks and syncing with the catalog.</summary>
 internal sealed record CheckConfig
 {
-    /// <summary>Script checks from the HTTP API are allowed.</summary>
+    /// <summary>Whether script checks can be registered through the HTTP API.</summary>
     public bool EnableRemoteScripts { get; init; }
 
-    /// <summary>Script checks from files are allowed.</summary>
+    /// <summary>Whether script checks can be defined in configuration files.</summary>
     public bool EnableLocalScripts { get; init; }
 
-    /// <summary>Delay for updates that change only the output; zero sends them at once.</summary>
+    /// <summary>Delay before syncing updates that change only the output; zero syncs them immediately.</summary>
     public TimeSpan UpdateInterval { get; init; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>Bytes of output kept per check.</summary>
+    /// <summary>Maximum bytes of output retained per check.</summary>
     public int OutputMaxSize { get; init; } = 4096;
 
     public bool DiscardOutput { get; init; }
 
-    /// <summary>HTTP and gRPC checks present the agent's own certificate.</summary>
+    /// <summary>Whether HTTP and gRPC checks present the agent's certificate.</summary>
     public bool EnableAgentTls { get; init; }
 
-    /// <summary>How often services that are critical for too long are looked for.</summary>
+    /// <summary>How often the agent checks for services that have been critical for too long.</summary>
     public TimeSpan ReapInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The smallest time after which a critical service is deregistered.</summary>
+    /// <summary>The minimum time before a critical service is deregistered.</summary>
     public TimeSpan DeregisterIntervalMin { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>Base period of the full sync with the catalog.</summary>
+    /// <summary>The base interval between full anti-entropy syncs.</summary>
     public TimeSpan AntiEntropyInterval { get; init; } = TimeSpan.FromMinutes(1);
 
     /// <summary>Coordinate updates per second that the whole cluster may send.</summary>

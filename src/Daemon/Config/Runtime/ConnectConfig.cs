@@ -2,18 +2,18 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>The service mesh.</summary>
+/// <summary>Connect (service mesh) settings.</summary>
 internal sealed record ConnectConfig
 {
-    /// <summary>Without it, calls about certificates, intentions and discovery chains are refused.</summary>
+    /// <summary>If false, RPCs for certificates, intentions and discovery chains are rejected.</summary>
     public bool Enabled { get; init; }
 
-    /// <summary>The configuration entries count for the proxies and gateways of this agent.</summary>
+    /// <summary>Whether config entries apply to this agent's proxies and gateways.</summary>
     public bool UsesCentralSettings { get; init; } = true;
 
-    /// <summary>Who signs certificates; empty for the built-in authority.</summary>
+    /// <summary>The CA provider; empty for the built-in CA.</summary>
     public string CaProvider { get; init; } = "";
 
-    /// <summary>Settings of the authority, as they are written in files. They count only when a cluster has none yet.</summary>
+    /// <summary>The raw CA configuration. Takes effect only if the cluster has no CA configuration yet.</summary>
     public FreeMap? CaConfig { get; init; }
 }

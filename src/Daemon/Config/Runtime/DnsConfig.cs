@@ -2,13 +2,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>The DNS interface.</summary>
+/// <summary>DNS interface settings.</summary>
 internal sealed record DnsConfig
 {
-    /// <summary>With a dot at the end.</summary>
+    /// <summary>The DNS domain, with a trailing dot.</summary>
     public string Domain { get; init; } = "consul.";
 
-    /// <summary>With a dot at the end; empty for none.</summary>
+    /// <summary>The alternate domain, with a trailing dot; empty for none.</summary>
     public string AltDomain { get; init; } = "";
 
     /// <summary><c>host:port</c> of the upstream servers, in order.</summary>
@@ -24,7 +24,7 @@ internal sealed record DnsConfig
 
     public TimeSpan NodeTtl { get; init; }
 
-    /// <summary>TTL by service name; a <c>*</c> at the end matches a prefix.</summary>
+    /// <summary>TTL by service name; a trailing <c>*</c> matches a prefix.</summary>
     public SortedMap<TimeSpan> ServiceTtl { get; init; } = SortedMap<TimeSpan>.Empty;
 
     public bool OnlyPassing { get; init; }
@@ -37,7 +37,7 @@ internal sealed record DnsConfig
 
     public int UdpAnswerLimit { get; init; } = 3;
 
-    /// <summary>Cap on address answers; 0 for none.</summary>
+    /// <summary>Maximum number of address records in an answer; 0 for no limit.</summary>
     public int ARecordLimit { get; init; }
 
     public bool UseCache { get; init; }
@@ -47,13 +47,13 @@ internal sealed record DnsConfig
     public SoaConfig Soa { get; init; } = new();
 }
 
-/// <summary>In which order the upstream servers are asked.</summary>
+/// <summary>The order in which recursors are queried.</summary>
 internal enum RecursorStrategy
 {
-    /// <summary>As they are configured.</summary>
+    /// <summary>In the configured order.</summary>
     Sequential,
 
-    /// <summary>In another order for each question.</summary>
+    /// <summary>In a random order for each query.</summary>
     Random,
 }
 

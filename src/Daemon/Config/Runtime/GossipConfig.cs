@@ -2,14 +2,14 @@ using System.Net;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Membership by gossip.</summary>
+/// <summary>Gossip settings.</summary>
 internal sealed record GossipConfig
 {
     public GossipPoolConfig Lan { get; init; } = new();
 
     public GossipPoolConfig Wan { get; init; } = GossipPoolConfig.WanDefaults;
 
-    /// <summary>Base64; empty for no encryption. A keyring file in the data directory wins over it.</summary>
+    /// <summary>The Base64 gossip key; empty for no encryption. A keyring file in the data directory takes precedence.</summary>
     public string EncryptKey { get; init; } = "";
 
     public bool EncryptVerifyIncoming { get; init; } = true;
@@ -18,16 +18,16 @@ internal sealed record GossipConfig
 
     public bool DisableKeyringFile { get; init; }
 
-    /// <summary>Forget failed members after; zero means 72 hours.</summary>
+    /// <summary>How long a failed member is retained before it is reaped; zero means 72 hours.</summary>
     public TimeSpan ReconnectTimeoutLan { get; init; }
 
     public TimeSpan ReconnectTimeoutWan { get; init; }
 
-    /// <summary>Clients only: the forget time announced to others; zero for none.</summary>
+    /// <summary>Clients only: the reconnect timeout advertised to other members; zero for none.</summary>
     public TimeSpan AdvertiseReconnectTimeout { get; init; }
 }
 
-/// <summary>Tuning of one gossip pool. The property defaults are those of the LAN pool.</summary>
+/// <summary>Tuning for one gossip pool. The properties default to the LAN pool's values.</summary>
 internal sealed record GossipPoolConfig
 {
     public static readonly GossipPoolConfig WanDefaults = new()
@@ -51,14 +51,14 @@ internal sealed record GossipPoolConfig
 
     public int RetransmitMult { get; init; } = 4;
 
-    /// <summary>Networks gossip is accepted from; null for all.</summary>
+    /// <summary>The networks from which gossip is accepted; null for all.</summary>
     public IReadOnlyList<IPNetwork>? AllowedCidrs { get; init; }
 }
 
-/// <summary>How the agent finds the cluster.</summary>
+/// <summary>Settings for joining the cluster.</summary>
 internal sealed record JoinConfig
 {
-    /// <summary>Joined once at start; failure ends the agent.</summary>
+    /// <summary>Addresses joined once at startup. The agent exits if the join fails.</summary>
     public IReadOnlyList<string> StartLan { get; init; } = [];
 
     public IReadOnlyList<string> StartWan { get; init; } = [];
@@ -71,7 +71,7 @@ internal sealed record JoinConfig
 
     public TimeSpan RetryIntervalWan { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Attempts before the agent gives up; 0 for never.</summary>
+    /// <summary>Maximum number of join attempts; 0 for unlimited.</summary>
     public int RetryMaxLan { get; init; }
 
     public int RetryMaxWan { get; init; }

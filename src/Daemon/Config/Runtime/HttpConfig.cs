@@ -3,34 +3,34 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>The HTTP API.</summary>
+/// <summary>HTTP API settings.</summary>
 internal sealed record HttpConfig
 {
     /// <summary>Networks allowed to write; empty for all.</summary>
     public IReadOnlyList<IPNetwork> AllowWriteFrom { get; init; } = [];
 
-    /// <summary>Path prefixes answered 403.</summary>
+    /// <summary>Path prefixes that are rejected with 403.</summary>
     public IReadOnlyList<string> BlockEndpoints { get; init; } = [];
 
-    /// <summary>Bytes of request headers; 0 means 1 MiB.</summary>
+    /// <summary>Maximum size of the request headers in bytes; 0 means 1 MiB.</summary>
     public int MaxHeaderBytes { get; init; }
 
-    /// <summary>Headers added to every answer, in the order of their names.</summary>
+    /// <summary>Headers added to every response, sorted by name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> ResponseHeaders { get; init; } = [];
 
-    /// <summary>Honour <c>?cached</c>.</summary>
+    /// <summary>Whether <c>?cached</c> is honored.</summary>
     public bool UseCache { get; init; } = true;
 
-    /// <summary>Serve discovery reads stale up to this age; zero for off.</summary>
+    /// <summary>Maximum staleness of discovery reads; zero disables stale reads by default.</summary>
     public TimeSpan DiscoveryMaxStale { get; init; }
 
-    /// <summary>Accept characters that do not print in URLs.</summary>
+    /// <summary>Whether non-printable characters are accepted in URLs.</summary>
     public bool DisableUnprintableCharFilter { get; init; }
 
     public UnixSocketConfig UnixSockets { get; init; } = new();
 }
 
-/// <summary>Ownership of Unix sockets; empty leaves what the process gives them.</summary>
+/// <summary>The owner and mode of Unix sockets. Empty values keep the process defaults.</summary>
 internal sealed record UnixSocketConfig
 {
     public string User { get; init; } = "";
@@ -41,7 +41,7 @@ internal sealed record UnixSocketConfig
     public UnixFileMode? Mode { get; init; }
 }
 
-/// <summary>The web UI.</summary>
+/// <summary>Web UI settings.</summary>
 internal sealed record UiConfig
 {
     public bool Enabled { get; init; }
@@ -49,14 +49,14 @@ internal sealed record UiConfig
     /// <summary>A directory served instead of the built-in files; empty for none.</summary>
     public string Dir { get; init; } = "";
 
-    /// <summary>URL path, with a slash at both ends.</summary>
+    /// <summary>The URL path, with leading and trailing slashes.</summary>
     public string ContentPath { get; init; } = "/ui/";
 
     public UiMetricsConfig Metrics { get; init; } = UiMetricsConfig.None;
 
-    /// <summary>Addresses of pages about something, by what they are about: <c>service</c>. The page fills in the names.</summary>
+    /// <summary>Dashboard URL templates by resource type, such as <c>service</c>. The web UI fills in the placeholders.</summary>
     public SortedMap<string> DashboardUrlTemplates { get; init; } = SortedMap<string>.Empty;
 
-    /// <summary>Whether anything answers below <see cref="ContentPath"/>.</summary>
+    /// <summary>Whether the web UI is served under <see cref="ContentPath"/>.</summary>
     public bool IsServed => Enabled || Dir.Length > 0;
 }

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>What one client or request may use.</summary>
+/// <summary>Resource limits per client or request.</summary>
 internal sealed record LimitConfig
 {
-    /// <summary>Connections per client address over all HTTP listeners; 0 for no limit.</summary>
+    /// <summary>Maximum connections per client address across all HTTP listeners; 0 for no limit.</summary>
     public int HttpMaxConnectionsPerClient { get; init; } = 200;
 
     public TimeSpan HttpsHandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
@@ -12,18 +12,18 @@ internal sealed record LimitConfig
 
     public int RpcMaxConnectionsPerClient { get; init; } = 100;
 
-    /// <summary>Client RPCs per second; not positive means unlimited.</summary>
+    /// <summary>Client RPCs per second; zero or negative means unlimited.</summary>
     public double RpcRate { get; init; } = -1;
 
     public int RpcMaxBurst { get; init; } = 1000;
 
-    /// <summary>Bytes of the largest value in the key-value store.</summary>
+    /// <summary>Maximum size of a KV value in bytes.</summary>
     public long KvMaxValueSize { get; init; } = 512 * 1024;
 
-    /// <summary>Bytes of the largest transaction body.</summary>
+    /// <summary>Maximum size of a transaction request body in bytes.</summary>
     public long TxnMaxRequestLength { get; init; } = 512 * 1024;
 
-    /// <summary>Agent cache: fetches per second and entry; infinite when unlimited.</summary>
+    /// <summary>Maximum fetches per second for each agent cache entry; infinity for no limit.</summary>
     public double CacheEntryFetchRate { get; init; } = double.PositiveInfinity;
 
     public int CacheEntryFetchMaxBurst { get; init; } = 2;

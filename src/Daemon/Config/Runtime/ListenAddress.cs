@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Where a listener opens: an IP end point or a Unix socket, never both.</summary>
+/// <summary>A listener's address: either an IP endpoint or a Unix socket.</summary>
 internal sealed record ListenAddress
 {
     private ListenAddress(IPEndPoint? endPoint, string? unixPath)

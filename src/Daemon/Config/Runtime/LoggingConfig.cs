@@ -1,14 +1,14 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Where log lines go and which.</summary>
+/// <summary>Log level and destinations.</summary>
 internal sealed record LoggingConfig
 {
-    /// <summary>As written; checked when logging is set up.</summary>
+    /// <summary>The level as configured; validated when logging is set up.</summary>
     public string Level { get; init; } = "INFO";
 
     public bool Json { get; init; }
 
-    /// <summary>Path of a log file; a slash at the end means <c>consul.log</c> in that directory; empty for none.</summary>
+    /// <summary>The log file path; empty for none. A trailing slash means <c>consul.log</c> in that directory.</summary>
     public string File { get; init; } = "";
 
     /// <summary>Zero means 24 hours.</summary>
@@ -17,7 +17,7 @@ internal sealed record LoggingConfig
     /// <summary>0 for no limit.</summary>
     public long RotateBytes { get; init; }
 
-    /// <summary>Archives kept: 0 all, negative none.</summary>
+    /// <summary>Number of rotated files to retain; 0 retains all, and a negative value none.</summary>
     public int RotateMaxFiles { get; init; }
 
     public bool Syslog { get; init; }

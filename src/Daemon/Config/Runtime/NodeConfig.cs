@@ -2,24 +2,24 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>The agent's identity, and settings of its process.</summary>
+/// <summary>The agent's identity and process settings.</summary>
 internal sealed record NodeConfig
 {
-    /// <summary>Development mode: a server in memory that writes nothing.</summary>
+    /// <summary>Dev mode: an in-memory server that persists nothing.</summary>
     public bool DevMode { get; init; }
 
     public string Name { get; init; } = "";
 
-    /// <summary>The configuration is reloaded when its files change.</summary>
+    /// <summary>Whether the configuration is reloaded when its files change.</summary>
     public bool AutoReload { get; init; }
 
-    /// <summary>As configured; empty when it comes from the data directory.</summary>
+    /// <summary>The configured node ID; empty if it comes from the data directory.</summary>
     public string Id { get; init; } = "";
 
     /// <summary>Node metadata; never null.</summary>
     public SortedMap<string> Meta { get; init; } = SortedMap<string>.Empty;
 
-    /// <summary>Lower case.</summary>
+    /// <summary>The datacenter name, in lowercase.</summary>
     public string Datacenter { get; init; } = "dc1";
 
     public string PrimaryDatacenter { get; init; } = "dc1";
@@ -27,16 +27,16 @@ internal sealed record NodeConfig
     /// <summary>Empty only in development mode.</summary>
     public string DataDir { get; init; } = "";
 
-    /// <summary>Where the pid is written; empty for nowhere.</summary>
+    /// <summary>The path of the PID file; empty for none.</summary>
     public string PidFile { get; init; } = "";
 
-    /// <summary>Derive a new node id from chance, not from the host.</summary>
+    /// <summary>Whether a new node ID is random instead of derived from the host.</summary>
     public bool DisableHostNodeId { get; init; } = true;
 
-    /// <summary>SIGTERM leaves the cluster.</summary>
+    /// <summary>Whether the agent leaves the cluster on SIGTERM.</summary>
     public bool LeaveOnTerminate { get; init; } = true;
 
-    /// <summary>SIGINT stops at once instead of leaving.</summary>
+    /// <summary>Whether SIGINT stops the agent immediately, without leaving the cluster.</summary>
     public bool SkipLeaveOnInterrupt { get; init; }
 
     public bool EnableDebug { get; init; }
@@ -49,7 +49,7 @@ internal sealed record NodeConfig
 
     public bool DisableCoordinates { get; init; }
 
-    /// <summary>Answer with WAN addresses for other datacenters.</summary>
+    /// <summary>Whether responses use WAN addresses for nodes in other datacenters.</summary>
     public bool TranslateWanAddresses { get; init; }
 
     /// <summary>RPC protocol version, 2 or 3.</summary>

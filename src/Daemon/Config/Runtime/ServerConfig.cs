@@ -1,15 +1,15 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>The server role.</summary>
+/// <summary>Server settings.</summary>
 internal sealed record ServerConfig
 {
     /// <summary>False for a client agent.</summary>
     public bool Enabled { get; init; }
 
-    /// <summary>This server may elect itself. In development mode false, yet it does.</summary>
+    /// <summary>Whether this server may elect itself leader. False in dev mode, although a dev server does elect itself.</summary>
     public bool Bootstrap { get; init; }
 
-    /// <summary>Bootstrap once this many servers are known; 0 when off or turned into <see cref="Bootstrap"/>.</summary>
+    /// <summary>Number of servers to wait for before bootstrapping; 0 if disabled or converted to <see cref="Bootstrap"/>.</summary>
     public int BootstrapExpect { get; init; }
 
     /// <summary>Smallest session TTL accepted.</summary>
@@ -18,20 +18,20 @@ internal sealed record ServerConfig
     /// <summary>How long a request waits for a leader.</summary>
     public TimeSpan RpcHoldTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
-    /// <summary>How long a leaving server still answers.</summary>
+    /// <summary>How long a leaving server keeps serving RPCs.</summary>
     public TimeSpan LeaveDrainTime { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>The wait of a blocking query that gives none.</summary>
+    /// <summary>The wait time of a blocking query that specifies none.</summary>
     public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);
 
-    /// <summary>Upper bound of a blocking query's wait.</summary>
+    /// <summary>The maximum wait time of a blocking query.</summary>
     public TimeSpan MaxQueryTime { get; init; } = TimeSpan.FromSeconds(600);
 
-    /// <summary>Serve event streams.</summary>
+    /// <summary>Whether the server serves event streams.</summary>
     public bool EnableStreaming { get; init; }
 
     public bool UseStreamingBackend { get; init; } = true;
 
-    /// <summary>How often the leader looks at the health of the servers.</summary>
+    /// <summary>How often the leader checks the health of the servers.</summary>
     public TimeSpan HealthInterval { get; init; } = TimeSpan.FromSeconds(2);
 }

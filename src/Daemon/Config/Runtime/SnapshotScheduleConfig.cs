@@ -1,16 +1,16 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Snapshots that a server saves by itself.</summary>
+/// <summary>Settings for the snapshots that a server saves automatically.</summary>
 internal sealed record SnapshotScheduleConfig
 {
-    /// <summary>The directory that they go to; empty for none.</summary>
+    /// <summary>The snapshot directory; empty to disable scheduled snapshots.</summary>
     public string Path { get; init; } = "";
 
     public TimeSpan Interval { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>How many are kept; 0 for all.</summary>
+    /// <summary>Number of snapshots to retain; 0 for all.</summary>
     public int Retain { get; init; } = 24;
 
-    /// <summary>How long they are kept; zero for ever. The newest stays in any case.</summary>
+    /// <summary>How long snapshots are retained; zero for indefinitely. The newest snapshot is always retained.</summary>
     public TimeSpan RetainTime { get; init; }
 }

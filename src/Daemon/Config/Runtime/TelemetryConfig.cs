@@ -1,25 +1,25 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Metrics: their names, filters and sinks. Addresses are empty when the sink is off.</summary>
+/// <summary>Metric names, filters and sinks. A sink's address is empty if the sink is disabled.</summary>
 internal sealed record TelemetryConfig
 {
     public string MetricsPrefix { get; init; } = "consul";
 
     public bool DisableHostname { get; init; }
 
-    /// <summary>Stop emitting names from before 1.9.</summary>
+    /// <summary>Disables the metric names from before Consul 1.9.</summary>
     public bool DisableCompat19 { get; init; }
 
-    /// <summary>The fate of names that no filter matches.</summary>
+    /// <summary>Whether metrics that match no filter are allowed.</summary>
     public bool FilterDefault { get; init; } = true;
 
-    /// <summary>Prefixes that are kept.</summary>
+    /// <summary>Metric name prefixes to allow.</summary>
     public IReadOnlyList<string> AllowedPrefixes { get; init; } = [];
 
-    /// <summary>Prefixes that are dropped.</summary>
+    /// <summary>Metric name prefixes to block.</summary>
     public IReadOnlyList<string> BlockedPrefixes { get; init; } = [];
 
-    /// <summary>Positive turns the Prometheus output on.</summary>
+    /// <summary>A positive value enables the Prometheus output.</summary>
     public TimeSpan PrometheusRetentionTime { get; init; }
 
     public string StatsdAddress { get; init; } = "";
@@ -30,7 +30,7 @@ internal sealed record TelemetryConfig
 
     public IReadOnlyList<string> DogstatsdTags { get; init; } = [];
 
-    /// <summary>True when metrics leave the process by more than the metrics endpoint.</summary>
+    /// <summary>Whether any sink is configured in addition to the metrics endpoint.</summary>
     public bool HasSink => PrometheusRetentionTime > TimeSpan.Zero
         || StatsdAddress.Length > 0 || StatsiteAddress.Length > 0 || DogstatsdAddress.Length > 0;
 }

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Certificates and what is verified with them. Paths are empty when not configured.</summary>
+/// <summary>TLS certificates and verification settings. Paths are empty if not configured.</summary>
 internal sealed record TlsConfig
 {
     public string CaFile { get; init; } = "";
@@ -11,13 +11,13 @@ internal sealed record TlsConfig
 
     public string KeyFile { get; init; } = "";
 
-    /// <summary>Name looked for in certificates instead of the node name.</summary>
+    /// <summary>The name expected in certificates instead of the node name.</summary>
     public string ServerName { get; init; } = "";
 
     /// <summary><c>tls10</c> to <c>tls13</c>.</summary>
     public string MinVersion { get; init; } = "tls12";
 
-    /// <summary>Names of cipher suites; empty for the default ones.</summary>
+    /// <summary>Cipher suite names; empty for the defaults.</summary>
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 
     public bool PreferServerCipherSuites { get; init; }
@@ -32,12 +32,12 @@ internal sealed record TlsConfig
 
     public bool VerifyServerHostname { get; init; }
 
-    /// <summary>The same for the HTTPS listener when it has settings of its own; null when it shares these.</summary>
+    /// <summary>Separate settings for the HTTPS listener; null if it uses the shared settings.</summary>
     public TlsConfig? OwnHttps { get; init; }
 
-    /// <summary>Names of the settings of files that <see cref="OwnHttps"/> does not share, such as <c>cert_file</c>.</summary>
+    /// <summary>The file settings that <see cref="OwnHttps"/> overrides, such as <c>cert_file</c>.</summary>
     public IReadOnlyList<string> OwnFiles { get; init; } = [];
 
-    /// <summary>What the HTTPS listener uses.</summary>
+    /// <summary>Returns the settings for the HTTPS listener.</summary>
     public TlsConfig ForHttps() => OwnHttps ?? this;
 }

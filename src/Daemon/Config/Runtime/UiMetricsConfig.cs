@@ -1,31 +1,31 @@
 namespace Consul.Fast.Daemon.Config.Runtime;
 
-/// <summary>Where the web interface gets the figures of a service's traffic.</summary>
+/// <summary>Settings for the service traffic metrics in the web UI.</summary>
 internal sealed record UiMetricsConfig
 {
-    /// <summary>The provider that is built in.</summary>
+    /// <summary>The built-in provider.</summary>
     public const string Prometheus = "prometheus";
 
     public static readonly UiMetricsConfig None = new();
 
-    /// <summary>Empty for no figures.</summary>
+    /// <summary>The metrics provider; empty for no metrics.</summary>
     public string Provider { get; init; } = "";
 
     /// <summary>Scripts that register other providers.</summary>
     public IReadOnlyList<string> ProviderFiles { get; init; } = [];
 
-    /// <summary>Whether the provider is in those scripts.</summary>
+    /// <summary>Whether the provider is defined in <c>ProviderFiles</c>.</summary>
     public bool NeedsFiles => ProviderFiles.Count > 0 && Provider is not ("" or Prometheus);
 
     /// <summary>A JSON object for the provider; empty for none.</summary>
     public string ProviderOptionsJson { get; init; } = "";
 
-    /// <summary>Of the server that the metrics proxy asks; empty for no proxy.</summary>
+    /// <summary>The base URL of the metrics proxy's backend; empty to disable the proxy.</summary>
     public string BaseUrl { get; init; } = "";
 
-    /// <summary>Set on each request to that server.</summary>
+    /// <summary>Headers added to each request to the backend.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> AddHeaders { get; init; } = [];
 
-    /// <summary>The paths that may be asked there; empty for all below <see cref="BaseUrl"/>.</summary>
+    /// <summary>The backend paths that may be requested; empty allows all paths under <see cref="BaseUrl"/>.</summary>
     public IReadOnlyList<string> PathAllowlist { get; init; } = [];
 }

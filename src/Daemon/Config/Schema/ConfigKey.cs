@@ -1,11 +1,11 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>The kind of value of a key; it also decides how sources merge.</summary>
+/// <summary>The value type of a key, which also determines how sources are merged.</summary>
 internal enum KeyType
 {
     /// <summary>Scalars: the last source that sets one wins.</summary>
     String,
-    /// <summary>A text that holds a duration.</summary>
+    /// <summary>A string that contains a duration.</summary>
     Duration,
     Bool,
     Int,
@@ -17,17 +17,17 @@ internal enum KeyType
     BlockList,
     FreeMapList,
 
-    /// <summary>Maps with free keys: a later entry replaces an earlier one as a whole.</summary>
+    /// <summary>Maps with arbitrary keys: a later entry completely replaces an earlier entry.</summary>
     StringMap,
     StringListMap,
     BlockMap,
     FreeMap,
 
-    /// <summary>Fixed keys, merged one by one.</summary>
+    /// <summary>A block with fixed keys, which are merged individually.</summary>
     Block,
 }
 
-/// <summary>How early in Consul's life a key came: the core, later additions, or mesh and Enterprise.</summary>
+/// <summary>When a key was introduced in Consul: the original core, later additions, or service mesh and Enterprise.</summary>
 internal enum KeyTier
 {
     A,
@@ -35,49 +35,52 @@ internal enum KeyTier
     C,
 }
 
-/// <summary>What a value of the key does.</summary>
+/// <summary>The effect of setting a key.</summary>
 internal enum KeyEffect
 {
-    /// <summary>It works.</summary>
+    /// <summary>The key is supported.</summary>
     Effective,
 
-    /// <summary>It is checked and kept; the part it belongs to is not built yet, which is logged.</summary>
+    /// <summary>The value is validated and retained, but the feature is not implemented, which is logged.</summary>
     NotYet,
 
-    /// <summary>It protects something by a part that is not built yet. Setting it is an error: the protection would be missing.</summary>
+    /// <summary>
+    /// The key enables a security feature that is not implemented. Setting it is an error, because the protection would be missing.
+    /// </summary>
     MissingGuard,
 
-    /// <summary>The parser takes it and a built-in value overrides it.</summary>
+    /// <summary>Accepted, but overridden by a built-in value.</summary>
     Fixed,
 
-    /// <summary>Obsolete: taken and ignored.</summary>
+    /// <summary>Obsolete: accepted and ignored.</summary>
     Ignored,
 
-    /// <summary>Consul Enterprise: taken with a warning and ignored.</summary>
+    /// <summary>Consul Enterprise: accepted with a warning and ignored.</summary>
     Enterprise,
 
     /// <summary>Consul Enterprise: setting it is an error.</summary>
     Refused,
 }
 
-/// <summary>One key of the configuration. The table of all of them drives files, flags and environment alike.</summary>
-/// <param name="Path">Levels joined by dots; <c>[]</c> marks list items, <c>&lt;name&gt;</c> a free name.</param>
-/// <param name="Tier">Null for what follows from a record.</param>
+/// <summary>A configuration key. A single table of all keys drives files, flags and environment variables.</summary>
+/// <param name="Path">The dot-separated path; <c>[]</c> marks list items, and <c>&lt;name&gt;</c> an arbitrary name.</param>
+/// <param name="Tier">Null for keys derived from a record type.</param>
 /// <param name="Reloadable">
-/// A reload applies a changed value; every other key keeps its startup value. In a block, each key decides for itself.
+/// Whether a reload applies a changed value; other keys keep their startup value. Applies to each key of a block individually.
 /// </param>
-/// <param name="Like">Path of the block whose keys this one has too.</param>
-/// <param name="Alias">Another spelling that files may use.</param>
-/// <param name="Replaces">Paths of the keys that this one is a newer name of; they take its value.</param>
+/// <param name="Like">The path of another block whose keys this block shares.</param>
+/// <param name="Alias">An alternative name that files may use.</param>
+/// <param name="Replaces">The paths of the older keys that this key supersedes; they receive its value.</param>
 internal sealed record ConfigKey(
     string Path, KeyType Type, KeyTier? Tier, KeyEffect Effect, bool Reloadable = false, string? Like = null, string? Alias = null,
     string[]? Replaces = null)
 {
-    /// <summary>The last level of the path.</summary>
+    /// <summary>The last segment of the path.</summary>
     public string Name => Segments(Path)[^1];
 
     /// <summary>
-    /// Splits a path into levels. A dot inside a name (<c>disable_compat_1.9</c>) stands before a digit, which no level begins with.
+    /// Splits a path into segments. A dot before a digit is part of a name (<c>disable_compat_1.9</c>), because no segment starts with a
+    /// digit.
     /// </summary>
     public static string[] Segments(string path)
     {

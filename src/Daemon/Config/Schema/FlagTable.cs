@@ -1,10 +1,10 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <param name="Path">The key it sets.</param>
-/// <param name="Usage">Its line in the help.</param>
+/// <param name="Path">The key that the flag sets.</param>
+/// <param name="Usage">The flag's help text.</param>
 internal sealed record AgentFlag(string Name, string Path, string Usage);
 
-/// <summary>The flags of the agent that set a key of the configuration.</summary>
+/// <summary>The agent flags that set a configuration key.</summary>
 internal static class FlagTable
 {
     public static readonly IReadOnlyList<AgentFlag> All =

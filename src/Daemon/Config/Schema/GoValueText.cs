@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>Values as the error messages that users know show them: <c>[a b]</c>, <c>map[a:1]</c>.</summary>
+/// <summary>Formats values as Go does in Consul's error messages: <c>[a b]</c>, <c>map[a:1]</c>.</summary>
 internal static class GoValueText
 {
     public static string Of(object? value) => value switch
@@ -18,12 +18,12 @@ internal static class GoValueText
         _ => value.ToString() ?? "",
     };
 
-    /// <summary>The error of a value that is not of the type a key needs.</summary>
+    /// <summary>Returns the error message for a value of the wrong type.</summary>
     /// <param name="shown">The text that replaces a secret value; null to show the value.</param>
     public static string Mismatch(object value, string path, string type, string? shown = null) =>
         $"'{path}' expected type '{type}', got unconvertible type '{TypeOf(value)}', value: '{shown ?? Of(value)}'";
 
-    /// <summary>The sort of a value: <c>map</c> for any map.</summary>
+    /// <summary>Returns the Go kind of a value, such as <c>map</c> for any map.</summary>
     public static string KindOf(object value) => value switch
     {
         List<object?> => "slice",

@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>Notes which keys a reader of definitions asks for. Those are the keys that its block may have.</summary>
+/// <summary>Records the keys that a definition reader requests, which are the keys allowed in its block.</summary>
 internal sealed class KeyCollector : BlockFields
 {
-    /// <summary>Blocks that stand in several places, and contain each other: their keys are listed at one of these.</summary>
+    /// <summary>Blocks that occur in several places and nest recursively. Their keys are listed only once, under these paths.</summary>
     private static readonly Dictionary<Type, string> s_homes = new()
     {
         [typeof(CheckType)] = "check",
@@ -22,7 +22,7 @@ internal sealed class KeyCollector : BlockFields
         _keys = keys;
     }
 
-    /// <summary>The keys below a path.</summary>
+    /// <summary>Returns the keys under a path.</summary>
     public static IReadOnlyList<ConfigKey> Below<T>(string path, Func<BlockFields, T> read)
     {
         var keys = new List<ConfigKey>();
@@ -71,7 +71,7 @@ internal sealed class KeyCollector : BlockFields
 
     public override void Fault(string error)
     {
-        // Nothing is set, so nothing is wrong with it.
+        // No values are set, so errors are meaningless here.
     }
 
     private void AddBlock<T>(string key, KeyType type, string item, Func<BlockFields, T> read)

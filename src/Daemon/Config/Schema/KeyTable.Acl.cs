@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>Keys of access control.</summary>
+/// <summary>ACL keys.</summary>
 internal static partial class KeyTable
 {
     private static readonly ConfigKey[] AclKeys =

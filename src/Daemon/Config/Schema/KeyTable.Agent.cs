@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>All other keys of the agent and the server.</summary>
+/// <summary>General agent and server keys.</summary>
 internal static partial class KeyTable
 {
     private static readonly ConfigKey[] AgentKeys =

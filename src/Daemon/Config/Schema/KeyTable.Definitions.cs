@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Config.Definitions;
 
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>Keys of service and check definitions. What is in their blocks follows from the records that they are read into.</summary>
+/// <summary>Keys of service and check definitions. The nested keys are derived from the records they are decoded into.</summary>
 internal static partial class KeyTable
 {
     private static readonly ConfigKey[] DefinitionsKeys =
@@ -14,7 +14,7 @@ internal static partial class KeyTable
             OfDefinition("service", KeyType.Block),
             OfDefinition("services", KeyType.BlockList, like: "service"),
 
-            // Consul takes it and never reads it.
+            // Consul accepts this key but never reads it.
             OfDefinition("service.proxy.expose.port", KeyType.Int),
         }
         .Concat(KeyCollector.Below("check", DefinitionReader.CheckType))
@@ -22,7 +22,7 @@ internal static partial class KeyTable
         .OrderBy(static key => key.Path, StringComparer.Ordinal),
     ];
 
-    /// <summary>A key that is applied at once when the configuration is reloaded, as all of definitions are.</summary>
+    /// <summary>Creates a definition key. All definition keys are reloadable.</summary>
     public static ConfigKey OfDefinition(string path, KeyType type, string? alias = null, string? like = null) =>
         new(path, type, null, KeyEffect.Effective, Reloadable: true, like, alias);
 }

@@ -3,24 +3,24 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views.Core;
 
-/// <summary>Makes the state of a service out of what its subscriptions tell. Pure; one caller at a time.</summary>
+/// <summary>Materializes the state of a service from subscription events. Pure; not thread safe.</summary>
 /// <remarks>
-/// Call <see cref="Begin"/> for each subscription and ask for the index that it gives, then <see cref="Apply"/> for each event.
-/// An event that makes no sense, and a server that says so, need a <see cref="Reset"/> and a new subscription.
+/// For each subscription, call <see cref="Begin"/>, subscribe at the returned index, and call <see cref="Apply"/> for each event. After an
+/// invalid event, or when the server requests it, call <see cref="Reset"/> and resubscribe.
 /// </remarks>
 internal sealed class ServiceEvents
 {
-    /// <summary>The instances told so far, while not all of them are.</summary>
+    /// <summary>The instances received so far, while the snapshot is incomplete.</summary>
     private SortedDictionary<InstanceKey, CheckServiceNode?>? _snapshot = [];
 
-    /// <summary>The first event will tell whether the subscription goes on from our index.</summary>
+    /// <summary>True until the first event shows whether the subscription resumes from the local index.</summary>
     private bool _isResuming;
 
-    /// <summary>Null until all instances have been told once.</summary>
+    /// <summary>Null until the first complete snapshot has been received.</summary>
     public ServiceState? State { get; private set; }
 
-    /// <summary>A new subscription begins.</summary>
-    /// <returns>The index to go on from; 0 for none.</returns>
+    /// <summary>Starts a new subscription.</summary>
+    /// <returns>The index to resume from, or 0 for none.</returns>
     public ulong Begin()
     {
         _isResuming = State is { Index: > 0 };
@@ -28,29 +28,29 @@ internal sealed class ServiceEvents
         return _isResuming ? State!.Index : 0;
     }
 
-    /// <summary>Forgets everything: it may not be shown any more, or cannot be relied on.</summary>
+    /// <summary>Discards the state, because access to it was revoked or it is unreliable.</summary>
     public void Reset()
     {
         State = null;
         Begin();
     }
 
-    /// <summary>Takes a whole state from elsewhere.</summary>
+    /// <summary>Replaces the whole state with one obtained outside the subscription.</summary>
     public void Replace(ulong index, IReadOnlyList<CheckServiceNode> instances)
     {
         _snapshot = null;
         State = ServiceState.Create(index, instances);
     }
 
-    /// <summary>Takes the next event. The state is another object after a change.</summary>
-    /// <returns>False when it makes no sense here.</returns>
+    /// <summary>Applies the next event. A change produces a new state object.</summary>
+    /// <returns>False if the event is invalid in the current state.</returns>
     public bool Apply(SubscriptionEvent next)
     {
         bool isFirst = _isResuming;
         _isResuming = false;
         switch (next.Kind)
         {
-            // What is known stays until all of the new is there.
+            // Keep the old state until the new snapshot is complete.
             case EventKind.NewSnapshotToFollow when isFirst:
                 _snapshot = [];
                 return true;

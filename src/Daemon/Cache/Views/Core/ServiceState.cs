@@ -3,12 +3,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views.Core;
 
-/// <summary>The instances of a service at one index, ordered by node and id. Never changes.</summary>
+/// <summary>The instances of a service at one index, ordered by node and service ID. Immutable.</summary>
 internal sealed class ServiceState(ulong index, CheckServiceNode[] instances)
 {
     public ulong Index => index;
 
-    /// <summary>As answers carry it.</summary>
+    /// <summary>The index, formatted for responses.</summary>
     public string IndexText { get; } = Math.Max(index, 1).ToString(CultureInfo.InvariantCulture);
 
     public IReadOnlyList<CheckServiceNode> Instances => instances;
@@ -17,8 +17,8 @@ internal sealed class ServiceState(ulong index, CheckServiceNode[] instances)
     public static ServiceState Create(ulong index, IReadOnlyList<CheckServiceNode> instances) =>
         new(index, [.. instances.OrderBy(InstanceKey.Of)]);
 
-    /// <summary>The next state.</summary>
-    /// <param name="changes">Each instance once, in order. Null for one that is gone.</param>
+    /// <summary>Returns a new state with the changes applied.</summary>
+    /// <param name="changes">Sorted, with one entry per instance. A null value removes the instance.</param>
     public ServiceState With(ulong next, IReadOnlyCollection<KeyValuePair<InstanceKey, CheckServiceNode?>> changes)
     {
         var merged = new List<CheckServiceNode>(instances.Length + changes.Count);
@@ -35,7 +35,7 @@ internal sealed class ServiceState(ulong index, CheckServiceNode[] instances)
     }
 }
 
-/// <summary>What tells one instance of a service from another. The catalog compares both names without case.</summary>
+/// <summary>Identifies a service instance. The catalog compares both names case-insensitively.</summary>
 internal readonly record struct InstanceKey(string Node, string Id) : IComparable<InstanceKey>
 {
     public static InstanceKey Of(CheckServiceNode instance) => new(instance.Node.Name, instance.Service.Id);

@@ -8,15 +8,18 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Cache.Views.Subscriptions;
 
 /// <summary>
-/// The connection that carries all subscriptions of this agent. It leads to the server in front of the list, and moves when another
-/// one comes there. Thread safe.
+/// The connection that multiplexes all of this agent's subscriptions. It connects to the first server in the server list, and reconnects
+/// when that server changes. Thread safe.
 /// </summary>
 internal sealed class ServerStreams : IDisposable
 {
-    /// <summary>How long a server is not asked again that offers no streaming.</summary>
+    /// <summary>How long a server that does not support streaming is skipped.</summary>
     internal static readonly TimeSpan RefusalTime = TimeSpan.FromMinutes(2);
 
-    /// <summary>A server that dies ends its connections like one without streaming, but it takes no second one.</summary>
+    /// <summary>
+    /// A crashing server closes connections just like a server without streaming, but it does not accept a second connection within this
+    /// window.
+    /// </summary>
     private static readonly TimeSpan DoubtTime = TimeSpan.FromSeconds(10);
 
     private static readonly TimeSpan PingDelay = TimeSpan.FromSeconds(30);
@@ -25,7 +28,7 @@ internal sealed class ServerStreams : IDisposable
     private readonly Lock _gate = new();
     private readonly ConcurrentDictionary<string, long> _refusals = new(StringComparer.Ordinal);
 
-    /// <summary>Servers that have ended a connection without a word once.</summary>
+    /// <summary>Servers that have closed one connection without sending any data.</summary>
     private readonly ConcurrentDictionary<string, long> _doubts = new(StringComparer.Ordinal);
     private readonly ServerList _servers;
     private readonly TcpDialer _dialer;
@@ -47,10 +50,10 @@ internal sealed class ServerStreams : IDisposable
         servers.Changed += OnServersChanged;
     }
 
-    /// <summary>Where subscriptions go now.</summary>
+    /// <summary>The route for new subscriptions.</summary>
     public Route Current => _current;
 
-    /// <summary>Whether there are servers, none of which offers streaming.</summary>
+    /// <summary>Whether servers are known and none of them supports streaming.</summary>
     public bool AreWithoutStreams
     {
         get
@@ -74,10 +77,12 @@ internal sealed class ServerStreams : IDisposable
         }
     }
 
-    /// <summary>Counts a subscription.</summary>
+    /// <summary>Counts a subscription request in the metrics.</summary>
     public void NoteRequest() => _metrics.IncrCounter("grpc.client.request.count");
 
-    /// <summary>Moves when the server of the connection is not in front any more, so that streams spread over the servers.</summary>
+    /// <summary>
+    /// Switches to a new route when the connected server is not first in the list anymore, to rebalance streams across servers.
+    /// </summary>
     private void OnServersChanged()
     {
         Route old;
@@ -94,7 +99,7 @@ internal sealed class ServerStreams : IDisposable
     private bool HasRefused(RpcServerAddress server) =>
         _refusals.TryGetValue(server.Node, out long at) && _time.GetElapsedTime(at) < RefusalTime;
 
-    /// <summary>Connects to the first server that takes a connection.</summary>
+    /// <summary>Connects to the first server that accepts a connection.</summary>
     private async ValueTask<Stream> ConnectAsync(Route route, CancellationToken cancellation)
     {
         string error = RpcErrors.NoServers;
@@ -119,7 +124,7 @@ internal sealed class ServerStreams : IDisposable
 
     private void OnClosed() => _metrics.SetGauge("grpc.client.connections", Interlocked.Decrement(ref _open));
 
-    /// <summary>A server that closes twice without a word takes connections and offers no streaming.</summary>
+    /// <summary>Handles a connection closed without any data. A server that does this twice is up but does not support streaming.</summary>
     private void OnRefused(Route route, RpcServerAddress server)
     {
         long now = _time.GetTimestamp();
@@ -136,7 +141,7 @@ internal sealed class ServerStreams : IDisposable
         route.NoteRefusal();
     }
 
-    /// <summary>The way to one server, for as long as that is the one to ask.</summary>
+    /// <summary>The route to one server, valid while that server is the preferred one.</summary>
     internal sealed class Route : IAsyncDisposable
     {
         private readonly CancellationTokenSource _leaving = new();
@@ -151,13 +156,13 @@ internal sealed class ServerStreams : IDisposable
 
         public HttpMessageInvoker Client { get; }
 
-        /// <summary>Fires when streams should go on elsewhere.</summary>
+        /// <summary>Canceled when streams should move to another server.</summary>
         public CancellationToken Leaving { get; }
 
-        /// <summary>The server that took the last connection; null before the first.</summary>
+        /// <summary>The server that accepted the last connection; null before the first connection.</summary>
         public RpcServerAddress? Server { get; set; }
 
-        /// <summary>How often a server took the connection and offered no streaming.</summary>
+        /// <summary>How many times a server accepted the connection but did not support streaming.</summary>
         public int Refusals => Volatile.Read(ref _refused);
 
         public void NoteRefusal() => Interlocked.Increment(ref _refused);
@@ -169,10 +174,10 @@ internal sealed class ServerStreams : IDisposable
             Client.Dispose();
         }
 
-        /// <summary>A failure of the connection in the words that users of Consul know.</summary>
+        /// <summary>Formats a connection failure with the same text as Consul.</summary>
         public static string Describe(Exception exception)
         {
-            // The cause stands innermost.
+            // The innermost exception is the root cause.
             string cause = exception.GetBaseException().Message;
             return "all SubConns are in TransientFailure, latest connection error: "
                 + (cause.StartsWith("dial ", StringComparison.Ordinal)

@@ -7,14 +7,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views.Subscriptions;
 
-/// <summary>Follows services by subscriptions to a server, one stream each on a common connection.</summary>
-/// <param name="queries">Follows where no server offers subscriptions.</param>
+/// <summary>Updates views through streaming subscriptions, with one stream per view on a shared server connection.</summary>
+/// <param name="queries">The fallback when no server supports streaming.</param>
 internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries) : IViewFeed
 {
-    /// <summary>More than any change of a service takes; the servers send larger lists in pieces.</summary>
+    /// <summary>Larger than any single service change; the servers split larger lists into several messages.</summary>
     private const int LongestMessage = 64 * 1024 * 1024;
 
-    /// <summary>The connection leads to a server whatever stands here.</summary>
+    /// <summary>A placeholder: the connection goes to a server regardless of this host name.</summary>
     private const string Host = "server";
 
     public async Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation)
@@ -56,11 +56,11 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
         return request;
     }
 
-    /// <summary>Applies what comes until the stream ends.</summary>
+    /// <summary>Subscribes and applies events until the stream ends.</summary>
     private static async Task<GrpcStatus> SubscribeAsync(HttpMessageInvoker client, ServiceView view, CancellationToken cancellation)
     {
         using HttpRequestMessage request = RequestFor(view);
-        // Answered with the first event, however late that comes.
+        // The response arrives only with the first event, which can take arbitrarily long.
         using HttpResponseMessage response = await client.SendAsync(request, cancellation);
         PipeReader reader = PipeReader.Create(await response.Content.ReadAsStreamAsync(cancellation));
         try
@@ -80,7 +80,7 @@ internal sealed class SubscriptionFeed(ServerStreams servers, IViewFeed queries)
         }
     }
 
-    /// <summary>Applies all whole messages. What makes no sense ends the stream like a change of rights: with a new beginning.</summary>
+    /// <summary>Applies all complete messages. An invalid event aborts the stream and resets the view, just like an ACL change.</summary>
     private static GrpcStatus? ApplyAll(ServiceView view, ref ReadOnlySequence<byte> input)
     {
         while (true)
