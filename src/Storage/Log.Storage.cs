@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Storage;
 
-/// <summary>Messages of the log, the snapshot store and the state.</summary>
+/// <summary>Log messages for the Raft log, the snapshot store and the state store.</summary>
 internal static partial class StorageLog
 {
     [LoggerMessage(4000, LogLevel.Warning, "Discarded an unfinished batch at the end of the log: file={File} offset={Offset}")]

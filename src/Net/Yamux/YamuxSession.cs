@@ -8,24 +8,24 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Yamux;
 
 /// <summary>
-/// Many streams over one connection, in the protocol of Consul's multiplexed RPC port; both roles.
+/// Multiplexes streams over one connection with yamux, the protocol of Consul's multiplexed RPC port. Acts as client or server.
 /// </summary>
 /// <remarks>
-/// <para>Threads: one read loop (<see cref="RunAsync"/>) handles frames and wakes parked readers inline. Writing has no
-/// thread: whoever makes the session dirty while nobody writes becomes the writer and takes along what others add
-/// meanwhile. One gate guards the table, the queues and the send side of all streams; nothing of the owners runs under
-/// it. Each stream's receive side has a gate of its own, which may be taken under the session's, never the other way.</para>
-/// <para>The session does not own the connection: after <see cref="RunAsync"/> has completed, whoever made it closes the
-/// connection. Only a write that hangs when the session ends is broken by disposing the stream.</para>
+/// <para>Threading: one read loop (<see cref="RunAsync"/>) handles frames and wakes parked readers inline. There is no writer thread: a
+/// thread that queues data while no write is in flight becomes the writer and also sends what other threads queue meanwhile. One lock
+/// guards the stream table, the queues and the send side of all streams; no stream owner code runs under it. Each stream's receive side has
+/// its own lock, which may be taken under the session lock, never the reverse.</para>
+/// <para>The session does not own the connection: its creator closes the connection after <see cref="RunAsync"/> completes. The session
+/// disposes the stream only to abort a write that is blocked when the session ends.</para>
 /// </remarks>
 public sealed partial class YamuxSession : IAsyncDisposable
 {
-    /// <summary>First and largest window of each direction of a stream, bytes.</summary>
+    /// <summary>Initial and maximum window size for each direction of a stream, in bytes.</summary>
     internal const int WindowMax = 256 * 1024;
 
     private const uint IdMax = uint.MaxValue - 1;
 
-    /// <summary>Spare stream objects of a session: as many as a pool of callers keeps.</summary>
+    /// <summary>Maximum number of stream objects a session retains for reuse; matches what a caller pool retains.</summary>
     private const int SpareMax = 64;
 
     private readonly Stream _stream;
@@ -53,10 +53,10 @@ public sealed partial class YamuxSession : IAsyncDisposable
 
     /// <param name="stream">Where frames are written; plain or TLS.</param>
     /// <param name="input">Where frames are read; completed by <see cref="RunAsync"/>.</param>
-    /// <param name="timers">Serves all deadlines of the session with one entry.</param>
+    /// <param name="timers">Tracks all of the session's deadlines with a single timer entry.</param>
     /// <param name="pool">Blocks for queued and unread bytes.</param>
-    /// <param name="acceptor">Takes streams of the peer; without one they are reset.</param>
-    /// <param name="peer">Names the other side in the log; only its text is used.</param>
+    /// <param name="acceptor">Accepts inbound streams; if null, they are reset.</param>
+    /// <param name="peer">Identifies the peer in log messages; only its string form is used.</param>
     public YamuxSession(Stream stream, PipeReader input, YamuxRole role, YamuxSettings settings, TimerWheel timers, MemoryPool<byte> pool,
         IYamuxAcceptor? acceptor, ILogger logger, object? peer = null)
     {
@@ -75,33 +75,33 @@ public sealed partial class YamuxSession : IAsyncDisposable
         _timer = new YamuxTimer(this);
     }
 
-    /// <summary>New streams can be opened: false once the session is over or the peer sent GoAway.</summary>
+    /// <summary>Whether new streams can be opened; false once the session has ended or the peer has sent GoAway.</summary>
     public bool IsOpen => !_ended && !_remoteGoAway;
 
     /// <summary>
-    /// Why the session ended, null before: <c>EOF</c> and <c>session shutdown</c> for the two orderly ways,
-    /// <c>keepalive timeout</c>, <c>connection write timeout</c>, the names of protocol errors, or an I/O error's text.
+    /// The reason the session ended, or null while it is running: <c>EOF</c> or <c>session shutdown</c> for an orderly close, <c>keepalive
+    /// timeout</c>, <c>connection write timeout</c>, a protocol error name, or an I/O error message.
     /// </summary>
     public string? CloseText => _closeText;
 
-    /// <summary>Why no stream can be opened now, null when one can (after a wait at most).</summary>
+    /// <summary>The reason no stream can be opened, or null if one can be (possibly after waiting).</summary>
     public string? OpenFailure =>
         _ended ? YamuxStream.SessionShutdown
         : _remoteGoAway ? "remote end is not accepting connections"
         : Volatile.Read(ref _nextId) >= IdMax ? "streams exhausted"
         : null;
 
-    /// <summary>Streams open now, in both directions.</summary>
+    /// <summary>Number of open streams, inbound and outbound.</summary>
     public int StreamCount => _table.Count;
 
-    /// <summary>Bytes received and not read by the streams' owners, in whole blocks per stream.</summary>
+    /// <summary>Bytes received but not yet read by stream owners, rounded up to whole blocks per stream.</summary>
     public long UnreadBytes => Volatile.Read(ref _unread);
 
     internal Lock Gate { get; } = new();
 
     /// <summary>
-    /// Ends the session at once: every stream fails with <c>session shutdown</c>, queued bytes are dropped, the peer gets no
-    /// farewell frame. <see cref="RunAsync"/> completes soon after; this does not wait for it, so it may be called anywhere.
+    /// Ends the session immediately: every stream fails with <c>session shutdown</c>, queued bytes are dropped, and no GoAway frame is
+    /// sent. Does not wait for <see cref="RunAsync"/>, which completes shortly after, so it is safe to call from any context.
     /// </summary>
     public ValueTask CloseAsync()
     {
@@ -112,7 +112,9 @@ public sealed partial class YamuxSession : IAsyncDisposable
     /// <summary>Same as <see cref="CloseAsync"/>.</summary>
     public ValueTask DisposeAsync() => CloseAsync();
 
-    /// <summary>Sends GoAway: the peer is to open no new streams, and those it opens nevertheless are reset. Open streams go on.</summary>
+    /// <summary>
+    /// Sends GoAway, telling the peer not to open new streams; any it still opens are reset. Existing streams are unaffected.
+    /// </summary>
     public void GoAway()
     {
         bool claimed;
@@ -127,7 +129,7 @@ public sealed partial class YamuxSession : IAsyncDisposable
         if (claimed) Pump();
     }
 
-    /// <summary>A read half's share of the budgets grows; false when that is too much.</summary>
+    /// <summary>Charges unread bytes to the receive budgets. Returns false if a budget is exceeded.</summary>
     internal bool TryHoldUnread(long bytes)
     {
         long held = Interlocked.Add(ref _unread, bytes);
@@ -141,7 +143,7 @@ public sealed partial class YamuxSession : IAsyncDisposable
         _settings.ReceiveBudget.Add(-bytes);
     }
 
-    /// <summary>Ends the session once; the first text stays. Wakes every reader, writer and opener.</summary>
+    /// <summary>Ends the session and wakes all pending reads, writes and opens. Idempotent: the first reason is retained.</summary>
     private void End(string text)
     {
         YamuxStream[] streams;

@@ -4,13 +4,10 @@ using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Net.Yamux;
 
-/// <summary>
-/// One stream of a session: a duplex byte channel with its own flow control. Idle, it holds no buffer.
-/// </summary>
+/// <summary>One stream of a session: a duplex byte channel with its own flow control. An idle stream holds no buffer.</summary>
 /// <remarks>
-/// One reader and one writer at a time; the two halves are independent. Whoever got the stream, from opening it or as
-/// <see cref="IYamuxAcceptor"/>, calls <see cref="Release"/> once and does not touch it or its halves afterwards: the object
-/// then serves another stream.
+/// Supports one reader and one writer at a time; the two halves are independent. The owner (the opener or the <see cref="IYamuxAcceptor"/>)
+/// calls <see cref="Release"/> once and must not use the stream or its halves afterwards, because the object is reused for another stream.
 /// </remarks>
 public sealed class YamuxStream : IDuplexPipe
 {
@@ -28,29 +25,28 @@ public sealed class YamuxStream : IDuplexPipe
         Queued = new BlockBuffer(pool);
     }
 
-    /// <summary>The id on the wire.</summary>
+    /// <summary>The stream ID on the wire.</summary>
     public uint Id { get; private set; }
 
     public YamuxSession Session { get; }
 
     /// <summary>
-    /// What the peer sends. A parked read goes on inline on the session's read loop, so what follows it must not block.
-    /// Complete after the peer closed its direction, after a reset, or when the session is over; then see
-    /// <see cref="Failure"/>. Advancing widens the peer's window.
+    /// Data from the peer. A parked read resumes inline on the session's read loop, so its continuation must not block. Completes when the
+    /// peer closes its direction, the stream is reset or the session ends; see <see cref="Failure"/> for the reason. Advancing the reader
+    /// grows the peer's send window.
     /// </summary>
     public PipeReader Input => Reader;
 
     /// <summary>
-    /// What the peer gets. A flush completes at once while less than 64 KiB of the stream are queued, else when half of that
-    /// has left; its result is completed when the stream takes no more. Completing the writer sends what was written and
-    /// closes this direction.
+    /// Data to the peer. A flush completes synchronously while less than 64 KiB are queued on the stream, otherwise once half of that has
+    /// been sent. The flush result is marked completed when the stream accepts no more data. Completing the writer sends what was written
+    /// and closes this direction.
     /// </summary>
     public PipeWriter Output => Writer;
 
     /// <summary>
-    /// Why the stream is over other than by both sides closing: <c>connection reset</c> (by the peer, or by a limit here),
-    /// <c>session shutdown</c>, <c>stream closed</c> (reset by this side, or the peer never closed its direction); null
-    /// before.
+    /// The reason the stream ended abnormally, or null: <c>connection reset</c> (by the peer, or by a local limit), <c>session
+    /// shutdown</c>, or <c>stream closed</c> (reset locally, or the peer never closed its direction).
     /// </summary>
     public string? Failure
     {
@@ -62,60 +58,60 @@ public sealed class YamuxStream : IDuplexPipe
 
     internal YamuxStreamWriter Writer { get; }
 
-    // All below is guarded by the session's gate.
+    // Everything below is guarded by the session lock.
 
-    /// <summary>Flushed and not sent.</summary>
+    /// <summary>Bytes flushed but not yet sent.</summary>
     internal BlockBuffer Queued { get; }
 
     internal long SendWindow { get; set; }
 
     internal long ReceiveWindow { get; set; }
 
-    /// <summary>The peer opened it.</summary>
+    /// <summary>The peer opened the stream.</summary>
     internal bool IsInbound { get; private set; }
 
-    /// <summary>We opened it and have told the peer nothing yet.</summary>
+    /// <summary>The stream was opened locally and its SYN has not been sent yet.</summary>
     internal bool IsSynPending { get; set; }
 
-    /// <summary>We opened it and the peer has not answered; counts against the backlog.</summary>
+    /// <summary>The stream was opened locally and the peer has not acknowledged it; it counts against the backlog.</summary>
     internal bool IsUnacknowledged { get; set; }
 
-    /// <summary>Our direction ends after what is queued.</summary>
+    /// <summary>A FIN is to be sent after the queued data.</summary>
     internal bool IsFinQueued { get; set; }
 
     internal bool IsFinSent { get; set; }
 
-    /// <summary>The peer's direction has ended.</summary>
+    /// <summary>The peer has closed its direction.</summary>
     internal bool IsRemoteClosed { get; set; }
 
-    /// <summary>The session has forgotten the id.</summary>
+    /// <summary>The stream has been removed from the session's table.</summary>
     internal bool IsRemoved { get; set; }
 
-    /// <summary>The owner has let go.</summary>
+    /// <summary>The owner has released the stream.</summary>
     internal bool IsReleased { get; set; }
 
-    /// <summary>When the stream is overdue, on the clock of the session's timers; valid while in a list of deadlines.</summary>
+    /// <summary>When the stream times out, on the session's timer clock; valid only while the stream is in a deadline list.</summary>
     internal long Deadline { get; set; }
 
     internal StreamLink SendLink;
 
     internal StreamLink TimedLink;
 
-    /// <summary>Next spare object of the session.</summary>
+    /// <summary>Next object in the session's free list.</summary>
     internal YamuxStream? NextSpare { get; set; }
 
-    /// <summary>Something can be put on the wire now.</summary>
+    /// <summary>Whether the stream has a frame ready to send.</summary>
     internal bool CanSend => Queued.IsEmpty ? IsSynPending || (IsFinQueued && !IsFinSent) : SendWindow > 0;
 
-    /// <summary>Half close: the peer sees the end after everything that was flushed. Reading goes on.</summary>
+    /// <summary>Half-closes the stream: the peer sees EOF after all flushed data. Reading is unaffected.</summary>
     public void Close() => Session.CloseStream(this);
 
-    /// <summary>Ends both directions at once; what is queued is dropped and the peer sees a reset.</summary>
+    /// <summary>Aborts both directions immediately; queued data is dropped and the peer sees a reset.</summary>
     public void Reset() => Session.ResetStream(this, Id, StreamClosed);
 
     /// <summary>
-    /// Lets go of the object. A stream that is still open is closed; what the peer still sends is dropped. Must not run
-    /// while a read or a flush of this stream is pending.
+    /// Releases the object for reuse. Closes the stream if it is still open and drops any further data from the peer. Must not be called
+    /// while a read or flush is pending on this stream.
     /// </summary>
     public void Release() => Session.ReleaseStream(this);
 

@@ -6,18 +6,17 @@ using Consul.Fast.Net.Buffers;
 namespace Consul.Fast.Net.Yamux;
 
 /// <summary>
-/// The receiving half of a stream: the read loop appends, one owner reads. A parked owner goes on inline on the read loop.
+/// The receiving half of a stream: the read loop appends, one owner reads. A parked read resumes inline on the read loop.
 /// </summary>
 /// <remarks>
-/// It keeps the rules of a pipe without being one: a pipe per stream is three times larger, holds its blocks until both
-/// ends are complete, and does not tell how much was consumed, which is what the peer's window lives on. Everything
-/// written by the read loop names the stream id it is meant for, so that a frame which was looked up before the object
-/// was reused cannot reach the new stream.
+/// Follows the pipe contract without using a pipe: a pipe per stream is three times larger, holds its blocks until both ends complete, and
+/// does not report how much was consumed, which window updates depend on. Every call from the read loop passes the target stream ID, so a
+/// frame looked up before the object was reused cannot reach the new stream.
 /// </remarks>
 internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> pool)
     : PipeReader, IValueTaskSource<ReadResult>, ICancelableWait
 {
-    /// <summary>Granularity of the receive budget: what the smallest piece of unread data really holds.</summary>
+    /// <summary>Granularity of the receive budget: the memory that even the smallest piece of unread data occupies.</summary>
     private const int ChargeUnit = 4096;
 
     private readonly Lock _gate = new();
@@ -34,10 +33,10 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
     private bool _discard;
     private bool _completed;
 
-    /// <summary>True when bytes wait for the owner; may be stale.</summary>
+    /// <summary>True if there are unread bytes; may be stale.</summary>
     public bool HasUnread => _chain.Length > 0;
 
-    /// <summary>Makes a fresh or recycled reader belong to a stream.</summary>
+    /// <summary>Binds a new or recycled reader to a stream.</summary>
     public void Start(uint id)
     {
         lock (_gate)
@@ -53,7 +52,7 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         }
     }
 
-    /// <summary>Drops everything and belongs to no stream any more.</summary>
+    /// <summary>Drops all data and unbinds the reader from its stream.</summary>
     public void Recycle()
     {
         lock (_gate)
@@ -65,7 +64,7 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         }
     }
 
-    /// <summary>Adds payload without waking the owner; dropped when the reading half is closed.</summary>
+    /// <summary>Appends payload without waking the owner. Drops the payload if the reading half is closed.</summary>
     public void Append(uint id, ReadOnlySpan<byte> bytes)
     {
         lock (_gate)
@@ -75,7 +74,7 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         }
     }
 
-    /// <summary>Wakes the owner for what was appended. Runs its continuation before it returns.</summary>
+    /// <summary>Wakes the owner to read appended data. Runs the owner's continuation synchronously.</summary>
     public void Notify(uint id)
     {
         ReadResult result;
@@ -88,15 +87,15 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         _wait.SetResult(result);
     }
 
-    /// <summary>No more bytes will come; what is there can still be read.</summary>
+    /// <summary>Marks the end of the stream; buffered bytes can still be read.</summary>
     public void End(uint id) => End(id, discard: false);
 
-    /// <summary>No more bytes will come and those not handed out yet are dropped.</summary>
+    /// <summary>Marks the end of the stream and drops bytes not yet returned to the owner.</summary>
     public void Abandon(uint id) => End(id, discard: true);
 
     /// <summary>
-    /// Brings the receive budget up to date after an append. Done when the owner has had its turn, so that bytes it takes
-    /// at once never touch the shared counters. Returns false when the bytes held are too many.
+    /// Updates the receive budget after an append. Called after the owner has been notified, so bytes it consumes synchronously never touch
+    /// the shared counters. Returns false if the budget is exceeded.
     /// </summary>
     public bool TryCharge(uint id)
     {
@@ -218,8 +217,8 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
     private bool IsReady => _chain.HasNew || _ended || _canceled;
 
     /// <summary>
-    /// Half a window as the reference does; or any when the owner holds back much and waits for more: a message that
-    /// fits into a window must not hang because the last half window was never announced.
+    /// A window update is due at half a window, as in the reference implementation, or at any size when the owner has buffered a lot and is
+    /// waiting for more: a message that fits in a window must not stall because the last half window was never announced.
     /// </summary>
     private bool IsCreditDue =>
         !_ended
@@ -247,7 +246,7 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         _wait.SetResult(result);
     }
 
-    /// <summary>The bytes there are; the owner has them until it advances.</summary>
+    /// <summary>Returns the buffered bytes, which the owner holds until it advances.</summary>
     private ReadResult Hand()
     {
         var result = new ReadResult(_chain.Bytes, isCanceled: _canceled, isCompleted: _ended);

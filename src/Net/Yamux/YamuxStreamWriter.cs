@@ -6,11 +6,11 @@ using Consul.Fast.Net.Buffers;
 namespace Consul.Fast.Net.Yamux;
 
 /// <summary>
-/// The sending half of a stream: one owner writes without locks into blocks of its own, a flush hands them to the session.
+/// The sending half of a stream: a single owner writes to private blocks without locking, and a flush passes them to the session.
 /// </summary>
 /// <remarks>
-/// A flush that has to wait for the peer's window ends on the thread pool, not on the thread that writes to the connection:
-/// that one serves all streams.
+/// A flush that waits for the peer's window completes on the thread pool, not on the thread that writes to the connection, because that
+/// thread serves all streams.
 /// </remarks>
 internal sealed class YamuxStreamWriter(YamuxStream stream, MemoryPool<byte> pool)
     : PipeWriter, IValueTaskSource<FlushResult>, IThreadPoolWorkItem, ICancelableWait
@@ -19,10 +19,10 @@ internal sealed class YamuxStreamWriter(YamuxStream stream, MemoryPool<byte> poo
     private WaitCancellation? _cancellation;
     private FlushResult _result;
 
-    /// <summary>Written and not flushed; the owner's alone.</summary>
+    /// <summary>Bytes written but not yet flushed; accessed only by the owner.</summary>
     public BlockBuffer Pending { get; } = new(pool);
 
-    /// <summary>A flush waits for the queue to drain. Guarded by the session's gate.</summary>
+    /// <summary>Whether a flush is waiting for the queue to drain. Guarded by the session lock.</summary>
     public bool IsWaiting { get; private set; }
 
     public override bool CanGetUnflushedBytes => true;
@@ -42,14 +42,14 @@ internal sealed class YamuxStreamWriter(YamuxStream stream, MemoryPool<byte> poo
 
     public override void CancelPendingFlush() => stream.Session.CancelFlush(stream);
 
-    /// <summary>Without an exception: sends what is written, then closes this direction. With one: resets the stream.</summary>
+    /// <summary>Sends the written data and closes this direction or, if given an exception, resets the stream.</summary>
     public override void Complete(Exception? exception = null)
     {
         if (exception is null) stream.Session.FlushAndClose(stream);
         else stream.Reset();
     }
 
-    /// <summary>Starts a wait and returns its version; the caller holds the session's gate.</summary>
+    /// <summary>Starts a wait and returns its version. The caller must hold the session lock.</summary>
     public short Arm(CancellationToken token, out WaitCancellation? cancellation)
     {
         _wait.Reset();
@@ -59,7 +59,7 @@ internal sealed class YamuxStreamWriter(YamuxStream stream, MemoryPool<byte> poo
         return _wait.Version;
     }
 
-    /// <summary>Ends a wait, if there is one; the caller holds the session's gate.</summary>
+    /// <summary>Completes the pending wait, if any. The caller must hold the session lock.</summary>
     public void Wake(FlushResult result)
     {
         if (!IsWaiting) return;

@@ -2,7 +2,9 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Net.Yamux;
 
-/// <summary>A session's entry on the wheel; the wheel's thread only hands over to the pool, since a deadline may write.</summary>
+/// <summary>
+/// A session's timer wheel entry. Dispatches to the thread pool, because handling a deadline may write to the connection.
+/// </summary>
 internal sealed class YamuxTimer(YamuxSession session) : TimerEntry, IThreadPoolWorkItem
 {
     void IThreadPoolWorkItem.Execute() => session.OnDeadline();

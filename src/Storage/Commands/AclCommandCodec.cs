@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>Commands of access control in the wire form, as <see cref="CommandCodec"/> writes all others.</summary>
+/// <summary>Encodes ACL commands in the wire format that <see cref="CommandCodec"/> uses for all other commands.</summary>
 public static class AclCommandCodec
 {
     public static void Encode(AclTokenSetRequest request, IBufferWriter<byte> output) =>

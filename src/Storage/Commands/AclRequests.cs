@@ -2,32 +2,32 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>Tokens to store, all or none.</summary>
+/// <summary>Stores a batch of tokens atomically.</summary>
 [ConsulStruct]
 public sealed record AclTokenSetRequest
 {
     public IReadOnlyList<AclToken>? Tokens { get; init; }
 
-    /// <summary>Leaves tokens alone whose modify index is not the stored one.</summary>
+    /// <summary>Skips tokens whose modify index does not match the stored token's.</summary>
     [Field("CAS")]
     public bool Cas { get; init; }
 
-    /// <summary>Links may lead nowhere.</summary>
+    /// <summary>Allows links whose target does not exist.</summary>
     public bool AllowMissingLinks { get; init; }
 
-    /// <summary>Refuses tokens that allow nothing.</summary>
+    /// <summary>Rejects tokens that grant no permissions.</summary>
     public bool ProhibitUnprivileged { get; init; }
 
-    /// <summary>Copies from the primary datacenter.</summary>
+    /// <summary>The tokens are replicated from the primary datacenter.</summary>
     public bool FromReplication { get; init; }
 }
 
-/// <summary>Tokens to delete, by accessor.</summary>
+/// <summary>Deletes tokens by accessor ID.</summary>
 [ConsulStruct]
 public sealed record AclTokenDeleteRequest([property: Field("TokenIDs")] IReadOnlyList<string>? TokenIds);
 
-/// <summary>The first token, or after a reset another first one.</summary>
-/// <param name="ResetIndex">The index of the last bootstrap, which only somebody with access to the servers' disks can know.</param>
+/// <summary>Creates the bootstrap token, initially or after a bootstrap reset.</summary>
+/// <param name="ResetIndex">The index of the last bootstrap, which only an operator with access to the servers' disks can supply.</param>
 [ConsulStruct]
 public sealed record AclBootstrapRequest(AclToken? Token, ulong ResetIndex);
 
@@ -55,7 +55,7 @@ public sealed record AclAuthMethodSetRequest(IReadOnlyList<AclAuthMethod>? AuthM
 [ConsulStruct]
 public sealed record AclAuthMethodDeleteRequest(IReadOnlyList<string>? AuthMethodNames);
 
-/// <summary>A change in the words of the old system.</summary>
+/// <summary>A write request of the legacy ACL system.</summary>
 [ConsulStruct]
 public sealed record LegacyAclRequest : IDatacenterRequest
 {

@@ -7,13 +7,13 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Storage.Commands;
 
 /// <summary>
-/// Commands in the wire form: the message type byte and one msgpack map. Decoders take the body without the type byte,
-/// answer false for anything malformed and never allocate more than a small multiple of the input. The same maps without
-/// the type byte are the bodies of the calls that ask for the commands.
+/// Encodes and decodes commands in the wire format: the message type byte followed by one msgpack map. Decoders take the body without the
+/// type byte, return false for malformed input and never allocate more than a small multiple of the input size. The same maps, without the
+/// type byte, are the bodies of the corresponding RPCs.
 /// </summary>
 public static class CommandCodec
 {
-    /// <summary>Set in a type byte: replicas that do not know the type skip the entry.</summary>
+    /// <summary>Flag in the type byte: servers that do not know the type skip the entry.</summary>
     internal const byte IgnoreUnknown = 0x80;
 
     public static void Encode(RegisterRequest request, IBufferWriter<byte> output) =>
@@ -46,7 +46,7 @@ public static class CommandCodec
     public static void Encode(CARequest request, IBufferWriter<byte> output) =>
         CARequestCodec.Write(Start(CommandType.ConnectCa, output), request);
 
-    /// <summary>Marked as a command that servers which do not know it may skip.</summary>
+    /// <summary>Encodes the command with the flag that lets servers skip an unknown type.</summary>
     public static void Encode(CALeafRequest request, IBufferWriter<byte> output) =>
         CALeafRequestCodec.Write(Start(CommandType.ConnectCaLeaf, output, IgnoreUnknown), request);
 
@@ -59,7 +59,7 @@ public static class CommandCodec
     public static void Encode(FederationStateRequest request, IBufferWriter<byte> output) =>
         FederationStateRequestCodec.Write(Start(CommandType.FederationState, output), request);
 
-    /// <summary>A batch of coordinates, marked as a command that servers which do not know it may skip.</summary>
+    /// <summary>Encodes a batch of coordinates with the flag that lets servers skip an unknown type.</summary>
     public static void Encode(IReadOnlyList<Coordinate> batch, IBufferWriter<byte> output) =>
         MsgPackCollections.WriteList(Start(CommandType.CoordinateBatch, output, IgnoreUnknown), batch, CoordinateCodec.Write);
 

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>First byte of a command entry and of a snapshot record. The numbers are on the wire and on disk.</summary>
+/// <summary>First byte of a command entry or snapshot record. The values are part of the wire and disk formats.</summary>
 public enum CommandType : byte
 {
     Register = 0,

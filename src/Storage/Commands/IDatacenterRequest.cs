@@ -1,14 +1,14 @@
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>A request that is meant for one datacenter, made with the rights of a token.</summary>
+/// <summary>A request that targets one datacenter and is authorized by an ACL token.</summary>
 public interface IDatacenterRequest
 {
-    /// <summary>Empty for the one of the agent that is asked.</summary>
+    /// <summary>The target datacenter; empty for the datacenter of the agent that receives the request.</summary>
     string Datacenter { get; }
 
     /// <summary>The secret of the caller's ACL token; empty for none.</summary>
     string Token { get; }
 
-    /// <summary>The same with the rights of nobody in particular, for a datacenter that does not know the token.</summary>
+    /// <summary>Returns a copy of the request without its token, for a datacenter that does not know the token.</summary>
     IDatacenterRequest WithoutToken() => this;
 }

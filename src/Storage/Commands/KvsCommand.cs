@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>A key-value command read in place: operation, key and value point into the entry's data.</summary>
+/// <summary>A KV command decoded in place: the operation, key and value point into the log entry's data.</summary>
 internal ref struct KvsCommand
 {
     public ReadOnlySpan<byte> Op;

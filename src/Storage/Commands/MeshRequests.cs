@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>A change of intentions, in one of two forms: of configuration entries, or of the records that were before them.</summary>
+/// <summary>An intention write, either as a config entry mutation or as a legacy intention record.</summary>
 [ConsulStruct]
 public sealed record IntentionRequest : IDatacenterRequest
 {
@@ -11,7 +11,7 @@ public sealed record IntentionRequest : IDatacenterRequest
     public const string Update = "update";
     public const string Delete = "delete";
 
-    /// <summary>Leaves the old form behind.</summary>
+    /// <summary>Deletes all legacy intentions.</summary>
     public const string DeleteAll = "delete-all";
     public const string Upsert = "upsert";
 
@@ -19,10 +19,10 @@ public sealed record IntentionRequest : IDatacenterRequest
 
     public string Op { get; init; } = "";
 
-    /// <summary>The old form.</summary>
+    /// <summary>The legacy form of the write.</summary>
     public Intention? Intention { get; init; }
 
-    /// <summary>The present form.</summary>
+    /// <summary>The config entry form of the write.</summary>
     public IntentionMutation? Mutation { get; init; }
 
     public string Token { get; init; } = "";
@@ -30,8 +30,8 @@ public sealed record IntentionRequest : IDatacenterRequest
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
-/// <summary>A change of one source of a service's intentions.</summary>
-/// <param name="Id">Of an intention that is identified by its id; empty when names identify it.</param>
+/// <summary>A change to one source of a service's intentions.</summary>
+/// <param name="Id">The intention ID; empty when the intention is identified by source and destination names.</param>
 [ConsulStruct]
 public sealed record IntentionMutation(
     [property: Field("ID")] string Id, ServiceName Destination, ServiceName Source, SourceIntention? Value);
@@ -42,7 +42,7 @@ public sealed record ServiceName(string Name)
     public static readonly ServiceName None = new("");
 }
 
-/// <summary>A change of the mesh's certificate authority, proposed by the leader.</summary>
+/// <summary>A change to the Connect CA, proposed by the leader.</summary>
 [ConsulStruct]
 public sealed record CARequest : IDatacenterRequest
 {
@@ -57,7 +57,7 @@ public sealed record CARequest : IDatacenterRequest
 
     public string Datacenter { get; init; } = "";
 
-    /// <summary>The index that the roots must have to be replaced.</summary>
+    /// <summary>Check-and-set index: the roots are replaced only if their current index matches.</summary>
     public ulong Index { get; init; }
 
     public IReadOnlyList<CARoot>? Roots { get; init; }
@@ -72,7 +72,7 @@ public sealed record CARequest : IDatacenterRequest
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
-/// <summary>The note that a leader writes for each certificate it signs: its place in the log becomes the certificate's index.</summary>
+/// <summary>Written by the leader for each leaf certificate it signs; the entry's Raft index becomes the certificate's index.</summary>
 [ConsulStruct]
 public sealed record CALeafRequest
 {

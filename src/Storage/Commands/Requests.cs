@@ -88,7 +88,8 @@ public static class KvsOp
     public const string CheckNotExists = "check-not-exists";
 
     /// <summary>
-    /// A read that finds an entry without value where there is none. It never comes into the log: older servers do not know it.
+    /// A get that returns an entry without a value if the key does not exist. Never written to the Raft log, because older servers do not
+    /// know it.
     /// </summary>
     public const string GetOrEmpty = "get-or-empty";
 }
@@ -120,7 +121,7 @@ public sealed record AutopilotRequest : IDatacenterRequest
     [Field("Config")]
     public required AutopilotConfiguration Configuration { get; init; }
 
-    /// <summary>Only when what is stored has the modify index of <see cref="Configuration"/>.</summary>
+    /// <summary>Applies the update only if the stored modify index matches that of <see cref="Configuration"/>.</summary>
     [Field("CAS")]
     public bool Cas { get; init; }
 
@@ -129,7 +130,7 @@ public sealed record AutopilotRequest : IDatacenterRequest
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
-/// <summary>Removal of tombstones up to an index, proposed by the leader.</summary>
+/// <summary>Reaps tombstones up to an index; proposed by the leader.</summary>
 [ConsulStruct]
 public sealed record TombstoneRequest
 {

@@ -2,10 +2,10 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>Commands of which this server looks at a few fields only.</summary>
+/// <summary>Partially decodes commands for which this server needs only a few fields.</summary>
 internal static class SystemRequestCodec
 {
-    /// <summary>The operation of a request of which nothing else is looked at.</summary>
+    /// <summary>Reads the operation of a request and skips all other fields.</summary>
     internal static string ReadOp(ref MsgPackReader reader) => ReadText(ref reader, "Op"u8);
 
     private static string ReadText(ref MsgPackReader reader, ReadOnlySpan<byte> name)

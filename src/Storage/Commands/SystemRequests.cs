@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>A change of a datacenter's gateways, proposed by the leader of the primary datacenter.</summary>
+/// <summary>A change to a datacenter's federation state (its gateways), proposed by the leader of the primary datacenter.</summary>
 [ConsulStruct]
 public sealed record FederationStateRequest : IDatacenterRequest
 {
@@ -20,7 +20,7 @@ public sealed record FederationStateRequest : IDatacenterRequest
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
-/// <summary>A fact about the state, proposed by the leader.</summary>
+/// <summary>A change to a system metadata entry, proposed by the leader.</summary>
 [ConsulStruct]
 public sealed record SystemMetadataRequest
 {

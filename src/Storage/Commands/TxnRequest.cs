@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Commands;
 
-/// <summary>Txn.Apply and Txn.Read: operations that all happen or none.</summary>
+/// <summary>Txn.Apply and Txn.Read: operations that are applied atomically.</summary>
 [ConsulStruct]
 public sealed record TxnRequest : IDatacenterRequest
 {
@@ -30,7 +30,7 @@ public sealed record TxnOp
 
     public TxnSessionOp? Session { get; init; }
 
-    /// <summary>Only in logs from before intentions became configuration entries.</summary>
+    /// <summary>Only present in logs written before intentions became config entries.</summary>
     public IntentionRequest? Intention { get; init; }
 }
 
@@ -49,7 +49,7 @@ public sealed record TxnCheckOp(string Verb, HealthCheck Check);
 [ConsulStruct]
 public sealed record TxnSessionOp(string Verb, Session Session);
 
-/// <summary>What a transaction returns; <see cref="Results"/> is null when there are errors.</summary>
+/// <summary>The result of a transaction; <see cref="Results"/> is null when there are errors.</summary>
 [ConsulStruct(IsReply = true)]
 public sealed record TxnResponse(IReadOnlyList<TxnResult>? Results, IReadOnlyList<TxnError>? Errors);
 

@@ -2,13 +2,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>
-/// Central configuration of one kind under one name, for the whole cluster. Immutable. Kind and name identify an entry, without
-/// regard to case.
-/// </summary>
+/// <summary>A cluster-wide config entry, identified by kind and name (case-insensitive). Immutable.</summary>
 public interface IConfigEntry
 {
-    /// <summary>One of <see cref="ConfigEntryKinds"/>, whatever the entry itself says.</summary>
+    /// <summary>One of <see cref="ConfigEntryKinds"/>, regardless of the entry's own <c>Kind</c> field.</summary>
     string EntryKind { get; }
 
     string Name { get; }
@@ -40,9 +37,9 @@ public static class ConfigEntryKinds
         ServiceIntentions, Mesh,
     ];
 
-    /// <summary>The name of the one entry of kind proxy-defaults that has an effect.</summary>
+    /// <summary>The name of the only proxy-defaults entry that takes effect.</summary>
     public const string Global = "global";
 
-    /// <summary>Instead of a name: every service.</summary>
+    /// <summary>Matches every service when used as a service name.</summary>
     public const string Wildcard = "*";
 }

@@ -3,7 +3,9 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>An entry of any kind. Its kind stands before it or around it, and a reader has to know it.</summary>
+/// <summary>
+/// Encodes and decodes config entries of any kind. The kind is encoded outside the entry, so the caller must supply it to decode.
+/// </summary>
 public static class ConfigEntryCodec
 {
     public static void Write(MsgPackWriter writer, IConfigEntry entry)
@@ -42,7 +44,7 @@ public static class ConfigEntryCodec
         }
     }
 
-    /// <returns>Null only with a reader that has failed.</returns>
+    /// <returns>The entry; null only if the reader has failed.</returns>
     public static IConfigEntry? Read(ref MsgPackReader reader, string kind)
     {
         switch (kind)
@@ -74,7 +76,7 @@ public static class ConfigEntryCodec
         }
     }
 
-    /// <summary>Writes a byte string that holds other objects.</summary>
+    /// <summary>Writes a byte string that wraps nested msgpack objects.</summary>
     public static void WriteWrapped(MsgPackWriter writer, Action<MsgPackWriter> write)
     {
         var inner = new ArrayBufferWriter<byte>();

@@ -7,7 +7,9 @@ public sealed record ConfigEntryRequest : IDatacenterRequest
 {
     public const string Upsert = "upsert";
 
-    /// <summary>Only when what is stored has the modify index of <see cref="Entry"/>, or nothing is for index 0.</summary>
+    /// <summary>
+    /// Upserts only if the stored modify index matches that of <see cref="Entry"/>; index 0 requires that the entry does not exist.
+    /// </summary>
     public const string UpsertCas = "upsert-cas";
     public const string Delete = "delete";
 
@@ -15,7 +17,7 @@ public sealed record ConfigEntryRequest : IDatacenterRequest
 
     public string Op { get; init; } = "";
 
-    /// <summary>To delete one, its kind and name are enough.</summary>
+    /// <summary>The entry to write. A delete needs only its kind and name.</summary>
     public required IConfigEntry Entry { get; init; }
 
     public string Token { get; init; } = "";

@@ -3,8 +3,8 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>
-/// A byte string that holds two objects: the kind of the entry, by which a reader knows what to expect, then the request. The
-/// entry of one kind is a byte string once more.
+/// Encodes a request as a byte string that holds two objects: the entry's kind, which tells the decoder what type to expect, then the
+/// request. A proxy-defaults entry is wrapped in another byte string.
 /// </summary>
 public static class ConfigEntryRequestCodec
 {
@@ -26,7 +26,7 @@ public static class ConfigEntryRequestCodec
         });
     }
 
-    /// <returns>Null only with a reader that has failed: the kind is unknown, or there is no entry.</returns>
+    /// <returns>The request; null only if the reader has failed, e.g. because the kind is unknown or the entry is missing.</returns>
     public static ConfigEntryRequest? Read(ref MsgPackReader reader)
     {
         var inner = new MsgPackReader(reader.ReadBytesInPlace(out _));

@@ -4,14 +4,14 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>
-/// What an entry may say by itself, whatever others there are. Servers ask before they write it; whether the entries fit together is
-/// found when the log is applied.
+/// Normalizes and validates a single config entry. Servers run these checks before writing the entry; consistency with other entries is
+/// checked when the log is applied.
 /// </summary>
 public static class ConfigEntryRules
 {
     internal const string NameRequired = "Name is required";
 
-    /// <summary>An entry of a kind without any settings, or null: there is no such kind.</summary>
+    /// <summary>Creates an empty entry of the given kind, or returns null if the kind is unknown.</summary>
     public static IConfigEntry? Create(string kind, string name) => kind switch
     {
         ConfigEntryKinds.ServiceDefaults => new ServiceConfigEntry { Kind = kind, Name = name },
@@ -26,10 +26,10 @@ public static class ConfigEntryRules
         _ => null,
     };
 
-    /// <summary>The error for a kind that there is not.</summary>
+    /// <summary>Returns the error for an unknown kind.</summary>
     public static string InvalidKind(string kind) => LaterKind(kind) ?? $"invalid config entry kind: {kind}";
 
-    /// <summary>The refusal of a kind that later versions of Consul have; null for all others.</summary>
+    /// <summary>Returns the error for a kind that only later Consul versions support, or null for any other kind.</summary>
     public static string? LaterKind(string kind) => kind switch
     {
         "exported-services" or "sameness-group" =>
@@ -39,7 +39,7 @@ public static class ConfigEntryRules
         _ => null,
     };
 
-    /// <summary>The form in which an entry is stored.</summary>
+    /// <summary>Returns the normalized form in which the entry is stored.</summary>
     public static IConfigEntry Normalize(IConfigEntry entry) => entry switch
     {
         ServiceConfigEntry service => ServiceDefaultsRules.Normalize(service),
@@ -53,8 +53,8 @@ public static class ConfigEntryRules
         _ => entry,
     };
 
-    /// <param name="entry">In its normal form.</param>
-    /// <returns>Null, or what is wrong with it.</returns>
+    /// <param name="entry">A normalized entry.</param>
+    /// <returns>The validation error, or null.</returns>
     public static string? Check(IConfigEntry entry) => entry switch
     {
         ServiceConfigEntry service => ServiceDefaultsRules.Check(service),
@@ -68,7 +68,7 @@ public static class ConfigEntryRules
         _ => MetaRules.Check(entry.Meta),
     };
 
-    /// <summary>Whether two entries say the same, their indexes aside.</summary>
+    /// <summary>Returns whether two entries are equal, ignoring their indexes.</summary>
     public static bool Same(IConfigEntry left, IConfigEntry right) => (left, right) switch
     {
         (ServiceConfigEntry a, ServiceConfigEntry b) => RecordEquality.Same(a, b),
@@ -83,11 +83,11 @@ public static class ConfigEntryRules
         _ => false,
     };
 
-    /// <summary>The other services that an entry leads to.</summary>
+    /// <summary>Returns the other services that an entry references.</summary>
     public static IEnumerable<string> OtherServices(IConfigEntry entry) =>
         RelatedServices.Of(entry).Where(service => service != entry.Name);
 
-    /// <summary>What may become a problem later, for the log.</summary>
+    /// <summary>Returns warnings to log about settings that may cause problems later.</summary>
     public static IEnumerable<string> Warnings(IConfigEntry entry) =>
         from service in (entry as TerminatingGatewayConfigEntry)?.Services ?? []
         where service.Sni.Length == 0 && service.CaFile.Length + service.CertFile.Length + service.KeyFile.Length > 0

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Where calls of a service lead, worked out from all configuration entries that have a part in it.</summary>
+/// <summary>Describes how traffic to a service is routed, compiled from all relevant config entries.</summary>
 [ConsulStruct]
 public sealed record CompiledDiscoveryChain
 {
@@ -12,7 +12,9 @@ public sealed record CompiledDiscoveryChain
 
     public string Datacenter { get; init; } = "";
 
-    /// <summary>Distinguishes results of the same entries under different overrides; empty when those had no effect.</summary>
+    /// <summary>
+    /// Distinguishes chains compiled from the same entries with different overrides; empty when the overrides had no effect.
+    /// </summary>
     [Field(OmitEmpty = true)]
     public string CustomizationHash { get; init; } = "";
 
@@ -59,7 +61,7 @@ public sealed record DiscoveryRoute(
 [ConsulStruct]
 public sealed record DiscoverySplit([property: Field(OmitEmpty = true)] float Weight, [property: Field(OmitEmpty = true)] string NextNode);
 
-/// <param name="Default">No entry applies to it.</param>
+/// <param name="Default">No config entry customizes this resolver.</param>
 /// <param name="Target">A key of the chain's targets.</param>
 [ConsulStruct]
 public sealed record DiscoveryResolver(
@@ -68,11 +70,11 @@ public sealed record DiscoveryResolver(
     string Target,
     [property: Field(OmitEmpty = true)] DiscoveryFailover? Failover);
 
-/// <param name="Targets">In the order in which they are tried.</param>
+/// <param name="Targets">The failover targets, in the order they are tried.</param>
 [ConsulStruct]
 public sealed record DiscoveryFailover(IReadOnlyList<string>? Targets);
 
-/// <summary>Instances of a service in a datacenter, all or a subset.</summary>
+/// <summary>All instances of a service in a datacenter, or a subset of them.</summary>
 [ConsulStruct]
 public sealed record DiscoveryTarget
 {
@@ -95,11 +97,11 @@ public sealed record DiscoveryTarget
 
     public ServiceResolverSubset Subset { get; init; } = ServiceResolverSubset.None;
 
-    /// <summary>Outside the mesh.</summary>
+    /// <summary>The target is outside the mesh.</summary>
     [Field(OmitEmpty = true)]
     public bool External { get; init; }
 
-    /// <summary>The name under which it is called.</summary>
+    /// <summary>The SNI used to connect to the target.</summary>
     [Field("SNI")]
     public string Sni { get; init; } = "";
 

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Services that a gateway offers to callers outside the mesh.</summary>
+/// <summary>The services that an ingress gateway exposes to clients outside the mesh.</summary>
 [ConsulStruct]
 public sealed record IngressGatewayConfigEntry : IConfigEntry
 {
@@ -38,12 +38,12 @@ public sealed record GatewayTlsConfig(bool Enabled)
 public sealed record IngressListener(long Port, string Protocol, IReadOnlyList<IngressService>? Services);
 
 /// <param name="Name">A service, or <see cref="ConfigEntryKinds.Wildcard"/>.</param>
-/// <param name="Hosts">Host names that select it; null and empty are distinct.</param>
+/// <param name="Hosts">Host names that route to the service; null and empty are distinct.</param>
 [ConsulStruct]
 public sealed record IngressService(
     string Name, IReadOnlyList<string>? Hosts, [property: Field(OmitEmpty = true)] SortedMap<string>? Meta);
 
-/// <summary>Services outside the mesh that a gateway leads to.</summary>
+/// <summary>The services outside the mesh that a terminating gateway routes to.</summary>
 [ConsulStruct]
 public sealed record TerminatingGatewayConfigEntry : IConfigEntry
 {

@@ -3,13 +3,13 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Storage.ConfigEntries;
 
 /// <summary>
-/// Whether a service may call another, as a record of its own: how calls show it, and the form from before intentions became
-/// configuration entries.
+/// A standalone intention, defining whether one service may call another. Used by the API and as the legacy storage format from before
+/// intentions became config entries.
 /// </summary>
 [ConsulStruct]
 public sealed record Intention
 {
-    /// <summary>The only one there is in this edition.</summary>
+    /// <summary>The only namespace in this edition.</summary>
     public const string DefaultNamespace = "default";
 
     [Field(OmitEmpty = true)]
@@ -18,7 +18,7 @@ public sealed record Intention
     [Field(OmitEmpty = true)]
     public GoTime UpdatedAt { get; init; }
 
-    /// <summary>Empty where names identify it.</summary>
+    /// <summary>Empty for intentions identified by source and destination names.</summary>
     [Field("ID", OmitEmpty = true)]
     public string Id { get; init; } = "";
 
@@ -43,7 +43,7 @@ public sealed record Intention
     [Field(OmitEmpty = true, NotInFilter = true)]
     public IReadOnlyList<IntentionPermission>? Permissions { get; init; }
 
-    /// <summary>Never had a meaning; old records may have it. So is the next.</summary>
+    /// <summary>Unused, like <c>DefaultPort</c>, but may be set in old records.</summary>
     [Field(OmitEmptyInMsgPack = true, OmitEmpty = true, NotInFilter = true)]
     public string DefaultAddr { get; init; } = "";
 
@@ -62,7 +62,7 @@ public sealed record Intention
 
     public ulong ModifyIndex { get; init; }
 
-    /// <summary>As error texts name it.</summary>
+    /// <summary>Formats the intention as it appears in error messages.</summary>
     public override string ToString()
     {
         string id = Id.Length == 0 ? "" : $"ID: {Id}, ";

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Whether a service may call another, and by what. Pure.</summary>
+/// <summary>Whether one service may call another, and why. Has no side effects.</summary>
 [ConsulStruct("IntentionDecisionSummary")]
 public sealed record IntentionDecision
 {
@@ -10,21 +10,21 @@ public sealed record IntentionDecision
 
     public bool Allowed { get; init; }
 
-    /// <summary>It depends on each request.</summary>
+    /// <summary>The intention has L7 permissions, so the decision is made per request.</summary>
     public bool HasPermissions { get; init; }
 
-    /// <summary>The system that made the intention; empty when none says so.</summary>
+    /// <summary>The external system that created the intention; empty if unspecified.</summary>
     public string ExternalSource { get; init; } = "";
 
-    /// <summary>The intention names both services.</summary>
+    /// <summary>The intention names both services exactly, without wildcards.</summary>
     public bool HasExact { get; init; }
 
-    /// <summary>What becomes of calls that no intention speaks of.</summary>
+    /// <summary>Whether connections that match no intention are allowed.</summary>
     public bool DefaultAllow { get; init; }
 
-    /// <summary>Which of the intentions decides about calls between the two services: the first that covers both. Null for none.</summary>
-    /// <param name="intentions">The one that counts most first.</param>
-    /// <param name="source">Null where all of them are for the source. So it is with the destination.</param>
+    /// <summary>Returns the first intention that matches both the source and the destination, or null if none does.</summary>
+    /// <param name="intentions">Sorted by precedence, highest first.</param>
+    /// <param name="source">Null if all the intentions are known to match the source. The same applies to the destination.</param>
     public static Intention? Find(IReadOnlyList<Intention> intentions, string? source, string? destination)
     {
         ArgumentNullException.ThrowIfNull(intentions);
@@ -36,9 +36,9 @@ public sealed record IntentionDecision
         return null;
     }
 
-    /// <param name="found">The intention that decides.</param>
-    /// <param name="defaultAllow">Whether calls are allowed without one.</param>
-    /// <param name="permissionsAllow">Whether one counts as allowed that depends on each request.</param>
+    /// <param name="found">The matching intention, if any.</param>
+    /// <param name="defaultAllow">Whether connections are allowed when no intention matches.</param>
+    /// <param name="permissionsAllow">Whether an intention with L7 permissions is treated as allowing the connection.</param>
     public static IntentionDecision Of(Intention? found, bool defaultAllow, bool permissionsAllow = false)
     {
         if (found is null) return new IntentionDecision { Allowed = defaultAllow, DefaultAllow = defaultAllow };

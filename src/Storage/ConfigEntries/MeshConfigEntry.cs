@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Settings of the mesh as a whole. Its kind and its one name are not part of it.</summary>
+/// <summary>Mesh-wide settings. The kind and the fixed name are implicit and not encoded.</summary>
 [ConsulStruct]
 public sealed record MeshConfigEntry : IConfigEntry
 {
@@ -23,7 +23,7 @@ public sealed record MeshConfigEntry : IConfigEntry
         this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
 }
 
-/// <param name="MeshDestinationsOnly">Proxies let nothing out of the mesh.</param>
+/// <param name="MeshDestinationsOnly">Proxies block traffic to destinations outside the mesh.</param>
 [ConsulStruct]
 public sealed record TransparentProxyMeshConfig(bool MeshDestinationsOnly)
 {

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Settings of all proxies.</summary>
+/// <summary>Default settings for all proxies (proxy-defaults).</summary>
 [ConsulStruct]
 public sealed record ProxyConfigEntry : IConfigEntry
 {

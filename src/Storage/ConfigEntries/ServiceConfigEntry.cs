@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Settings of a service, for all its instances and their callers.</summary>
+/// <summary>Default settings for all instances of a service and their downstreams (service-defaults).</summary>
 [ConsulStruct]
 public sealed record ServiceConfigEntry : IConfigEntry
 {
@@ -10,7 +10,7 @@ public sealed record ServiceConfigEntry : IConfigEntry
 
     public string Name { get; init; } = "";
 
-    /// <summary>Any text; empty for what the defaults of all proxies say.</summary>
+    /// <summary>Not validated; empty to use the protocol from proxy-defaults.</summary>
     public string Protocol { get; init; } = "";
 
     [Field(OmitEmpty = true, GoType = "structs.ProxyMode")]
@@ -22,7 +22,7 @@ public sealed record ServiceConfigEntry : IConfigEntry
 
     public ExposeConfig Expose { get; init; } = ExposeConfig.None;
 
-    /// <summary>The service is outside the mesh and is called by this name.</summary>
+    /// <summary>If set, the service is outside the mesh and is dialed with this SNI.</summary>
     [Field("ExternalSNI", OmitEmpty = true)]
     public string ExternalSni { get; init; } = "";
 
@@ -42,9 +42,9 @@ public sealed record ServiceConfigEntry : IConfigEntry
         this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
 }
 
-/// <summary>How a service's proxies treat the services they lead to.</summary>
-/// <param name="Overrides">By the name of the service led to.</param>
-/// <param name="Defaults">For all others.</param>
+/// <summary>Upstream settings for a service's proxies.</summary>
+/// <param name="Overrides">Settings for individual upstreams, by service name.</param>
+/// <param name="Defaults">Settings for all other upstreams.</param>
 [ConsulStruct]
 public sealed record UpstreamConfiguration(
     [property: Field(OmitEmpty = true)] IReadOnlyList<UpstreamConfig?>? Overrides,
@@ -53,7 +53,7 @@ public sealed record UpstreamConfiguration(
 [ConsulStruct]
 public sealed record UpstreamConfig
 {
-    /// <summary>Empty in defaults.</summary>
+    /// <summary>Empty in the upstream defaults.</summary>
     [Field(OmitEmpty = true)]
     public string Name { get; init; } = "";
 
@@ -78,7 +78,7 @@ public sealed record UpstreamConfig
     public MeshGatewayConfig MeshGateway { get; init; } = MeshGatewayConfig.None;
 }
 
-/// <summary>Null is no limit, zero that nothing is allowed.</summary>
+/// <summary>Upstream limits: null means unlimited, zero allows nothing.</summary>
 [ConsulStruct]
 public sealed record UpstreamLimits(
     [property: Field(OmitEmpty = true)] long? MaxConnections,

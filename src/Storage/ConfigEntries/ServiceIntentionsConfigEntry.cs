@@ -2,13 +2,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Which services may call a service, the one that counts most first.</summary>
+/// <summary>The intentions for one destination service, with sources sorted by precedence, highest first.</summary>
 [ConsulStruct]
 public sealed record ServiceIntentionsConfigEntry : IConfigEntry
 {
     public string Kind { get; init; } = "";
 
-    /// <summary>The service called, or <see cref="ConfigEntryKinds.Wildcard"/>.</summary>
+    /// <summary>The destination service, or <see cref="ConfigEntryKinds.Wildcard"/>.</summary>
     public string Name { get; init; } = "";
 
     public IReadOnlyList<SourceIntention>? Sources { get; init; }
@@ -26,7 +26,7 @@ public sealed record ServiceIntentionsConfigEntry : IConfigEntry
         this with { CreateIndex = createIndex, ModifyIndex = modifyIndex };
 }
 
-/// <summary>The permissions of one source service. The fields called legacy are those of intentions that are written by their id.</summary>
+/// <summary>The permissions of one source service. The <c>Legacy</c> fields are set for intentions written by ID.</summary>
 [ConsulStruct]
 public sealed record SourceIntention
 {
@@ -37,7 +37,7 @@ public sealed record SourceIntention
     /// <summary>A service, or <see cref="ConfigEntryKinds.Wildcard"/>.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Empty where there are permissions.</summary>
+    /// <summary>Empty if the source has L7 permissions.</summary>
     [Field(OmitEmpty = true, GoType = "structs.IntentionAction")]
     public string Action { get; init; } = "";
 
@@ -82,7 +82,7 @@ public sealed record IntentionHttpPermission
     [Field(OmitEmpty = true)]
     public string PathRegex { get; init; } = "";
 
-    /// <summary>In the same form as those of routes.</summary>
+    /// <summary>Header matchers, in the same format as in service-router routes.</summary>
     [Field(OmitEmpty = true)]
     public IReadOnlyList<HttpHeaderMatch>? Header { get; init; }
 

@@ -22,7 +22,7 @@ public sealed record ServiceResolverConfigEntry : IConfigEntry
     [Field(OmitEmpty = true)]
     public ServiceResolverRedirect? Redirect { get; init; }
 
-    /// <summary>By subset, or <see cref="ConfigEntryKinds.Wildcard"/> for all others.</summary>
+    /// <summary>Keyed by subset name, or <see cref="ConfigEntryKinds.Wildcard"/> for all other subsets.</summary>
     [Field(OmitEmpty = true)]
     public SortedMap<ServiceResolverFailover>? Failover { get; init; }
 
@@ -49,7 +49,7 @@ public sealed record ServiceResolverSubset(
     public static readonly ServiceResolverSubset None = new("", false);
 }
 
-/// <summary>What is empty stays as it was.</summary>
+/// <summary>A redirect target. Empty fields keep the original target's values.</summary>
 [ConsulStruct]
 public sealed record ServiceResolverRedirect(
     [property: Field(OmitEmpty = true)] string Service,
@@ -57,7 +57,7 @@ public sealed record ServiceResolverRedirect(
     [property: Field(OmitEmpty = true)] string Namespace,
     [property: Field(OmitEmpty = true)] string Datacenter);
 
-/// <summary>What is empty stays as it was.</summary>
+/// <summary>A failover target. Empty fields keep the original target's values.</summary>
 [ConsulStruct]
 public sealed record ServiceResolverFailover(
     [property: Field(OmitEmpty = true)] string Service,

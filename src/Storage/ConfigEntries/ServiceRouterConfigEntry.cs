@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Routes HTTP requests for a service to other services. The first route that matches counts.</summary>
+/// <summary>Routes HTTP requests for a service to other services. The first matching route wins.</summary>
 [ConsulStruct]
 public sealed record ServiceRouterConfigEntry : IConfigEntry
 {
@@ -54,7 +54,7 @@ public sealed record ServiceRouteHttpMatch
     public IReadOnlyList<string>? Methods { get; init; }
 }
 
-/// <summary>One of the ways to match is given.</summary>
+/// <summary>Matches an HTTP header. Exactly one match type must be set.</summary>
 [ConsulStruct("ServiceRouteHTTPMatchHeader")]
 public sealed record HttpHeaderMatch(
     string Name,

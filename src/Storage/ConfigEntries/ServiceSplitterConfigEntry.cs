@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries;
 
-/// <summary>Shares the requests for a service out among services and subsets.</summary>
+/// <summary>Splits the requests for a service across services and subsets.</summary>
 [ConsulStruct]
 public sealed record ServiceSplitterConfigEntry : IConfigEntry
 {

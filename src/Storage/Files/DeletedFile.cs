@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Files;
 
-/// <summary>A large file without a name. Its space stays taken until it is shortened or disposed.</summary>
+/// <summary>A large file that is unlinked but still open. Its disk space stays allocated until it is truncated or disposed.</summary>
 internal sealed class DeletedFile : IDisposable
 {
     private readonly SafeFileHandle _file;
@@ -12,7 +12,7 @@ internal sealed class DeletedFile : IDisposable
     public long Length { get; private set; }
 
     /// <summary>Deletes a file as <see cref="File.Delete"/> does.</summary>
-    /// <returns>Null for one that is small, has another name or is not ours to change.</returns>
+    /// <returns>Null if the file is small, has another hard link or is not writable.</returns>
     public static DeletedFile? Delete(string path)
     {
         SafeFileHandle? file = LargeFile.Open(path);
@@ -30,8 +30,8 @@ internal sealed class DeletedFile : IDisposable
         }
     }
 
-    /// <summary>Frees the last bytes; nothing while anybody else has the file open.</summary>
-    /// <exception cref="IOException">Also where the file system cannot tell that.</exception>
+    /// <summary>Truncates the file by the given number of bytes. Does nothing while the file is open elsewhere.</summary>
+    /// <exception cref="IOException">Also thrown if the file system cannot tell whether the file is open elsewhere.</exception>
     public void Shorten(long bytes)
     {
         if (LargeFile.HasOtherUser(_file) ?? throw DiskIo.Failure("fcntl")) return;

@@ -4,27 +4,27 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Files;
 
-/// <summary>The system calls that make data durable. Every one throws <see cref="IOException"/> when it fails.</summary>
+/// <summary>The system calls that make data durable. All throw <see cref="IOException"/> on failure.</summary>
 internal interface IDiskIo
 {
-    /// <summary>Opens or creates a file of at least <paramref name="size"/> bytes whose blocks are reserved.</summary>
+    /// <summary>Opens or creates a file with at least <paramref name="size"/> bytes preallocated.</summary>
     SafeFileHandle Open(string path, long size);
 
     void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset);
 
-    /// <summary>Returns when everything written to the file survives a power failure.</summary>
+    /// <summary>Blocks until everything written to the file is durable.</summary>
     void Sync(SafeFileHandle file);
 
-    /// <summary>Removes a name. Durable after <see cref="SyncDirectory"/>.</summary>
+    /// <summary>Unlinks a file. Durable after <see cref="SyncDirectory"/>.</summary>
     void Delete(string path);
 
-    /// <summary>Makes names created or removed in a directory durable.</summary>
+    /// <summary>Makes file creations and deletions in a directory durable.</summary>
     void SyncDirectory(string path);
 }
 
 /// <summary>
-/// The real calls. Writes are plain, followed by one <c>fdatasync</c>: measured as cheap as a write-through file for one
-/// write, and a batch of several pages still costs one sync.
+/// The production implementation. Uses buffered writes followed by one <c>fdatasync</c>: this measured as fast as write-through for a
+/// single write, and a batch of several pages still costs only one sync.
 /// </summary>
 internal sealed partial class DiskIo : IDiskIo
 {
@@ -37,7 +37,7 @@ internal sealed partial class DiskIo : IDiskIo
     public SafeFileHandle Open(string path, long size)
     {
         var length = File.Exists(path) ? new FileInfo(path).Length : 0;
-        // Reserved blocks keep a write inside the file from failing for lack of space, and make its sync cheap.
+        // Preallocation prevents writes within the file from failing for lack of space, and makes syncs cheap.
         return length >= size
             ? File.OpenHandle(path, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite)
             : OpenReserved(path, size);
@@ -47,7 +47,7 @@ internal sealed partial class DiskIo : IDiskIo
 
     public void Sync(SafeFileHandle file) => DiskSync.SyncData(file);
 
-    /// <summary>Waits for what is on its way to the disk, and sends the rest on its way. Makes nothing durable.</summary>
+    /// <summary>Waits for in-flight writeback, then starts writeback of the remaining dirty pages. Does not guarantee durability.</summary>
     public void WriteBack(SafeFileHandle file)
     {
         if (SyncRange(file, 0, 0, WaitThenWrite) == 0) return;
@@ -59,7 +59,7 @@ internal sealed partial class DiskIo : IDiskIo
 
     public void SyncDirectory(string path) => DiskSync.SyncDirectory(path);
 
-    /// <summary>The error of the system call that this thread made last.</summary>
+    /// <summary>Creates an exception for this thread's last system call error.</summary>
     public static IOException Failure(string call) =>
         new($"{call}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");
 

@@ -1,17 +1,17 @@
 namespace Consul.Fast.Storage.Files;
 
 /// <summary>
-/// Deletes files at once, and gives the space of large ones back in steps on a thread of its own. A disk that discards what is freed
-/// does nothing else meanwhile, half a millisecond for each megabyte, and the syncs of the Raft log would wait. Thread safe.
+/// Unlinks files immediately and frees the space of large files incrementally on a dedicated thread. A disk that discards freed blocks
+/// stalls other I/O for half a millisecond per megabyte, which would delay Raft log syncs. Thread safe.
 /// </summary>
 public sealed class GradualDeleter
 {
     internal const long SmallestStep = 1 << 20;
 
-    /// <summary>Space is held only where this much is free, and as much again as is held.</summary>
+    /// <summary>Freeing is deferred only if the free space is at least this reserve plus the deferred bytes.</summary>
     internal const long Reserve = 1L << 30;
 
-    /// <summary>A step is at least this part of all that is held, so that freeing keeps up with any rate of deleting.</summary>
+    /// <summary>Each step frees at least 1/<c>Parts</c> of the deferred bytes, so freeing keeps up with any deletion rate.</summary>
     internal const int Parts = 256;
 
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
@@ -22,16 +22,16 @@ public sealed class GradualDeleter
     private readonly Action<GradualDeleter> _start;
     private long _held;
 
-    /// <param name="freeSpace">Bytes that are free on the file system of a directory.</param>
-    /// <param name="start">Sees to it that <see cref="Step"/> is called until it returns false.</param>
+    /// <param name="freeSpace">Returns the free bytes on a directory's file system.</param>
+    /// <param name="start">Arranges for <see cref="Step"/> to be called until it returns false.</param>
     internal GradualDeleter(Func<string, long> freeSpace, Action<GradualDeleter> start) => (_freeSpace, _start) = (freeSpace, start);
 
-    /// <summary>One for the process, so that the steps of several files do not add up.</summary>
+    /// <summary>The process-wide instance, so that several files are never truncated concurrently.</summary>
     public static GradualDeleter Shared { get; } = new(
         static directory => new DriveInfo(directory).AvailableFreeSpace,
         static deleter => new Thread(deleter.Run) { IsBackground = true, Name = "file-deleter" }.Start());
 
-    /// <summary>Bytes that are still to be given back.</summary>
+    /// <summary>Bytes that have not been freed yet.</summary>
     internal long Held
     {
         get
@@ -40,7 +40,7 @@ public sealed class GradualDeleter
         }
     }
 
-    /// <summary>As <see cref="File.Delete"/>. Other names and readers of the file keep all of it.</summary>
+    /// <summary>Deletes a file like <see cref="File.Delete"/>. Other hard links and open readers still see the full contents.</summary>
     public void Delete(string path)
     {
         DeletedFile? file = DeletedFile.Delete(path);
@@ -63,11 +63,11 @@ public sealed class GradualDeleter
         }
     }
 
-    /// <summary>Deletes a directory with all that is in it.</summary>
+    /// <summary>Deletes a directory recursively.</summary>
     public void DeleteDirectory(string path)
     {
         var directory = new DirectoryInfo(path);
-        // What a link leads to is not the directory's.
+        // Don't delete the files in a symbolic link's target.
         if (directory.LinkTarget is null)
         {
             foreach (FileInfo file in directory.GetFiles()) Delete(file.FullName);
@@ -75,10 +75,10 @@ public sealed class GradualDeleter
         directory.Delete(recursive: true);
     }
 
-    /// <summary>Whether the file system of a directory can do without so many bytes that are no longer needed.</summary>
+    /// <summary>Returns whether the directory's file system has enough free space to defer freeing the given bytes.</summary>
     internal bool HasRoomToHold(string directory, long bytes) => _freeSpace(directory) >= Reserve + Held + bytes;
 
-    /// <summary>Shortens the next file in turn. False when none is left.</summary>
+    /// <summary>Truncates the next file by one step, round-robin. Returns false when no files remain.</summary>
     internal bool Step()
     {
         DeletedFile file;
@@ -94,7 +94,7 @@ public sealed class GradualDeleter
         }
     }
 
-    /// <returns>The bytes that are left.</returns>
+    /// <returns>The remaining length in bytes.</returns>
     private static long Shorten(DeletedFile file, long bytes)
     {
         try
@@ -104,7 +104,7 @@ public sealed class GradualDeleter
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            // Closing it frees the rest.
+            // Closing the file frees the rest.
             return 0;
         }
     }

@@ -4,10 +4,12 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Files;
 
-/// <summary>Tells whether a file is worth shortening in steps or writing over, and whether anybody else would notice.</summary>
+/// <summary>
+/// Determines whether a file is worth truncating incrementally or overwriting, and whether that is safe for other users of the file.
+/// </summary>
 internal static partial class LargeFile
 {
-    /// <summary>Freeing no more than this at once holds nobody up.</summary>
+    /// <summary>Freeing up to this many bytes in one step does not stall other I/O.</summary>
     public const long Small = 4 << 20;
 
     private const int OfDescriptor = 0x1000;
@@ -19,7 +21,7 @@ internal static partial class LargeFile
     private const int Unlocked = 2;
     private const int Busy = 11;
 
-    /// <returns>Null for one that is small, a symbolic link or not ours to change.</returns>
+    /// <returns>Null if the file is small, is a symbolic link or is not writable.</returns>
     public static SafeFileHandle? Open(string path)
     {
         if (new FileInfo(path) is not { Exists: true, LinkTarget: null, Length: > Small }) return null;
@@ -29,34 +31,36 @@ internal static partial class LargeFile
         }
         catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
         {
-            // It is then deleted, which needs neither a descriptor nor the right to write, and reports its own faults.
+            // The caller falls back to a plain delete, which needs no descriptor or write permission and reports its own errors.
             return null;
         }
     }
 
-    /// <returns>Null where the file system cannot tell.</returns>
+    /// <returns>The number of hard links, or null if the file system does not report it.</returns>
     public static uint? CountNames(SafeFileHandle file)
     {
-        // struct statx: its first number tells what is filled in, its fifth the links.
+        // struct statx: the first word is the mask of valid fields, the fifth is the link count.
         Span<uint> status = stackalloc uint[64];
         return ReadStatus(file, "\0"u8, OfDescriptor, WantsLinks, status) == 0 && (status[0] & WantsLinks) != 0 ? status[4] : null;
     }
 
-    /// <summary>Whether anybody else has it open: only the sole user of a file gets a lease for writing.</summary>
-    /// <returns>Null where the file system cannot tell.</returns>
+    /// <summary>
+    /// Returns whether the file is open elsewhere, by requesting a write lease, which is granted only to a file's sole user.
+    /// </summary>
+    /// <returns>Null if the file system does not support leases.</returns>
     public static bool? HasOtherUser(SafeFileHandle file)
     {
-        // Whoever opens a leased file causes a signal, which by default ends the process.
+        // Opening a leased file signals the lease holder, and the default signal terminates the process.
         if (Control(file, SetSignal, IgnoredSignal) == 0 && Control(file, SetLease, Exclusive) == 0
             && Control(file, SetLease, Unlocked) == 0) return false;
         return Marshal.GetLastPInvokeError() == Busy ? true : null;
     }
 
-    /// <summary>Frees the last bytes.</summary>
+    /// <summary>Truncates the file and syncs it.</summary>
     public static void Shorten(SafeFileHandle file, long length)
     {
         RandomAccess.SetLength(file, length);
-        // A journal would gather the steps until its next commit.
+        // Without the sync, a journaling file system would batch the steps until its next commit.
         DiskSync.SyncData(file);
     }
 

@@ -3,8 +3,8 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Storage.Files;
 
 /// <summary>
-/// A file whose bytes are pushed to the disk in portions while it is written: a sync of the Raft log on the same disk must not wait
-/// for a whole snapshot. One that exists is written over in place; a new one is for its owner alone.
+/// A file that is flushed to disk in chunks as it is written, so a Raft log sync on the same disk never waits for a whole snapshot. An
+/// existing file is overwritten in place; a new file is accessible only to its owner.
 /// </summary>
 public sealed class WriteBackFile(string path) : IDisposable
 {
@@ -29,7 +29,7 @@ public sealed class WriteBackFile(string path) : IDisposable
         _unsent = 0;
     }
 
-    /// <summary>Cuts off what is left of older contents, in steps, and makes the file durable.</summary>
+    /// <summary>Incrementally truncates any leftover old contents and makes the file durable.</summary>
     public void Complete()
     {
         long end = _file.Position;

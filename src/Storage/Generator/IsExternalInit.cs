@@ -1,4 +1,4 @@
 namespace System.Runtime.CompilerServices;
 
-/// <summary>The compiler asks for this type to allow records; the framework that generators run on has none.</summary>
+/// <summary>Required by the compiler for records; missing from the framework that source generators target.</summary>
 internal static class IsExternalInit;

@@ -6,9 +6,9 @@ using Microsoft.CodeAnalysis;
 namespace Consul.Fast.Storage.Generator;
 
 /// <summary>
-/// Writes the code that would otherwise be written by hand for each of Consul's structures: where one is declared, its
-/// msgpack codec, and its form in protobuf if its fields have numbers; where a class asks for it with an attribute, its
-/// comparison, its JSON, its block in configuration files, and what filters may select in it.
+/// Source generator for Consul's structs. For each declared struct, generates a msgpack codec and, if its fields are numbered, a protobuf
+/// codec. For each class that requests it with an attribute, generates comparisons, JSON readers and writers, config file readers or filter
+/// selectors.
 /// </summary>
 [Generator(LanguageNames.CSharp)]
 public sealed class RecordGenerator : IIncrementalGenerator
@@ -35,7 +35,7 @@ public sealed class RecordGenerator : IIncrementalGenerator
         Host(context, Attributes.Selectors, HostReader.ByName(FieldFlags.NotInFilter, keepsOwn: false), SelectorCode.Of);
     }
 
-    /// <summary>Adds to classes that ask for it what <paramref name="write"/> makes.</summary>
+    /// <summary>Adds the output of <paramref name="write"/> to each class marked with the attribute.</summary>
     private static void Host(
         IncrementalGeneratorInitializationContext context, string attribute, HostReader reader, Func<HostModel, string> write)
     {
@@ -55,7 +55,7 @@ public sealed class RecordGenerator : IIncrementalGenerator
         return new Declared(findings.Count > 0 || HasOwnCodec(type) ? null : StructReader.Read(type), findings);
     }
 
-    /// <summary>A codec written by hand stands.</summary>
+    /// <summary>Returns whether the type has a handwritten codec, which takes precedence over a generated one.</summary>
     private static bool HasOwnCodec(INamedTypeSymbol type) => type.ContainingNamespace.GetTypeMembers(type.Name + "Codec").Length > 0;
 
     private sealed record Declared(StructModel? Model, EquatableList<Finding> Findings);

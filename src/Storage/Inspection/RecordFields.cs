@@ -4,14 +4,14 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.Inspection;
 
-/// <summary>An encoded record taken apart into its fields, however deep they lie.</summary>
+/// <summary>Flattens encoded records into their fields, at any nesting depth, to compare them.</summary>
 internal static class RecordFields
 {
     private const int LongestText = 60;
 
-    /// <summary>What differs between two encodings of a record: <c>Node.Address "10.0.0.1" and "10.0.0.2"</c>.</summary>
-    /// <param name="hidesText">Texts are not shown, only that they differ.</param>
-    /// <param name="ignoreIndexes">When the record was written does not count.</param>
+    /// <summary>Lists the differences between two encodings of a record, e.g. <c>Node.Address "10.0.0.1" and "10.0.0.2"</c>.</summary>
+    /// <param name="hidesText">Redacts string values and reports only that they differ.</param>
+    /// <param name="ignoreIndexes">Ignores the create and modify indexes.</param>
     public static List<string> Compare(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second, bool hidesText, bool ignoreIndexes)
     {
         SortedDictionary<string, string> left = Read(first), right = Read(second);
@@ -39,13 +39,13 @@ internal static class RecordFields
         return fields;
     }
 
-    /// <summary>All objects that stand one after the other.</summary>
-    /// <param name="isWrapped">They stand inside a byte string, as configuration entries do.</param>
+    /// <summary>Reads a sequence of concatenated msgpack objects.</summary>
+    /// <param name="isWrapped">The objects are wrapped in a byte string, as config entries are.</param>
     private static void ReadAll(
         ReadOnlySpan<byte> encoded, string prefix, bool isWrapped, SortedDictionary<string, string> fields)
     {
         var reader = new MsgPackReader(encoded);
-        // Settings may be nested deeper than a thread can follow by calls.
+        // Iterate, because settings can be nested deeply enough to overflow the call stack.
         var open = new Stack<Container>();
         while (!reader.AtEnd && !reader.Failed)
         {
@@ -102,7 +102,9 @@ internal static class RecordFields
         }
     }
 
-    /// <summary>A configuration entry is a byte string as a whole, and what it holds may be one again.</summary>
+    /// <summary>
+    /// Returns whether a byte string wraps msgpack: a config entry record is a byte string, and the entry inside may be one too.
+    /// </summary>
     private static bool IsWrapper(ReadOnlySpan<byte> raw, string path, bool isWrapped) =>
         isWrapped ? path == "Entry" && raw is [>= 0x80 and < 0x90 or 0xde or 0xdf, ..] : path.Length == 0;
 

@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.Inspection;
 
-/// <summary>The state of a snapshot, restored as a server would do it, but used by none: to look at. Thread safe.</summary>
+/// <summary>A snapshot restored as a server would restore it, but only for inspection. Thread safe.</summary>
 public sealed class ScratchState
 {
     private readonly RestoredState _restored;
@@ -28,7 +28,7 @@ public sealed class ScratchState
         return new ScratchState(restored, downgraded.Warnings);
     }
 
-    /// <summary>The number of records by type, without types that have none.</summary>
+    /// <summary>Returns the number of records per type, omitting empty types.</summary>
     public IReadOnlyList<KeyValuePair<string, int>> Count()
     {
         var counter = new Counter(Tables);
@@ -38,8 +38,8 @@ public sealed class ScratchState
         return counter.Counts;
     }
 
-    /// <summary>What a server that restored it would suffer from, a sentence for each.</summary>
-    /// <param name="snapshotIndex">The place in the log that the snapshot claims.</param>
+    /// <summary>Returns the inconsistencies that would affect a server restoring this state, one sentence each.</summary>
+    /// <param name="snapshotIndex">The Raft index in the snapshot's metadata.</param>
     public IReadOnlyList<string> FindFaults(ulong snapshotIndex)
     {
         var faults = new List<string>();

@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.Inspection;
 
-/// <summary>What differs between two states, record by record in the order of a snapshot.</summary>
+/// <summary>The differences between two states, record by record in snapshot order.</summary>
 public sealed class StateComparison
 {
     private readonly List<StateDifference> _shown = [];
@@ -17,14 +17,14 @@ public sealed class StateComparison
 
     private StateComparison(bool ignoreIndexes, int limit) => (_ignoreIndexes, _limit) = (ignoreIndexes, limit);
 
-    /// <summary>How many records differ.</summary>
+    /// <summary>The number of records that differ.</summary>
     public long Count { get; private set; }
 
-    /// <summary>The first of them.</summary>
+    /// <summary>The first differences, up to the limit.</summary>
     public IReadOnlyList<StateDifference> Shown => _shown;
 
-    /// <param name="ignoreIndexes">Only contents count, not when they were written.</param>
-    /// <param name="limit">How many differences are described.</param>
+    /// <param name="ignoreIndexes">Compares contents only, ignoring Raft indexes.</param>
+    /// <param name="limit">The maximum number of differences to describe.</param>
     public static StateComparison Of(ScratchState first, ScratchState second, bool ignoreIndexes = false, int limit = int.MaxValue)
     {
         ArgumentNullException.ThrowIfNull(first);
@@ -55,7 +55,7 @@ public sealed class StateComparison
     {
         public void Visit<T>(SnapshotTable<T> table)
         {
-            // Indexes of deletions and of tables only show when something was written.
+            // Tombstones and table indexes only record when something was written.
             if (result._ignoreIndexes && table.Type is CommandType.Index or CommandType.Tombstone) return;
             ByteMapRange<T> left = table.Rows(first).All();
             ByteMapRange<T> right = table.Rows(second).All();
@@ -90,9 +90,9 @@ public sealed class StateComparison
     }
 }
 
-/// <summary>A record that is not the same in both states.</summary>
-/// <param name="Record">Which one.</param>
-/// <param name="Fields">What differs in it, when it is in both.</param>
+/// <summary>A record that differs between the two states.</summary>
+/// <param name="Record">The record's type and name.</param>
+/// <param name="Fields">The differing fields, if the record exists in both states.</param>
 public sealed record StateDifference(string Record, DifferenceKind Kind, IReadOnlyList<string> Fields);
 
 public enum DifferenceKind

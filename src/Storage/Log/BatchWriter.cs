@@ -2,23 +2,23 @@ using FASTER.core;
 
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>The end of the log: where the next batch goes and what it continues.</summary>
-/// <param name="Address">Address behind the last durable batch.</param>
+/// <summary>The tail of the log: where the next batch is written and the frame it chains to.</summary>
+/// <param name="Address">Address just past the last durable batch.</param>
 /// <param name="Link">Checksum of the last durable frame; 0 in an empty log.</param>
 /// <param name="Batch">Number of the last durable batch; 0 in an empty log.</param>
 internal readonly record struct LogTail(long Address, uint Link, ulong Batch);
 
 /// <summary>
-/// Appends batches through a <see cref="FasterLog"/>: FASTER lays the frames out in its pages and hands the pages to the device,
-/// this class syncs. Belongs to the log writer.
+/// Appends batches through a <see cref="FasterLog"/>: FASTER lays out the frames in its pages and passes the pages to the device, and this
+/// class syncs them. Used only by the log writer.
 /// </summary>
 /// <remarks>
-/// FASTER's own commit records stay off (<c>FastCommitMode</c>): the frames already mark the end of a batch and protect it by
-/// checksum, and without them a commit is smaller and recovery has one kind of record to understand.
+/// FASTER's own commit records (<c>FastCommitMode</c>) are disabled: frames already delimit and checksum each batch, and omitting the
+/// records makes commits smaller and leaves recovery only one kind of record to parse.
 /// </remarks>
 internal sealed class BatchWriter : IDisposable
 {
-    /// <summary>FASTER keeps the page that is filled and the next.</summary>
+    /// <summary>FASTER holds the current page and the next one in memory.</summary>
     private const int Pages = 2;
 
     private readonly SegmentFiles _files;
@@ -40,7 +40,7 @@ internal sealed class BatchWriter : IDisposable
 
     public LogTail Tail { get; private set; }
 
-    /// <summary>Writes a batch and syncs it. After a failure the log still ends where it ended before.</summary>
+    /// <summary>Writes and syncs a batch. On failure, the log's tail is unchanged.</summary>
     /// <returns>Address of the batch.</returns>
     /// <exception cref="IOException">The batch is not durable.</exception>
     public long Write(ReadOnlyMemory<byte> payload)
@@ -67,7 +67,9 @@ internal sealed class BatchWriter : IDisposable
         }
     }
 
-    /// <summary>Makes one more try to wipe out a batch that failed, so that it is not found when the log is opened again.</summary>
+    /// <summary>
+    /// Closes the writer and retries erasing a failed batch, so that the batch is not recovered when the log is reopened.
+    /// </summary>
     public void Dispose()
     {
         _log?.Dispose();
@@ -108,7 +110,7 @@ internal sealed class BatchWriter : IDisposable
         return log;
     }
 
-    /// <summary>Puts the log back to its durable end: FASTER cannot take frames back, so it is opened anew.</summary>
+    /// <summary>Rolls the log back to its durable tail. FASTER cannot remove frames, so the next write reopens it.</summary>
     private void Abandon()
     {
         _log?.Dispose();
@@ -119,9 +121,7 @@ internal sealed class BatchWriter : IDisposable
         TryErase();
     }
 
-    /// <summary>
-    /// Overwrites the header of an abandoned batch. The next batch would do it too; this is for the process that ends before.
-    /// </summary>
+    /// <summary>Overwrites the header of an abandoned batch, in case the process exits before the next batch overwrites it.</summary>
     private void TryErase()
     {
         if (_abandoned < 0) return;
@@ -137,7 +137,7 @@ internal sealed class BatchWriter : IDisposable
         }
         catch (IOException)
         {
-            // The disk still refuses. The failure itself was reported; the next batch or the closing of the log tries again.
+            // The disk is still failing. The original error was already reported; the next batch or Dispose retries.
             _files.ForgetUnsynced();
         }
     }

@@ -3,10 +3,12 @@ using System.Numerics;
 
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>CRC-32C (Castagnoli): one machine instruction per eight bytes where the processor has it.</summary>
+/// <summary>CRC-32C (Castagnoli), using one instruction per eight bytes where the CPU supports it.</summary>
 internal static class Crc32C
 {
-    /// <summary>Checksum of <paramref name="data"/>; <paramref name="previous"/> continues an earlier one.</summary>
+    /// <summary>
+    /// Computes the checksum of <paramref name="data"/>, optionally continuing from the checksum <paramref name="previous"/>.
+    /// </summary>
     public static uint Compute(ReadOnlySpan<byte> data, uint previous = 0)
     {
         var crc = ~previous;

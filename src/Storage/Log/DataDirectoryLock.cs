@@ -5,12 +5,12 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>Another process works in the data directory.</summary>
+/// <summary>The data directory is in use by another process.</summary>
 public sealed class DataDirectoryInUseException(string message) : IOException(message);
 
 /// <summary>
-/// Keeps a second process out of a data directory: an exclusive lock on the file <c>lock</c> in it, which the system releases
-/// when the process ends, however it ends. The file stays; it holds the process id for the message.
+/// Prevents a second process from using a data directory, with an exclusive lock on its <c>lock</c> file. The OS releases the lock however
+/// the process exits. The file is never deleted; it holds the PID for the error message.
 /// </summary>
 public sealed partial class DataDirectoryLock : IDisposable
 {
@@ -25,12 +25,12 @@ public sealed partial class DataDirectoryLock : IDisposable
 
     private DataDirectoryLock(SafeFileHandle file) => _file = file;
 
-    /// <summary>Takes the lock of a directory, which is created when it is not there.</summary>
-    /// <exception cref="DataDirectoryInUseException">Another process holds it.</exception>
+    /// <summary>Locks a directory, creating it if necessary.</summary>
+    /// <exception cref="DataDirectoryInUseException">Another process holds the lock.</exception>
     public static DataDirectoryLock Acquire(string directory)
     {
         Directory.CreateDirectory(directory);
-        // The framework's own opening takes a lock too, and its error does not name the process that holds it.
+        // Call open(2) directly: .NET's file API takes its own lock, and its error does not name the holder.
         var descriptor = OpenFile(Path.Combine(directory, "lock"), ReadWrite | Create | CloseOnExec, OwnerOnly);
         if (descriptor < 0)
             throw new IOException($"cannot open the lock of {directory}: {Marshal.GetPInvokeErrorMessage(Marshal.GetLastPInvokeError())}");

@@ -5,20 +5,20 @@ using Microsoft.Win32.SafeHandles;
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// The file <c>mark</c> beside the log: what must be found when the log is opened again, at least. The log alone does not show
-/// whether batches were lost or never written. Belongs to the log writer.
+/// The <c>mark</c> file next to the log: a lower bound on what must be present when the log is reopened. The log alone cannot distinguish
+/// lost batches from batches that were never written. Used only by the log writer.
 /// </summary>
 /// <remarks>
-/// It is a lower bound and never ahead of the log, so it needs no sync of its own: a batch is marked when it is durable, before the
-/// next is written, a file when its name is durable. After the loss of power an older mark may be found; that only notices less.
-/// The last batch is never marked, so that its remains stay an unfinished end. One that cannot be read marks nothing, for the same
-/// reason: it cannot make a healthy log look damaged.
+/// The mark is never ahead of the log, so it needs no sync of its own: a batch is marked once it is durable, before the next is written,
+/// and a segment once its directory entry is durable. A power failure may leave an older mark, which only detects less loss. The last batch
+/// is never marked, so a damaged last batch is still treated as a torn write. Likewise, an unreadable mark is ignored, so it cannot make a
+/// healthy log look damaged.
 /// </remarks>
 internal sealed class DurableMark : IDisposable
 {
     private const string FileName = "mark";
 
-    /// <summary>Checksum, number of the newest file, number of the last batch.</summary>
+    /// <summary>Layout: checksum, newest segment number, last batch number.</summary>
     private const int Size = sizeof(uint) + sizeof(int) + sizeof(ulong);
 
     private readonly string _directory;
@@ -26,7 +26,7 @@ internal sealed class DurableMark : IDisposable
     private readonly IDiskIo _io;
     private SafeFileHandle? _file;
 
-    /// <param name="directory">Directory of the log's directory.</param>
+    /// <param name="directory">The parent of the log directory.</param>
     public DurableMark(string directory, uint salt, IDiskIo io)
     {
         _directory = directory;
@@ -44,15 +44,15 @@ internal sealed class DurableMark : IDisposable
         Batch = BinaryPrimitives.ReadUInt64LittleEndian(mark[(Size - sizeof(ulong))..]);
     }
 
-    /// <summary>Number of a batch that the log holds, or has behind it; 0 when none is known.</summary>
+    /// <summary>A batch number that the log is known to have reached; 0 if unknown.</summary>
     public ulong Batch { get; private set; }
 
-    /// <summary>A number that the newest file has at least; -1 when none is known.</summary>
+    /// <summary>A lower bound for the newest segment's number; -1 if unknown.</summary>
     public int Segment { get; private set; } = -1;
 
-    /// <summary>Begins to write it, with what was found.</summary>
-    /// <param name="batch">The last batch found.</param>
-    /// <param name="segment">The newest file that is to stay; younger ones may be deleted when this returns.</param>
+    /// <summary>Opens the mark for writing and stores the result of recovery.</summary>
+    /// <param name="batch">The last recovered batch.</param>
+    /// <param name="segment">The newest segment to retain; newer segments may be deleted once this returns.</param>
     public void Start(ulong batch, int segment)
     {
         var path = Path.Combine(_directory, FileName);
@@ -63,13 +63,13 @@ internal sealed class DurableMark : IDisposable
         _io.Sync(_file);
     }
 
-    /// <summary>Every batch up to this one is durable.</summary>
+    /// <summary>Records that every batch up to and including this one is durable.</summary>
     public void Advance(ulong batch)
     {
         if (batch != Batch) Write(batch, Segment);
     }
 
-    /// <summary>A file was created and its name is durable.</summary>
+    /// <summary>Records a new segment whose directory entry is durable.</summary>
     public void AddSegment(int segment)
     {
         if (_file is not null && segment > Segment) Write(Batch, segment);

@@ -6,19 +6,21 @@ namespace Consul.Fast.Storage.Log;
 /// <summary>Reads durable entries back from the files. Thread safe.</summary>
 internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
 {
-    /// <summary>Entries that are read together, at most.</summary>
+    /// <summary>Maximum number of entries per read.</summary>
     public const int MaxRun = 256;
 
-    /// <summary>Bytes that are read together, at most; one entry alone may be larger.</summary>
+    /// <summary>Maximum number of bytes per read; a single entry may be larger.</summary>
     private const int MaxBlock = 256 << 10;
 
-    /// <summary>How many of the entries lie so close together that one read gets them all; 0 when the first crosses a page.</summary>
+    /// <summary>
+    /// Returns how many of the leading entries can be fetched with a single read; 0 if the first crosses a page boundary.
+    /// </summary>
     public int CountTogether(ReadOnlySpan<EntryLocation> locations)
     {
         long start = locations[0].Address;
         long limit = start + Math.Min(MaxBlock, geometry.Room(start));
         int count = 0;
-        // An entry that was written again lies behind its successors of old: only what ascends is one block.
+        // A rewritten entry is stored after its former successors, so only ascending addresses form one block.
         for (long end = start; count < locations.Length; count++)
         {
             EntryLocation location = locations[count];
@@ -29,8 +31,8 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
         return count;
     }
 
-    /// <summary>Reads entries for which <see cref="CountTogether"/> has counted.</summary>
-    /// <param name="headsOnly">Leaves the payload of commands out.</param>
+    /// <summary>Reads a run of entries counted by <see cref="CountTogether"/>.</summary>
+    /// <param name="headsOnly">Omits command payloads.</param>
     public void ReadTogether(ulong first, ReadOnlySpan<EntryLocation> locations, Span<LogEntry> entries, bool headsOnly)
     {
         long start = locations[0].Address;
@@ -52,8 +54,8 @@ internal sealed class EntryReader(SegmentFiles files, LogGeometry geometry)
         }
     }
 
-    /// <summary>Reads one entry, wherever it lies.</summary>
-    /// <param name="headOnly">Leaves the payload of a command out.</param>
+    /// <summary>Reads one entry, which may span pages.</summary>
+    /// <param name="headOnly">Omits the payload of a command.</param>
     public LogEntry Read(ulong index, EntryLocation location, bool headOnly)
     {
         byte[] buffer = ArrayPool<byte>.Shared.Rent(location.Length);

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>Where an entry's record lies.</summary>
-/// <param name="Address">Address of its first byte.</param>
-/// <param name="Length">Bytes of the record, without the frame headers that may interrupt it.</param>
-/// <param name="Back">Bytes from the start of its batch to <paramref name="Address"/>.</param>
+/// <summary>The location of an entry's record.</summary>
+/// <param name="Address">Address of the record's first byte.</param>
+/// <param name="Length">Length of the record, excluding any frame headers within it.</param>
+/// <param name="Back">Distance in bytes from the start of the record's batch to <paramref name="Address"/>.</param>
 internal readonly record struct EntryLocation(long Address, int Length, int Back);
 
-/// <summary>Index to location, for a run of consecutive indexes.</summary>
+/// <summary>Maps a contiguous range of Raft indexes to record locations.</summary>
 internal sealed class EntryTable
 {
     private EntryLocation[] _ring = new EntryLocation[1024];
@@ -23,8 +23,8 @@ internal sealed class EntryTable
 
     public bool Contains(ulong index) => Count > 0 && index - First < (ulong)Count;
 
-    /// <summary>Adds an entry, which supersedes that of the same index and everything after it.</summary>
-    /// <returns>False when there would be a gap before it.</returns>
+    /// <summary>Adds an entry, replacing any entries at or after its index.</summary>
+    /// <returns>False if the entry would leave a gap.</returns>
     public bool TryAdd(ulong index, EntryLocation location)
     {
         if (Count > 0 && index > Last + 1) return false;

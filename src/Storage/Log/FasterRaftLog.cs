@@ -7,21 +7,21 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// The Raft log on FASTER. A batch is encoded while it grows and becomes durable by one write and one sync; until then it is kept
-/// apart from the durable entries, so that after a failure it can be dropped.
+/// The Raft log, built on FASTER. A batch is encoded as it grows and made durable with one write and one sync. Until then it is tracked
+/// separately from the durable entries, so it can be dropped after a failure.
 /// </summary>
 /// <remarks>
-/// <see cref="TruncateHead"/> and <see cref="Reset"/> belong to the batch like everything else: the space is given back by the <see
-/// cref="Sync"/> that makes them durable. Durable entries are read from the files; Raft itself holds those that it will soon need.
+/// <see cref="TruncateHead"/> and <see cref="Reset"/> are batched like any other change: disk space is reclaimed by the <see cref="Sync"/>
+/// that makes them durable. Durable entries are read from the files; Raft itself caches the entries it will need soon.
 /// </remarks>
 public sealed class FasterRaftLog : ILogStore
 {
     internal const string DirectoryName = "log";
 
-    /// <summary>Bytes after which a read of several entries ends.</summary>
+    /// <summary>A multi-entry read stops after this many bytes.</summary>
     private const long ReadMax = 4 << 20;
 
-    /// <summary>A batch buffer that grew larger is not kept.</summary>
+    /// <summary>A batch buffer that grows beyond this size is not reused.</summary>
     private const int KeptBuffer = 4 << 20;
 
     private readonly Lock _gate = new();
@@ -76,8 +76,8 @@ public sealed class FasterRaftLog : ILogStore
         }
     }
 
-    /// <summary>Opens the log below a directory, or starts an empty one.</summary>
-    /// <param name="directory">Directory of log and snapshots; the log is in <c>log</c> below it.</param>
+    /// <summary>Opens the log in a directory, or creates an empty log.</summary>
+    /// <param name="directory">The directory for the log and snapshots; the log is in its <c>log</c> subdirectory.</param>
     /// <exception cref="LogDamagedException">Acknowledged entries cannot be read.</exception>
     /// <exception cref="DataFormatException">The log was written by a newer version.</exception>
     public static FasterRaftLog Open(string directory, ILogger? logger = null) => Open(directory, new RaftLogOptions(), logger);
@@ -117,7 +117,7 @@ public sealed class FasterRaftLog : ILogStore
         }
     }
 
-    /// <summary>Makes the end of the log ready for the next batch, in an order that holds after a crash at every step.</summary>
+    /// <summary>Prepares the log's tail for the next batch. The steps are ordered so that a crash at any point is safe.</summary>
     private static void Prepare(SegmentFiles files, ScannedLog scanned, DurableMark mark)
     {
         var tail = scanned.Tail;
@@ -151,7 +151,7 @@ public sealed class FasterRaftLog : ILogStore
     public void TruncateHead(ulong index)
     {
         if (_pending.First == 0 || index < _pending.First) return;
-        // The files that hold the older record of term and vote may go with the entries.
+        // Rewrite the term and vote, because the segment holding the previous record may be deleted with the entries.
         LogRecord.WriteHardState(_buffer, _hardState);
         LogRecord.WriteHead(_buffer, index);
         _givesSpaceBack = true;
@@ -223,7 +223,7 @@ public sealed class FasterRaftLog : ILogStore
         }
         catch (Exception gone) when (gone is ObjectDisposedException or FileNotFoundException)
         {
-            // The head was truncated in the meantime; any other reason is a fault.
+            // Expected if the head was truncated concurrently; any other cause is an error.
             lock (_gate)
             {
                 if (_pending.KeepsDurable(index) && _durable[index] == location) throw;
@@ -250,7 +250,7 @@ public sealed class FasterRaftLog : ILogStore
         return count;
     }
 
-    /// <summary>Reads what lies together in the files; 0 when that is nothing.</summary>
+    /// <summary>Reads adjacent entries with a single read. Returns 0 if the entries must be read individually.</summary>
     private int ReadTogether(ulong first, Span<LogEntry> entries, bool headsOnly)
     {
         Span<EntryLocation> locations = stackalloc EntryLocation[Math.Min(entries.Length, EntryReader.MaxRun)];
@@ -273,12 +273,12 @@ public sealed class FasterRaftLog : ILogStore
         }
         catch (Exception gone) when (gone is ObjectDisposedException or FileNotFoundException)
         {
-            // One by one it turns out which of them the head has left behind.
+            // Fall back to individual reads, which detect the entries that were truncated.
             return 0;
         }
     }
 
-    /// <summary>Deletes the files in front of what is still needed: the first entry, and the batch that repeats term and vote.</summary>
+    /// <summary>Deletes the segments that precede both the first entry and the batch that rewrote the term and vote.</summary>
     private void GiveSpaceBack(long batch)
     {
         var needed = batch;
@@ -293,7 +293,7 @@ public sealed class FasterRaftLog : ILogStore
         }
         catch (IOException failure)
         {
-            // The entries are forgotten all the same; only their space stays taken until the next truncation.
+            // The entries are still removed; their space is reclaimed at the next truncation.
             StorageLog.CannotGiveSpaceBack(_logger, failure);
         }
     }

@@ -1,20 +1,20 @@
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>Finds the Raft data of Consul itself, which lies where ours would and has another form.</summary>
+/// <summary>Detects Raft data written by HashiCorp Consul, which uses the same directory but a different format.</summary>
 public static class ForeignData
 {
-    /// <summary>What holds its log: a database, or in newer versions a directory.</summary>
+    /// <summary>Consul's log store: a database file or, in newer versions, a directory.</summary>
     private static readonly string[] Logs = ["raft.db", "wal"];
 
-    /// <summary>The state in one of its snapshots.</summary>
+    /// <summary>The state file in a Consul snapshot.</summary>
     private const string SnapshotState = "state.bin";
 
     private static readonly EnumerationOptions Readable = new() { IgnoreInaccessible = true, RecurseSubdirectories = true };
 
     /// <summary>
-    /// The file or directory that shows it; null when there is none, or when a log of ours has been written beside it since.
+    /// Returns the path of Consul's Raft data, or null if there is none or a Consul.Fast log has since been written next to it.
     /// </summary>
-    /// <param name="directory">Directory of log and snapshots; nothing in it is touched.</param>
+    /// <param name="directory">The directory for the log and snapshots; it is not modified.</param>
     public static string? Find(string directory)
     {
         if (!Directory.Exists(directory) || HoldsLog(directory)) return null;

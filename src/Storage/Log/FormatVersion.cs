@@ -9,22 +9,22 @@ namespace Consul.Fast.Storage.Log;
 public sealed class DataFormatException(string message) : IOException(message);
 
 /// <summary>
-/// The file <c>version</c> beside log and snapshots: the number of the format they are in, so that an older binary refuses newer
-/// data instead of calling it damaged, and the salt of the log's checksums, as <c>2 1f3c07aa</c>.
+/// The <c>version</c> file next to the log and snapshots. It holds the format version, so that an older binary rejects newer data instead
+/// of reporting it as damaged, and the salt for the log's checksums, e.g. <c>2 1f3c07aa</c>.
 /// </summary>
 public static class FormatVersion
 {
     /// <summary>The newest format that this binary reads, and the one it writes.</summary>
     public const int Supported = 2;
 
-    /// <summary>The format before logs had a salt; its salt is 0.</summary>
+    /// <summary>The format that predates salted checksums; its salt is 0.</summary>
     private const int Unsalted = 1;
 
     private const string FileName = "version";
 
-    /// <summary>Checks the directory of log and snapshots, which is created and marked when it is new.</summary>
+    /// <summary>Checks the format of the log and snapshot directory, creating the directory and its version file if they are new.</summary>
     /// <returns>The salt of the log's checksums.</returns>
-    /// <exception cref="DataFormatException">The directory was written by a newer version, or its mark is unreadable.</exception>
+    /// <exception cref="DataFormatException">The directory was written by a newer version, or its version file is unreadable.</exception>
     public static uint Check(string directory)
     {
         Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);

@@ -1,8 +1,7 @@
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// The log holds damage before its end, so that acknowledged entries are lost. Never thrown for an unfinished last batch,
-/// which is cut off instead.
+/// The log is damaged before its tail, so acknowledged entries are lost. Never thrown for a torn last batch, which is truncated instead.
 /// </summary>
 public sealed class LogDamagedException(string what, string file, long offset, ulong lastGoodIndex)
     : IOException($"raft log is damaged: {what} (file {file}, byte offset {offset}, last good index {lastGoodIndex})")
@@ -10,7 +9,7 @@ public sealed class LogDamagedException(string what, string file, long offset, u
     /// <summary>The damaged file.</summary>
     public string File { get; } = file;
 
-    /// <summary>Byte in <see cref="File"/> from which it cannot be read.</summary>
+    /// <summary>The offset in <see cref="File"/> at which the damage starts.</summary>
     public long Offset { get; } = offset;
 
     /// <summary>The last entry that was readable before the damage; 0 for none.</summary>

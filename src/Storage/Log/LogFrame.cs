@@ -4,13 +4,13 @@ using FASTER.core;
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// Header of a frame, the unit that is handed to FASTER. Frames form a chain: each carries the checksum of the one before,
-/// so that the remains of an abandoned write are never taken for a continuation. Checksums start from the log's salt, so that
-/// a value that imitates a frame is never taken for one.
+/// The header of a frame, the unit passed to FASTER. Frames are chained: each carries the previous frame's checksum, so leftovers of an
+/// abandoned write are never mistaken for a continuation. Checksums are seeded with the log's salt, so a stored value that imitates a frame
+/// is never mistaken for one.
 /// </summary>
 /// <param name="Crc">Checksum over the frame's length, the fields below and the payload.</param>
-/// <param name="Link">Checksum of the frame before; 0 in the first frame of a log.</param>
-/// <param name="Batch">Number of the batch, from 1; the next one starts only when this one is durable.</param>
+/// <param name="Link">Checksum of the previous frame; 0 in the first frame of a log.</param>
+/// <param name="Batch">Batch number, starting at 1. A batch starts only after the previous batch is durable.</param>
 /// <param name="Part">Position of the frame in its batch, from 0.</param>
 /// <param name="IsLast">True in the frame that completes the batch.</param>
 internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int Part, bool IsLast)
@@ -18,7 +18,7 @@ internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int P
     public const int HeaderSize = 20;
     private const uint LastBit = 1u << 31;
 
-    /// <summary>A frame around <paramref name="payload"/>.</summary>
+    /// <summary>Creates the checksummed header for <paramref name="payload"/>.</summary>
     public static LogFrame Seal(uint salt, uint link, ulong batch, int part, bool last, ReadOnlySpan<byte> payload)
     {
         Span<byte> header = stackalloc byte[HeaderSize];
@@ -27,7 +27,7 @@ internal readonly record struct LogFrame(uint Crc, uint Link, ulong Batch, int P
         return frame with { Crc = Checksum(salt, header, payload) };
     }
 
-    /// <summary>Reads and verifies a frame; false when the bytes are not one.</summary>
+    /// <summary>Reads and verifies a frame. Returns false if the bytes are not a valid frame.</summary>
     public static bool TryRead(uint salt, ReadOnlySpan<byte> source, out LogFrame frame)
     {
         frame = default;

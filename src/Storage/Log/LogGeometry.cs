@@ -1,38 +1,40 @@
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// Where the bytes of a batch lie. A batch is a stream of records cut into frames; a frame never crosses a page, every frame
-/// but the last of its batch ends exactly at the end of its page, and what does not hold a minimal frame at the end of a page
-/// stays empty. So the address of any byte of a batch follows from the address of the batch alone.
+/// Computes the layout of batches. A batch is a stream of records split into frames. A frame never crosses a page boundary, every frame but
+/// the last of its batch ends exactly at the end of its page, and space at the end of a page that is too small for a frame stays empty. The
+/// address of any byte in a batch therefore follows from the batch's address alone.
 /// </summary>
-/// <param name="PageSize">Bytes of a FASTER page, a power of two.</param>
+/// <param name="PageSize">The size of a FASTER page in bytes, a power of two.</param>
 internal readonly record struct LogGeometry(int PageSize)
 {
     /// <summary>FASTER leaves the first bytes of its address space unused.</summary>
     public const long FirstAddress = 64;
 
-    /// <summary>Bytes in front of a frame's payload: FASTER's length word and the frame header.</summary>
+    /// <summary>Bytes that precede a frame's payload: FASTER's length word and the frame header.</summary>
     public const int Overhead = sizeof(int) + LogFrame.HeaderSize;
 
-    /// <summary>Less room than this at the end of a page is left empty.</summary>
+    /// <summary>If fewer bytes than this remain in a page, they are left empty.</summary>
     private const int MinimalRoom = Overhead + 8;
 
-    /// <summary>Start of the page that holds <paramref name="address"/>.</summary>
+    /// <summary>Returns the start of the page that contains <paramref name="address"/>.</summary>
     public long PageStart(long address) => address & -(long)PageSize;
 
-    /// <summary>Bytes from <paramref name="address"/> to the end of its page.</summary>
+    /// <summary>Returns the number of bytes from <paramref name="address"/> to the end of its page.</summary>
     public int Room(long address) => PageSize - (int)(address & (PageSize - 1));
 
-    /// <summary>Address of the first frame of a batch written when the log ends at <paramref name="tail"/>.</summary>
+    /// <summary>Returns the address of the next batch's first frame when the log ends at <paramref name="tail"/>.</summary>
     public long NextFrame(long tail) => Room(tail) < MinimalRoom ? PageStart(tail) + PageSize : tail;
 
-    /// <summary>Payload bytes of a frame at <paramref name="frame"/> that fills its page.</summary>
+    /// <summary>Returns the maximum payload size of a frame that starts at <paramref name="frame"/>.</summary>
     public int Capacity(long frame) => Room(frame) - Overhead;
 
-    /// <summary>Address behind a frame with so many payload bytes; frames are aligned to four bytes.</summary>
+    /// <summary>Returns the address just past a frame with the given payload size; frames are aligned to four bytes.</summary>
     public static long FrameEnd(long frame, int payload) => frame + ((Overhead + payload + 3) & ~3);
 
-    /// <summary>Address of byte <paramref name="offset"/> of the batch whose first frame is at <paramref name="batch"/>.</summary>
+    /// <summary>
+    /// Returns the address of byte <paramref name="offset"/> of the batch whose first frame is at <paramref name="batch"/>.
+    /// </summary>
     public long AddressOf(long batch, long offset)
     {
         var first = Capacity(batch);

@@ -6,25 +6,25 @@ using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>What a record says; the numbers are on disk and never change.</summary>
+/// <summary>The type of a log record. The values are stored on disk and must never change.</summary>
 internal enum RecordKind : byte
 {
-    /// <summary>A Raft entry. It supersedes earlier records of its index and of everything after it.</summary>
+    /// <summary>A Raft entry. It replaces earlier entries at or after its index.</summary>
     Entry = 1,
 
     /// <summary>Term and vote.</summary>
     HardState = 2,
 
-    /// <summary>The entries up to and including an index are forgotten.</summary>
+    /// <summary>Removes the entries up to and including an index.</summary>
     Head = 3,
 
-    /// <summary>Every entry before is forgotten.</summary>
+    /// <summary>Removes all preceding entries.</summary>
     Reset = 4,
 }
 
 /// <summary>
-/// Bytes of the records. All start with a checksum over the rest (4 bytes), the length (4), kind, entry type, flags and one
-/// empty byte; numbers are little-endian.
+/// Encodes and decodes log records. Every record starts with a checksum of the rest (4 bytes), the length (4 bytes), the kind, the entry
+/// type, flags and a padding byte. Numbers are little-endian.
 /// </summary>
 internal static class LogRecord
 {
@@ -66,7 +66,7 @@ internal static class LogRecord
         output.Advance(length);
     }
 
-    /// <param name="index">The last entry forgotten.</param>
+    /// <param name="index">The last removed index.</param>
     public static void WriteHead(IBufferWriter<byte> output, ulong index)
     {
         const int Length = PrefixSize + sizeof(ulong);
@@ -83,9 +83,7 @@ internal static class LogRecord
         output.Advance(PrefixSize);
     }
 
-    /// <summary>
-    /// Takes the first record of <paramref name="stream"/>; false when its length is impossible or its checksum wrong.
-    /// </summary>
+    /// <summary>Reads the first record of <paramref name="stream"/>. Returns false if its length or checksum is invalid.</summary>
     public static bool TryTake(ReadOnlySpan<byte> stream, out RecordKind kind, out ReadOnlySpan<byte> record)
     {
         kind = default;
@@ -98,17 +96,17 @@ internal static class LogRecord
         return BinaryPrimitives.ReadUInt32LittleEndian(record) == Crc32C.Compute(record[sizeof(uint)..]);
     }
 
-    /// <summary>Index of an entry or head record.</summary>
+    /// <summary>Returns the index of an entry or head record.</summary>
     public static ulong Index(ReadOnlySpan<byte> record) => BinaryPrimitives.ReadUInt64LittleEndian(record[PrefixSize..]);
 
-    /// <summary>The state in a verified hard-state record.</summary>
+    /// <summary>Decodes a verified hard state record.</summary>
     public static HardState ReadHardState(ReadOnlySpan<byte> record) => new(
         BinaryPrimitives.ReadUInt64LittleEndian(record[12..]),
         BinaryPrimitives.ReadUInt64LittleEndian(record[20..]),
         Encoding.UTF8.GetString(record[HardStateHeaderSize..]));
 
-    /// <summary>The entry in a verified entry record.</summary>
-    /// <param name="headOnly">Leaves the payload of a command out.</param>
+    /// <summary>Decodes a verified entry record.</summary>
+    /// <param name="headOnly">Omits the payload of a command.</param>
     public static LogEntry ReadEntry(ReadOnlySpan<byte> record, bool headOnly)
     {
         var ticks = BinaryPrimitives.ReadInt64LittleEndian(record[28..]);
@@ -136,7 +134,7 @@ internal static class LogRecord
         flags = 0;
         if (data.Length >= CompressFrom)
         {
-            // Reading pays for the saving too, so a little of it is not worth having.
+            // Decompression also costs time, so require a saving of at least a quarter.
             var size = LZ4Codec.Encode(data, target[..(data.Length - data.Length / 4)]);
             if (size > 0)
             {

@@ -4,18 +4,17 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>What a log holds.</summary>
-/// <param name="Entries">The entries that count.</param>
+/// <summary>The result of scanning a log.</summary>
+/// <param name="Entries">The live entries.</param>
 /// <param name="HardState">The last term and vote.</param>
 /// <param name="Tail">Where the log ends.</param>
 /// <param name="LastBatchAddress">Where the last batch begins; the tail's address when there is no batch.</param>
-/// <param name="HasRemains">True when something unfinished follows the end.</param>
+/// <param name="HasRemains">True if a torn write follows the tail.</param>
 internal sealed record ScannedLog(EntryTable Entries, HardState HardState, LogTail Tail, long LastBatchAddress, bool HasRemains);
 
 /// <summary>
-/// Reads a log once from front to back. Only the last batch may be unfinished, because a batch starts when the one before is
-/// durable: whatever cannot be read is the unfinished end if neither a later batch follows nor the mark knows of one, and
-/// damage otherwise.
+/// Scans a log sequentially for recovery. Only the last batch can be torn, because a batch starts after the previous one is durable.
+/// Unreadable data is therefore a torn tail if no later batch is found in the log or the mark, and damage otherwise.
 /// </summary>
 internal sealed class LogScanner
 {
@@ -32,7 +31,7 @@ internal sealed class LogScanner
     private LogTail _tail;
     private bool _knowsStart;
 
-    /// <summary>Last entry that was forgotten on purpose.</summary>
+    /// <summary>The last index removed by head truncation.</summary>
     private ulong _head;
     private bool _entriesMissing;
 
@@ -77,7 +76,7 @@ internal sealed class LogScanner
         _ => "a batch cannot be read",
     };
 
-    /// <summary>The first file may begin inside a batch whose entries are all forgotten.</summary>
+    /// <summary>Skips leading frames: the first segment may begin in the middle of a batch whose entries were all truncated.</summary>
     private long SkipForgotten(long address)
     {
         while (TryReadFrame(address, out var frame, out var payload) && (frame.Part > 0 || _tail.Batch == 0))
@@ -93,8 +92,8 @@ internal sealed class LogScanner
     }
 
     /// <summary>
-    /// Reads the batch at <paramref name="address"/> and applies it. On false the address is that of the first frame that does
-    /// not belong there.
+    /// Reads and applies the batch at <paramref name="address"/>. On failure, returns false and leaves the address at the first invalid
+    /// frame.
     /// </summary>
     private bool TryReadBatch(ref long address)
     {
@@ -137,7 +136,7 @@ internal sealed class LogScanner
                     var index = LogRecord.Index(record);
                     if (!_entries.TryAdd(index, new EntryLocation(address, record.Length, (int)(address - batch))))
                         throw Damage($"entry {index} follows entry {_entries.Last}", address);
-                    // It replaces what was missing, too: the files of that were given back for this reason.
+                    // This entry also replaces the missing entries, which is why their segments were deleted.
                     if (index <= _head + 1) _entriesMissing = false;
                     break;
                 case RecordKind.HardState:
@@ -160,7 +159,7 @@ internal sealed class LogScanner
         }
     }
 
-    /// <summary>The frame at an address, if there is one: the span is valid until the next page is read.</summary>
+    /// <summary>Reads the frame at an address, if there is one. The payload is valid until the next page is loaded.</summary>
     private bool TryReadFrame(long address, out LogFrame frame, out ReadOnlySpan<byte> payload)
     {
         frame = default;
@@ -177,8 +176,8 @@ internal sealed class LogScanner
     }
 
     /// <summary>
-    /// Whether a frame of a later batch than the one that cannot be read lies behind an address. Every page in use starts with
-    /// a frame, so an empty page start spares looking through the page.
+    /// Returns whether a frame after the address belongs to a batch later than the unreadable one. Every used page starts with a frame, so
+    /// pages with an empty start are skipped.
     /// </summary>
     private bool HasLaterBatch(long address)
     {

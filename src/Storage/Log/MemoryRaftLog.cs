@@ -57,7 +57,7 @@ public sealed class MemoryRaftLog : ILogStore
 
     public void Dispose()
     {
-        // Holds nothing but memory.
+        // There are no resources to release.
     }
 
     private void Clear()

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus;
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// The log as it will be when the current batch is durable: what stays of the durable entries, and the new ones behind them.
+/// A view of the log as it will be once the current batch is durable: the retained durable entries followed by the new entries.
 /// </summary>
 internal sealed class PendingBatch
 {
@@ -18,31 +18,31 @@ internal sealed class PendingBatch
         Discard();
     }
 
-    /// <summary>0 when empty.</summary>
+    /// <summary>The first index; 0 when empty.</summary>
     public ulong First => KeepsAny ? _keptFirst : _added.Count > 0 ? _added[0].Entry.Index : 0;
 
-    /// <summary>0 when empty.</summary>
+    /// <summary>The last index; 0 when empty.</summary>
     public ulong Last => _added.Count > 0 ? _added[^1].Entry.Index : KeepsAny ? _keptLast : 0;
 
     private bool KeepsAny => _keptFirst != 0;
 
-    /// <summary>Whether an entry of the durable log counts still.</summary>
+    /// <summary>Returns whether the batch retains the durable entry at this index.</summary>
     public bool KeepsDurable(ulong index) => KeepsAny && index >= _keptFirst && index <= _keptLast;
 
-    /// <summary>An entry added by the batch, or null.</summary>
+    /// <summary>Returns an entry added by the batch, or null.</summary>
     public LogEntry? Find(ulong index) =>
         _added.Count > 0 && index - _added[0].Entry.Index < (ulong)_added.Count ? _added[(int)(index - _added[0].Entry.Index)].Entry : null;
 
-    /// <summary>Adds an entry, which supersedes that of the same index and everything after it.</summary>
-    /// <param name="offset">Position of its record in the batch.</param>
-    /// <param name="length">Bytes of its record.</param>
+    /// <summary>Adds an entry, replacing any entries at or after its index.</summary>
+    /// <param name="offset">Offset of the entry's record in the batch.</param>
+    /// <param name="length">Length of the entry's record in bytes.</param>
     public void Add(LogEntry entry, int offset, int length)
     {
         RemoveFrom(entry.Index);
         _added.Add((entry, offset, length));
     }
 
-    /// <summary>Forgets an entry and everything before it.</summary>
+    /// <summary>Removes an entry and everything before it.</summary>
     public void RemoveTo(ulong index)
     {
         if (_added.Count > 0 && index >= _added[0].Entry.Index)
@@ -58,7 +58,7 @@ internal sealed class PendingBatch
         KeepNone();
     }
 
-    /// <summary>The batch came to nothing: back to the durable entries.</summary>
+    /// <summary>Drops the batch's changes and reverts to the durable entries.</summary>
     public void Discard()
     {
         _added.Clear();
@@ -66,7 +66,7 @@ internal sealed class PendingBatch
         _keptLast = _durable.Last;
     }
 
-    /// <summary>The batch is durable: moves its changes into the table.</summary>
+    /// <summary>Applies the batch's changes to the entry table once the batch is durable.</summary>
     /// <param name="batch">Address of the batch.</param>
     public void Publish(LogGeometry geometry, long batch)
     {

@@ -2,15 +2,17 @@ using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Log;
 
-/// <summary>Sizes of the log. The page and segment sizes are part of the format: a log is opened with those it was made with.</summary>
+/// <summary>
+/// Options of the Raft log. The page and segment sizes are part of the format: a log must be opened with the sizes it was created with.
+/// </summary>
 internal sealed record RaftLogOptions
 {
-    /// <summary>Bytes of a file, a power of two. Its space is reserved when it is created and given back as a whole.</summary>
+    /// <summary>The size of a segment file in bytes, a power of two. Its space is preallocated on creation and freed as a whole.</summary>
     public long SegmentSize { get; init; } = 64L << 20;
 
-    /// <summary>Bytes of a FASTER page, a power of two; two are in memory.</summary>
+    /// <summary>The size of a FASTER page in bytes, a power of two; two pages are held in memory.</summary>
     public int PageSize { get; init; } = 512 << 10;
 
-    /// <summary>The calls that make it durable.</summary>
+    /// <summary>The system calls that make the log durable.</summary>
     public IDiskIo Io { get; init; } = DiskIo.Instance;
 }

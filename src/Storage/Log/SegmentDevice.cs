@@ -3,13 +3,13 @@ using FASTER.core;
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// FASTER's device over <see cref="SegmentFiles"/>: writes at once, on the thread that commits, so that a commit needs no
-/// second thread and no file of its own.
+/// A FASTER device backed by <see cref="SegmentFiles"/>. Writes synchronously on the committing thread, so a commit needs no second thread
+/// and no separate file.
 /// </summary>
 /// <remarks>
-/// A sector of one byte keeps FASTER from rewriting bytes that are durable already. A failed write is kept in
-/// <see cref="Failure"/> and reported to FASTER as done: FASTER answers an error by failing for good from another thread,
-/// while the log throws this instance away and opens a new one at the durable end.
+/// A one-byte sector size prevents FASTER from rewriting bytes that are already durable. A failed write is stored in <see cref="Failure"/>
+/// and reported to FASTER as successful, because FASTER reacts to an error by failing permanently on another thread. The log instead
+/// discards this instance and opens a new one at the durable tail.
 /// </remarks>
 internal sealed class SegmentDevice(SegmentFiles files)
     : StorageDeviceBase("raft-log", sectorSize: 1, Devices.CAPACITY_UNSPECIFIED)
@@ -53,13 +53,11 @@ internal sealed class SegmentDevice(SegmentFiles files)
 
     public override void Dispose()
     {
-        // The files belong to the log.
+        // The log owns the files.
     }
 }
 
-/// <summary>
-/// Stores nothing: where the log ends is found by reading it, so a commit needs no file beside it.
-/// </summary>
+/// <summary>A no-op commit manager: the log's tail is found by scanning, so commits need no metadata files.</summary>
 internal sealed class NoCommitFiles : ILogCommitManager
 {
     public void Commit(long beginAddress, long untilAddress, byte[] commitMetadata, long commitNum, bool forceWriteMetadata)

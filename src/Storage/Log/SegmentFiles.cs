@@ -5,8 +5,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Consul.Fast.Storage.Log;
 
 /// <summary>
-/// The files of the log: segment <c>n</c> holds the addresses from <c>n * size</c>. Reading is safe from any thread; the
-/// other members belong to the log writer.
+/// The log's segment files: segment <c>n</c> starts at address <c>n * size</c>. Reads are thread safe; all other members are used only by
+/// the log writer.
 /// </summary>
 internal sealed class SegmentFiles : IDisposable
 {
@@ -23,7 +23,7 @@ internal sealed class SegmentFiles : IDisposable
     private readonly IDiskIo _io;
     private readonly DurableMark _mark;
 
-    /// <param name="size">Bytes of a segment.</param>
+    /// <param name="size">The segment size in bytes.</param>
     /// <param name="mark">Records every segment that is created.</param>
     public SegmentFiles(string directory, long size, IDiskIo io, DurableMark mark)
     {
@@ -43,7 +43,7 @@ internal sealed class SegmentFiles : IDisposable
 
     public long Size { get; }
 
-    /// <summary>Numbers of the segments there are, ascending.</summary>
+    /// <summary>The numbers of the existing segments, in ascending order.</summary>
     public IReadOnlyList<int> Numbers
     {
         get
@@ -57,19 +57,19 @@ internal sealed class SegmentFiles : IDisposable
         lock (_gate) return _open.ContainsKey(number);
     }
 
-    /// <summary>Bytes of a segment's file, which is shorter than <see cref="Size"/> when it was cut; -1 when there is none.</summary>
+    /// <summary>
+    /// Returns a segment's file length, which is less than <see cref="Size"/> if it was truncated, or -1 if the segment does not exist.
+    /// </summary>
     public long LengthOf(int number)
     {
         lock (_gate) return _open.TryGetValue(number, out var file) ? RandomAccess.GetLength(file) : -1;
     }
 
-    /// <summary>The file and the position in it that an address stands for.</summary>
+    /// <summary>Returns the file and offset for a log address.</summary>
     public (string Path, long Offset) Locate(long address) => (PathOf((int)(address / Size)), address % Size);
 
-    /// <summary>
-    /// Fills <paramref name="target"/> from one segment; what lies behind the end of the file is zero.
-    /// </summary>
-    /// <exception cref="FileNotFoundException">The segment is gone.</exception>
+    /// <summary>Fills <paramref name="target"/> from one segment; bytes past the end of the file read as zero.</summary>
+    /// <exception cref="FileNotFoundException">The segment has been deleted.</exception>
     public void Read(long address, Span<byte> target)
     {
         var number = (int)(address / Size);
@@ -89,7 +89,7 @@ internal sealed class SegmentFiles : IDisposable
         target.Clear();
     }
 
-    /// <summary>Writes into one segment, which is created when it is not there. Durable after <see cref="Sync"/>.</summary>
+    /// <summary>Writes to one segment, creating it if necessary. Durable after <see cref="Sync"/>.</summary>
     public void Write(int number, long offset, ReadOnlySpan<byte> bytes)
     {
         var file = OpenForWriting(number);
@@ -98,10 +98,10 @@ internal sealed class SegmentFiles : IDisposable
     }
 
     /// <summary>
-    /// Writes zeros ahead of the log's end, when that has entered a new stretch. The first write to a reserved block changes the file's
-    /// metadata, which doubles the time of its sync: so one sync pays that for a whole stretch.
+    /// Zero-fills ahead of the log's tail when the tail enters a new region. The first write to a preallocated block changes the file's
+    /// metadata, which doubles the sync time; zero-filling pays that cost once per region.
     /// </summary>
-    /// <param name="before">The end before the last write.</param>
+    /// <param name="before">The tail before the last write.</param>
     public void WriteAhead(long before, long end)
     {
         var stretch = Math.Min(s_zeros.Length, Size);
@@ -111,7 +111,7 @@ internal sealed class SegmentFiles : IDisposable
         Write((int)(end / Size), end % Size, s_zeros.AsSpan(0, rest));
     }
 
-    /// <summary>Writes the bytes between two addresses again, so that the next <see cref="Sync"/> sends them to the disk.</summary>
+    /// <summary>Rewrites the bytes between two addresses, so that the next <see cref="Sync"/> flushes them to disk.</summary>
     public void Rewrite(long from, long to)
     {
         var buffer = new byte[Math.Min(to - from, RewriteChunk)];
@@ -131,7 +131,7 @@ internal sealed class SegmentFiles : IDisposable
         _unsynced.Clear();
     }
 
-    /// <summary>Makes what was found in the files durable: a process that was killed may not have come to it.</summary>
+    /// <summary>Makes the recovered data durable, in case the previous process was killed before syncing it.</summary>
     public void SyncFound()
     {
         lock (_gate) _unsynced.UnionWith(_open.Values);
@@ -139,10 +139,10 @@ internal sealed class SegmentFiles : IDisposable
         _io.SyncDirectory(_directory);
     }
 
-    /// <summary>Gives up on writes that were not synced.</summary>
+    /// <summary>Stops tracking unsynced writes.</summary>
     public void ForgetUnsynced() => _unsynced.Clear();
 
-    /// <summary>Makes sure that the segment of an address has its full size reserved.</summary>
+    /// <summary>Ensures that the segment containing an address is fully preallocated.</summary>
     public void Reserve(long address)
     {
         var number = (int)(address / Size);
@@ -193,17 +193,17 @@ internal sealed class SegmentFiles : IDisposable
         }
         catch (IOException) when (created)
         {
-            // Half a segment is of no use, and its blocks may be what a full disk lacks.
+            // A partial segment is useless and wastes space on a disk that may be full.
             file?.Dispose();
             _io.Delete(path);
             throw;
         }
-        // From here on the file stays, even if it cannot be marked.
+        // From this point the file is retained, even if updating the mark fails.
         _mark.AddSegment(number);
         return file;
     }
 
-    /// <summary>Deletes from an end of the log inwards, so that a crash in between leaves no hole.</summary>
+    /// <summary>Deletes segments from one end of the log inwards, so a crash midway leaves no gap.</summary>
     private void Delete(IEnumerable<int> numbers)
     {
         var any = false;

@@ -3,13 +3,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.Queries;
 
-/// <summary>Numbers and flags in texts, as Go reads and writes them.</summary>
+/// <summary>Parses and formats numbers and booleans the way Go does.</summary>
 internal static class GoNumber
 {
     /// <summary>
-    /// A whole number. <c>0x</c>, <c>0o</c>, <c>0b</c> or a bare <c>0</c> mark another base; underscores may separate digits.
+    /// Parses an integer. The prefixes <c>0x</c>, <c>0o</c>, <c>0b</c> and <c>0</c> select the base; underscores may separate digits.
     /// </summary>
-    /// <exception cref="HilException">The text is no such number.</exception>
+    /// <exception cref="HilException">The string is not a valid integer.</exception>
     public static long ParseInteger(string text)
     {
         bool isNegative = text.StartsWith('-');
@@ -31,7 +31,7 @@ internal static class GoNumber
         return isNegative ? unchecked(-(long)number) : (long)number;
     }
 
-    /// <exception cref="HilException">The text is no number.</exception>
+    /// <exception cref="HilException">The string is not a valid number.</exception>
     public static double ParseFloat(string text)
     {
         const NumberStyles style = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
@@ -50,7 +50,7 @@ internal static class GoNumber
         return double.IsFinite(number) ? number : throw Fault("StringToFloat: strconv.ParseFloat", text, "value out of range");
     }
 
-    /// <exception cref="HilException">The text is no flag.</exception>
+    /// <exception cref="HilException">The string is not a valid boolean.</exception>
     public static bool ParseFlag(string text) => text switch
     {
         "1" or "t" or "T" or "TRUE" or "true" or "True" => true,
@@ -58,7 +58,7 @@ internal static class GoNumber
         _ => throw Fault("StringToBool: strconv.ParseBool", text, "invalid syntax"),
     };
 
-    /// <summary>The shortest text that reads back the same, with an exponent below 1e-4 and from 1e6 on.</summary>
+    /// <summary>Returns the shortest string that round-trips, using an exponent for magnitudes below 1e-4 or at least 1e6.</summary>
     public static string Format(double number)
     {
         if (double.IsNaN(number)) return "NaN";
@@ -88,7 +88,7 @@ internal static class GoNumber
         return prefix == 1 ? 8 : digits[1] switch { 'b' or 'B' => 2, 'o' or 'O' => 8, _ => 16 };
     }
 
-    /// <summary>What sets digits apart stands between two of them, or behind the mark of a base.</summary>
+    /// <summary>Returns whether every underscore is between two digits or directly after a base prefix.</summary>
     private static bool HasDigitsAroundUnderscores(ReadOnlySpan<char> digits)
     {
         for (int i = 0; i < digits.Length; i++)

@@ -4,12 +4,12 @@ using System.Text;
 namespace Consul.Fast.Storage.Queries;
 
 /// <summary>
-/// Fills texts in. Every part is computed, needed or not, so that a text which cannot be filled in once never can. Values become
-/// what an operation asks for where there is a way.
+/// Evaluates HIL templates. Evaluation never short-circuits, so an invalid template fails regardless of which branch is taken. Values are
+/// implicitly converted to the type an operation requires, where possible.
 /// </summary>
 internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables, Func<long, string> match, TemplateBudget budget)
 {
-    /// <exception cref="HilException">A name is unknown, or a value is not what it has to be.</exception>
+    /// <exception cref="HilException">A name is unknown, or a value has the wrong type.</exception>
     public string Fill(HilNode text) => (string)ConvertTo(typeof(string), Evaluate(text));
 
     private object Evaluate(HilNode node) => node switch
@@ -51,7 +51,9 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         return budget.Insert(match((long)ConvertTo(typeof(long), argument)));
     }
 
-    /// <summary>Both ends get the same type: that of the second if the first is a text.</summary>
+    /// <summary>
+    /// Evaluates a conditional. Both branches are converted to the first branch's type, or to the second's if the first is a string.
+    /// </summary>
     private static object Choose(HilChoice choice, object condition, object then, object @else)
     {
         if (!HasWay(condition, typeof(bool))) throw Fault(choice, $"condition must be type bool, not {Describe(condition)}");
@@ -110,7 +112,7 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         "-" => unchecked(left - right),
         "*" => unchecked(left * right),
         "/" or "%" when right == 0 => throw new HilException("__builtin_IntMath: divide by zero"),
-        // The one quotient that has no room.
+        // Dividing the minimum value by -1 is the only division that overflows.
         "/" when right == -1 => unchecked(-left),
         "%" when right == -1 => 0L,
         "/" => left / right,
@@ -121,7 +123,9 @@ internal sealed class HilEvaluator(IReadOnlyDictionary<string, string> variables
         _ => left >= right,
     };
 
-    /// <summary>Texts may stand for everything, and everything for a text. Flags are no numbers, nor numbers flags.</summary>
+    /// <summary>
+    /// Returns whether a conversion exists. Strings convert to and from every type; booleans and numbers do not convert to each other.
+    /// </summary>
     private static bool HasWay(object value, Type type) =>
         value is string || type == typeof(string) || (value is bool == (type == typeof(bool)));
 

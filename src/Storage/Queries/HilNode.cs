@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Queries;
 
-/// <summary>A part of a text with places to fill in.</summary>
+/// <summary>A node in the syntax tree of a HIL template.</summary>
 internal abstract record HilNode(HilPlace At);
 
 /// <param name="Value">A string, long, double or bool.</param>
@@ -8,7 +8,7 @@ internal sealed record HilValue(object Value, HilPlace At) : HilNode(At);
 
 internal sealed record HilVariable(string Name, HilPlace At) : HilNode(At);
 
-/// <summary>A place in a list or map, which no template has any of.</summary>
+/// <summary>An index into a list or map. Query templates have neither, so evaluation always fails.</summary>
 internal sealed record HilIndex(HilVariable Target, HilNode Key, HilPlace At) : HilNode(At);
 
 internal sealed record HilCall(string Function, IReadOnlyList<HilNode> Arguments, HilPlace At) : HilNode(At);
@@ -17,5 +17,5 @@ internal sealed record HilOperation(string Sign, HilNode Left, HilNode Right, Hi
 
 internal sealed record HilChoice(HilNode Condition, HilNode Then, HilNode Else, HilPlace At) : HilNode(At);
 
-/// <summary>Parts that are put together to one text.</summary>
+/// <summary>A concatenation of parts into one string.</summary>
 internal sealed record HilText(IReadOnlyList<HilNode> Parts, HilPlace At) : HilNode(At);

@@ -3,14 +3,14 @@ using System.Text;
 
 namespace Consul.Fast.Storage.Queries;
 
-/// <summary>Reads texts with places to fill in. The language is HashiCorp's HIL.</summary>
+/// <summary>Parses templates written in HIL, the HashiCorp Interpolation Language.</summary>
 internal sealed class HilParser
 {
-    /// <summary>Limit of nested brackets, signs and quotes. No real template has so many.</summary>
+    /// <summary>Maximum nesting depth of brackets, operators and quotes; far beyond any real template.</summary>
     private const int MaxDepth = 500;
     private const int MaxOperations = 1000;
 
-    /// <summary>Signs that bind weakest first.</summary>
+    /// <summary>Binary operators, from lowest to highest precedence.</summary>
     private static readonly string[][] s_levels = [["||"], ["&&"], ["==", "!="], [">", ">=", "<", "<="], ["+", "-"], ["*", "/", "%"]];
 
     private readonly IReadOnlyList<HilToken> _tokens;
@@ -22,7 +22,7 @@ internal sealed class HilParser
 
     private HilToken Next => _tokens[_next];
 
-    /// <exception cref="HilException">The text is malformed; the message has the place.</exception>
+    /// <exception cref="HilException">The template is malformed; the message includes the position.</exception>
     public static HilNode Parse(string text) => new HilParser(new HilScanner(text).Scan()).Text(HilTokenKind.Literal, HilTokenKind.End);
 
     private HilNode Text(HilTokenKind literal, HilTokenKind end)
@@ -78,7 +78,7 @@ internal sealed class HilParser
     private static HilPlace Locate(HilToken token, int offset) =>
         token.At with { Column = token.At.Column + token.Text[..offset].EnumerateRunes().Count() };
 
-    /// <summary>An expression and the bracket behind it.</summary>
+    /// <summary>Parses an expression and its closing bracket.</summary>
     private HilNode Closed(string bracket)
     {
         HilNode expression = Expression();
@@ -103,7 +103,7 @@ internal sealed class HilParser
         return expression;
     }
 
-    /// <summary>Operations with signs of a level and of all that bind stronger.</summary>
+    /// <summary>Parses binary operations at the given precedence level or higher.</summary>
     private HilNode Operation(int level)
     {
         HilPlace at = Next.At;
@@ -182,7 +182,7 @@ internal sealed class HilParser
         return node;
     }
 
-    /// <summary>The next token; the end stays.</summary>
+    /// <summary>Consumes and returns the next token; the end token is never consumed.</summary>
     private HilToken Take() => _next < _tokens.Count - 1 ? _tokens[_next++] : _tokens[_next];
 
     private void Require(string sign, string name)
@@ -196,7 +196,7 @@ internal sealed class HilParser
     private static HilException Fault(HilPlace at, string message) => new($"parse error at {at}: {message}");
 }
 
-/// <summary>A text that cannot be filled in.</summary>
+/// <summary>A template cannot be parsed or evaluated.</summary>
 internal sealed class HilException(string message) : Exception(message)
 {
     /// <summary>The template may be valid, but exceeds one of the <see cref="TemplateLimits"/>.</summary>

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>A node of a discovery chain while that is worked out.</summary>
+/// <summary>A mutable discovery chain node, used during compilation.</summary>
 internal sealed class ChainNode(string type, string name)
 {
     public string Type => type;
 
     public string Name => name;
 
-    /// <summary>What other nodes call it.</summary>
+    /// <summary>The key by which other nodes reference this node.</summary>
     public string Key { get; } = KeyOf(type, name);
 
     public List<DiscoveryRoute>? Routes { get; init; }
@@ -18,7 +18,7 @@ internal sealed class ChainNode(string type, string name)
 
     public LoadBalancer? LoadBalancer { get; set; }
 
-    /// <summary>The nodes to which it leads.</summary>
+    /// <summary>The keys of this node's successors.</summary>
     public IEnumerable<string> Next =>
         Routes?.Select(static route => route.NextNode) ?? Splits?.Select(static split => split.NextNode) ?? [];
 

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Instances to which a discovery chain may lead, while that is worked out.</summary>
+/// <summary>A mutable discovery chain target, used during compilation.</summary>
 internal sealed class ChainTarget(string service, string subset, string place, string datacenter, string trustDomain)
 {
     public string Id { get; } = subset.Length == 0 ? $"{service}.{place}.{datacenter}" : $"{subset}.{service}.{place}.{datacenter}";
@@ -23,7 +23,7 @@ internal sealed class ChainTarget(string service, string subset, string place, s
 
     public bool External { get; set; }
 
-    /// <summary>Null for the name that it has inside the mesh.</summary>
+    /// <summary>Null to use the target's default mesh SNI.</summary>
     public string? Sni { get; set; }
 
     public DiscoveryTarget ToDiscoveryTarget()

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
 /// <summary>
-/// Whether the entries still fit together with one of them written or deleted. All servers must accept and refuse the same:
-/// it is asked while the log is applied.
+/// Validates that the config entries remain consistent when one is written or deleted. Runs while the log is applied, so the result must be
+/// the same on all servers.
 /// </summary>
 internal sealed class ConfigEntryGraph
 {
-    /// <summary>Entries that lead calls of their service somewhere.</summary>
+    /// <summary>The kinds that define a service's discovery chain.</summary>
     private static readonly string[] ChainKinds =
         [ConfigEntryKinds.ServiceRouter, ConfigEntryKinds.ServiceSplitter, ConfigEntryKinds.ServiceResolver];
 
@@ -25,10 +25,10 @@ internal sealed class ConfigEntryGraph
         _name = name;
     }
 
-    /// <param name="entries">As they are.</param>
-    /// <param name="kind">Of the entry that changes; the name as it is given for the change.</param>
-    /// <param name="proposed">Its new content, or null to delete it.</param>
-    /// <returns>Null, or why the change is refused.</returns>
+    /// <param name="entries">The entries before the change.</param>
+    /// <param name="kind">The kind of the changed entry. The name is passed as spelled in the request.</param>
+    /// <param name="proposed">The new entry, or null to delete it.</param>
+    /// <returns>The reason the change is rejected, or null.</returns>
     public static string? Check(IConfigEntrySource entries, string kind, string name, IConfigEntry? proposed)
     {
         var graph = new ConfigEntryGraph(entries, kind, name);
@@ -90,7 +90,7 @@ internal sealed class ConfigEntryGraph
         foreach (IngressGatewayConfigEntry ingress in _ingresses) _chains.UnionWith(RelatedServices.Of(ingress));
         _chains.UnionWith(_intentions.Select(static intentions => intentions.Name));
         var changed = new ProposedEntries(_entries, _kind, _name, proposed);
-        // A fault of the service itself says the most.
+        // Compile the changed service first, because its error is the most informative.
         foreach (string service in _chains.Where(IsOwn).Concat(_chains.Where(service => !IsOwn(service))))
         {
             var compiler = new DiscoveryChainCompiler(
@@ -115,7 +115,7 @@ internal sealed class ConfigEntryGraph
             {
                 if (service.Name == ConfigEntryKinds.Wildcard) continue;
                 (string protocol, string startType) = _compiled[service.Name];
-                // TCP carries anything that need not be looked into, once the gateway is there.
+                // Once the gateway exists, a TCP listener can carry any protocol that needs no L7 routing or splitting.
                 bool isCarried = _kind != ConfigEntryKinds.IngressGateway && listener.Protocol == Protocols.Tcp
                     && startType == DiscoveryGraphNode.ResolverType;
                 if (protocol == listener.Protocol || isCarried) continue;

@@ -4,8 +4,8 @@ using System.Text;
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
 /// <summary>
-/// Distinguishes chains of the same service by the request's overrides that had an effect. Peers put it into names, so it must be
-/// the same everywhere: FNV-1 over the fields of the structure that the reference hashes.
+/// Distinguishes chains of the same service by the overrides that took effect. Peers embed the hash in names, so it must be identical
+/// everywhere: FNV-1 over the fields of the struct that Consul hashes.
 /// </summary>
 internal static class CustomizationHash
 {
@@ -13,7 +13,7 @@ internal static class CustomizationHash
     private const ulong OffsetBasis = 14695981039346656037;
     private const ulong Prime = 1099511628211;
 
-    /// <summary>Empty when nothing had an effect.</summary>
+    /// <summary>Returns the hash, or an empty string if no override took effect.</summary>
     public static string Of(string meshGateway, string protocol, long connectTimeoutNs)
     {
         if (meshGateway.Length == 0 && protocol.Length == 0 && connectTimeoutNs == 0) return "";

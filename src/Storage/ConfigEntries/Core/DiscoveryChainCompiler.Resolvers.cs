@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>The last step: which instances stand for a service.</summary>
+/// <summary>The last compilation stage: resolves services to targets.</summary>
 internal sealed partial class DiscoveryChainCompiler
 {
     private const long DefaultConnectTimeoutNs = 5_000_000_000;
@@ -16,7 +16,7 @@ internal sealed partial class DiscoveryChainCompiler
 
     private ChainNode? Resolve(ChainTarget target) => Resolve(target, forFailover: false);
 
-    /// <param name="forFailover">The target is a failover: its node is no part of the chain and has no failover itself.</param>
+    /// <param name="forFailover">Resolves a failover target, whose node is not added to the chain and has no failover of its own.</param>
     private ChainNode? Resolve(ChainTarget target, bool forFailover)
     {
         if (Follow(ref target) is not { } entry) return Fault is null ? Known(target) : null;
@@ -47,7 +47,7 @@ internal sealed partial class DiscoveryChainCompiler
         _nodes.GetValueOrDefault(ChainNode.KeyOf(DiscoveryGraphNode.ResolverType, target.Id));
 
     /// <summary>Follows redirects and default subsets to the final target.</summary>
-    /// <returns>Its resolver, or null: it has a node already, or there is a fault.</returns>
+    /// <returns>The target's resolver entry, or null if the target already has a node or an error occurred.</returns>
     private ServiceResolverConfigEntry? Follow(ref ChainTarget target)
     {
         var passed = new List<string>();
@@ -107,7 +107,7 @@ internal sealed partial class DiscoveryChainCompiler
             || Refuse($"service \"{target.Service}\" has an external SNI set; cannot define {excess} for external services");
     }
 
-    /// <summary>Gateways have a part only on the way to another datacenter.</summary>
+    /// <summary>Sets the mesh gateway mode, which applies only to targets in another datacenter.</summary>
     private void SetGateway(ChainTarget target)
     {
         target.MeshGateway = MeshGatewayConfig.None;
@@ -151,7 +151,7 @@ internal sealed partial class DiscoveryChainCompiler
 
     private ChainTarget Target(string service, string subset, string place) => Target(service, subset, place, request.Datacenter);
 
-    /// <summary>A target that differs in what is not empty. Another service has other subsets.</summary>
+    /// <summary>Derives a target by overriding the non-empty fields. Changing the service resets the subset.</summary>
     private ChainTarget Target(ChainTarget from, string service, string subset, string place, string datacenter)
     {
         bool isOther = service.Length > 0 && service != from.Service;

@@ -2,10 +2,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>What becomes of the nodes once all are found.</summary>
+/// <summary>Builds the compiled chain from the assembled nodes.</summary>
 internal sealed partial class DiscoveryChainCompiler
 {
-    /// <summary>The whole chain, or null when the entries do not fit together.</summary>
+    /// <summary>Returns the compiled chain, or null if the entries are inconsistent.</summary>
     public CompiledDiscoveryChain? Compile()
     {
         if (!TryAssemble()) return null;
@@ -34,7 +34,7 @@ internal sealed partial class DiscoveryChainCompiler
         };
     }
 
-    /// <summary>A way along routers and splitters that comes to the same node again, or null.</summary>
+    /// <summary>Returns a path through routers and splitters that contains a cycle, or null if there is none.</summary>
     private List<string>? FindCircle()
     {
         var way = new List<string>();
@@ -45,7 +45,7 @@ internal sealed partial class DiscoveryChainCompiler
         {
             if (key is null)
             {
-                // All beyond the last node of the way is done.
+                // All successors of the last node on the path have been visited.
                 done.Add(way[^1]);
                 onWay.Remove(way[^1]);
                 way.RemoveAt(way.Count - 1);
@@ -62,7 +62,7 @@ internal sealed partial class DiscoveryChainCompiler
         return null;
     }
 
-    /// <summary>Replaces splitters in splitters by their legs, until there are none.</summary>
+    /// <summary>Replaces nested splitters with their legs until none remain.</summary>
     private void Flatten()
     {
         bool changes = true;

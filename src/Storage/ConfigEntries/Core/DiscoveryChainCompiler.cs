@@ -1,8 +1,8 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
 /// <summary>
-/// Works out where calls of a service lead: by the router of the service itself, by splitters, at last by resolvers to the
-/// instances. All servers must accept and refuse the same sets of entries, and report the fault that is met first. For one use.
+/// Compiles a service's discovery chain: its router, then splitters, and finally resolvers that select instances. All servers must accept
+/// and reject the same sets of entries, and report the first error encountered. Single use.
 /// </summary>
 internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request, DiscoveryChainEntries entries)
 {
@@ -13,19 +13,19 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
     private bool _needsHttp;
     private bool _protocolCounts;
 
-    /// <summary>The one protocol of all services in the chain.</summary>
+    /// <summary>The protocol shared by all services in the chain.</summary>
     public string Protocol { get; private set; } = "";
 
-    /// <summary>The type of the node at which calls begin.</summary>
+    /// <summary>The type of the chain's start node.</summary>
     public string StartType => _nodes[StartNode].Type;
 
-    /// <summary>Why the entries do not fit together, or null.</summary>
+    /// <summary>The compilation error, or null.</summary>
     public string? Fault { get; private set; }
 
     private string StartNode { get; set; } = "";
 
-    /// <summary>Finds all nodes; that is enough to know whether the entries fit together.</summary>
-    /// <returns>False when they do not.</returns>
+    /// <summary>Assembles all nodes, which is enough to validate the entries.</summary>
+    /// <returns>False if the entries are inconsistent.</returns>
     public bool TryAssemble()
     {
         if (request.Service.Length == 0) return Refuse("serviceName is required");
@@ -68,7 +68,7 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
         return _nodes[node.Key] = node;
     }
 
-    /// <summary>The route for all that no other matches.</summary>
+    /// <summary>Returns the catch-all route for requests that match no other route.</summary>
     private static ServiceRoute Rest(string service) => new(
         new ServiceRouteMatch(new ServiceRouteHttpMatch { PathPrefix = "/" }),
         new ServiceRouteDestination { Service = service, Namespace = Namespace });
@@ -79,12 +79,14 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
         return Split(service) ?? (Fault is null ? Resolve(target) : null);
     }
 
-    /// <summary>The splitter of a service with all splitters it leads to, or null: it has none, or there is a fault.</summary>
+    /// <summary>
+    /// Builds a service's splitter node and all splitters it references. Returns null if the service has no splitter or an error occurred.
+    /// </summary>
     private ChainNode? Split(string service)
     {
         ChainNode? first = SplitterNode(service, out ServiceSplitterConfigEntry? entry);
         if (first is null || entry is null) return first;
-        // They may lead to each other deeper than the call stack could follow.
+        // Iterate, because splitters can be nested deeply enough to overflow the call stack.
         var open = new Stack<(ServiceSplitterConfigEntry Entry, string Service, ChainNode Node)>();
         open.Push((entry, service, first));
         while (open.TryPeek(out (ServiceSplitterConfigEntry Entry, string Service, ChainNode Node) splitter))
@@ -108,7 +110,7 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
 
             if (Resolve(Target(next, split.ServiceSubset, Namespace)) is not { } resolver) return null;
             splitter.Node.Splits.Add(new DiscoverySplit(split.Weight, resolver.Key));
-            // A proxy can have one way to hash for all legs: the first that is met.
+            // A proxy supports only one hash policy for all legs, so use the first one found.
             if (resolver.LoadBalancer is { } balancer && LoadBalancerRules.IsHashBased(balancer.Policy))
                 splitter.Node.LoadBalancer ??= balancer;
         }
@@ -116,7 +118,7 @@ internal sealed partial class DiscoveryChainCompiler(DiscoveryChainQuery request
         return first;
     }
 
-    /// <summary>The node for a service's splitter, if it has one.</summary>
+    /// <summary>Returns the node for a service's splitter, or null if it has none.</summary>
     /// <param name="entry">Set when the node is new and has no legs yet.</param>
     private ChainNode? SplitterNode(string service, out ServiceSplitterConfigEntry? entry)
     {

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>The entries that have a part in where calls of one service lead, by the names under which they were met.</summary>
+/// <summary>The config entries relevant to one service's discovery chain, keyed by the names they were referenced by.</summary>
 internal sealed class DiscoveryChainEntries
 {
     private readonly Dictionary<string, ServiceSplitterConfigEntry?> _splitters = new(StringComparer.Ordinal);
@@ -15,7 +15,7 @@ internal sealed class DiscoveryChainEntries
 
     public ProxyConfigEntry? ProxyDefaults { get; }
 
-    /// <summary>Of the service itself: the routers of others have no part.</summary>
+    /// <summary>The service's own router; routers of other services are not part of the chain.</summary>
     public ServiceRouterConfigEntry? Router { get; }
 
     public static DiscoveryChainEntries Collect(IConfigEntrySource source, string service)

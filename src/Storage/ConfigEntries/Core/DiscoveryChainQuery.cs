@@ -1,16 +1,16 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>What a discovery chain is worked out for: the service, and overrides of the caller.</summary>
-/// <param name="Service">Whose calls it leads.</param>
-/// <param name="Datacenter">Where services are that name no datacenter.</param>
-/// <param name="UsedIn">The datacenter of the caller.</param>
+/// <summary>The input for compiling a discovery chain: the service and the caller's overrides.</summary>
+/// <param name="Service">The service whose chain is compiled.</param>
+/// <param name="Datacenter">The default datacenter for targets that do not specify one.</param>
+/// <param name="UsedIn">The caller's datacenter.</param>
 public sealed record DiscoveryChainQuery(string Service, string Datacenter, string UsedIn, string TrustDomain)
 {
-    /// <summary>Empty for what the entries say. So is the next.</summary>
+    /// <summary>Empty to use the value from the config entries. The same applies to <c>OverrideProtocol</c>.</summary>
     public string OverrideMeshGateway { get; init; } = "";
 
     public string OverrideProtocol { get; init; } = "";
 
-    /// <summary>0 for what the entries say.</summary>
+    /// <summary>Zero to use the value from the config entries.</summary>
     public long OverrideConnectTimeoutNs { get; init; }
 }

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Several faults in one text.</summary>
+/// <summary>Formats multiple errors as one message.</summary>
 internal static class FaultList
 {
-    /// <returns>Null for none.</returns>
+    /// <returns>Null if there are no errors.</returns>
     public static string? Format(List<string> faults)
     {
         if (faults.Count == 0) return null;

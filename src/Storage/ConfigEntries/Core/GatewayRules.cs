@@ -3,7 +3,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Rules for what gateways lead to. Each answers null, or the first fault.</summary>
+/// <summary>Validates ingress and terminating gateway entries. Each check returns the first error, or null.</summary>
 internal static class GatewayRules
 {
     private const int LabelLengthMax = 63;
@@ -96,7 +96,7 @@ internal static class GatewayRules
             ? $"Host {GoText.Quote(host)} is not valid, a wildcard specifier is only allowed as the leftmost label" : null;
     }
 
-    /// <summary>Whether the name could be asked for; its characters do not matter.</summary>
+    /// <summary>Returns whether the name has valid DNS label and total lengths; its characters are not checked.</summary>
     private static bool IsDomainName(string host)
     {
         if (host == ".") return true;

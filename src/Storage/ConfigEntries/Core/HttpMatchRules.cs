@@ -2,10 +2,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>What routes and intentions may say of the HTTP requests that they match.</summary>
+/// <summary>Validates the HTTP match criteria of routes and intentions.</summary>
 internal static class HttpMatchRules
 {
-    /// <summary>How many of the texts are not empty.</summary>
+    /// <summary>Counts the non-empty strings.</summary>
     public static int Given(params ReadOnlySpan<string> texts)
     {
         int given = 0;
@@ -16,7 +16,7 @@ internal static class HttpMatchRules
     public static IReadOnlyList<string> Upper(IReadOnlyList<string> methods) =>
         [.. methods.Select(static method => method.ToUpperInvariant())];
 
-    /// <returns>Null, or the first fault.</returns>
+    /// <returns>The first error, or null.</returns>
     public static string? Headers(IReadOnlyList<HttpHeaderMatch>? headers)
     {
         for (int i = 0; i < headers?.Count; i++)
@@ -30,8 +30,8 @@ internal static class HttpMatchRules
         return null;
     }
 
-    /// <param name="methods">In upper case.</param>
-    /// <returns>Null, or the first fault.</returns>
+    /// <param name="methods">HTTP methods, in upper case.</param>
+    /// <returns>The first error, or null.</returns>
     public static string? Methods(IReadOnlyList<string>? methods)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);

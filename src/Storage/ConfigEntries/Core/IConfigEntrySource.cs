@@ -1,12 +1,12 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>The entries that there are.</summary>
+/// <summary>Read access to a set of config entries.</summary>
 internal interface IConfigEntrySource
 {
-    /// <summary>The entry of a name, without regard to case.</summary>
+    /// <summary>Finds an entry by kind and case-insensitive name.</summary>
     IConfigEntry? Find(string kind, string name);
 
-    /// <summary>All of a kind, by name.</summary>
+    /// <summary>Returns all entries of a kind, sorted by name.</summary>
     IReadOnlyList<IConfigEntry> OfKind(string kind);
 }
 

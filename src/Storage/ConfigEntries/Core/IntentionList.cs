@@ -5,17 +5,17 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Sources of configuration entries as intentions of their own, which is how calls about them show them, and back.</summary>
+/// <summary>Converts between the sources of service-intentions entries and the standalone intentions that the API returns.</summary>
 public static class IntentionList
 {
-    /// <summary>The intentions for one destination, in the order of the entry.</summary>
+    /// <summary>Returns the intentions for one destination, in entry order.</summary>
     public static IEnumerable<Intention> Of(ServiceIntentionsConfigEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
         return (entry.Sources ?? []).Select(source => Of(entry, source));
     }
 
-    /// <summary>The one that counts most first; among equals by names.</summary>
+    /// <summary>Sorts intentions by descending precedence, then by name.</summary>
     public static IReadOnlyList<Intention> Sorted(IEnumerable<Intention> intentions) =>
     [
         .. intentions.OrderByDescending(static intention => intention.Precedence)
@@ -25,7 +25,7 @@ public static class IntentionList
             .ThenBy(static intention => intention.DestinationName, StringComparer.Ordinal),
     ];
 
-    /// <param name="isLegacy">It is identified by its id, and brings what only such ones have.</param>
+    /// <param name="isLegacy">The intention is identified by ID and carries only the fields that legacy intentions support.</param>
     public static SourceIntention SourceOf(Intention intention, bool isLegacy)
     {
         ArgumentNullException.ThrowIfNull(intention);
@@ -43,7 +43,7 @@ public static class IntentionList
         };
     }
 
-    /// <summary>What configuration entries the intentions of the old table become: one for each destination.</summary>
+    /// <summary>Converts legacy intentions to config entries, one per destination.</summary>
     public static IReadOnlyList<ServiceIntentionsConfigEntry> EntriesOf(IEnumerable<Intention> old) =>
     [
         .. old.GroupBy(static intention => intention.DestinationName, StringComparer.OrdinalIgnoreCase)
@@ -80,7 +80,7 @@ public static class IntentionList
         return intention.Id.Length == 0 ? intention : intention with { Hash = HashOf(intention) };
     }
 
-    /// <summary>Servers that know the old form alone see by it what has changed.</summary>
+    /// <summary>Computes the hash that servers supporting only legacy intentions use to detect changes.</summary>
     private static byte[] HashOf(Intention intention)
     {
         var bytes = new ArrayBufferWriter<byte>();

@@ -13,7 +13,7 @@ internal static class IntentionPermissionRules
         return permission with { Http = http with { Methods = HttpMatchRules.Upper(methods) } };
     }
 
-    /// <returns>Null, or the first fault.</returns>
+    /// <returns>The first error, or null.</returns>
     public static string? Check(IReadOnlyList<IntentionPermission> permissions)
     {
         for (int i = 0; i < permissions.Count; i++)

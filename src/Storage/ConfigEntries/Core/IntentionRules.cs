@@ -5,12 +5,12 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
 /// <summary>
-/// The form in which intentions are stored, and what they may say. A legacy write names an intention by its id, and only it may set
-/// the fields that are called so. Applied to the log, so the same on all servers.
+/// Normalizes and validates intentions. A legacy write identifies an intention by ID and is the only write allowed to set the <c>Legacy</c>
+/// fields. Runs while the log is applied, so the result must be the same on all servers.
 /// </summary>
 internal static class IntentionRules
 {
-    /// <summary>Fills in what follows from the rest; sources that count more come first.</summary>
+    /// <summary>Fills in derived fields and sorts the sources by descending precedence.</summary>
     public static ServiceIntentionsConfigEntry Normalize(ServiceIntentionsConfigEntry entry, bool isLegacy) => entry with
     {
         Kind = ConfigEntryKinds.ServiceIntentions,
@@ -21,7 +21,7 @@ internal static class IntentionRules
         ],
     };
 
-    /// <returns>Null, or the first fault.</returns>
+    /// <returns>The first error, or null.</returns>
     public static string? Check(ServiceIntentionsConfigEntry entry, bool isLegacy)
     {
         if (entry.Name.Length == 0) return "Name is required";
@@ -44,7 +44,7 @@ internal static class IntentionRules
         return null;
     }
 
-    /// <summary>An exact name has precedence over a wildcard, first of all in the destination.</summary>
+    /// <summary>Computes the precedence: an exact name outranks a wildcard, and the destination outweighs the source.</summary>
     public static int Precedence(string source, string destination) =>
         (destination == ConfigEntryKinds.Wildcard ? 6 : 9) - (source == ConfigEntryKinds.Wildcard ? 1 : 0);
 
@@ -64,7 +64,7 @@ internal static class IntentionRules
             LegacyId = "",
             LegacyCreateTime = null,
             LegacyUpdateTime = null,
-            // Its content is refused, so that it is not lost silently.
+            // Keep non-empty metadata so that validation rejects it instead of silently dropping it.
             LegacyMeta = source.LegacyMeta is { Count: > 0 } meta ? meta : null,
         };
     }

@@ -2,11 +2,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>What becomes of a service's intentions when others are written in their place.</summary>
+/// <summary>Reconciles a new service-intentions entry with the stored entry it replaces.</summary>
 internal static class IntentionUpdate
 {
-    /// <summary>Ids of intentions can neither be given to nor taken from others, and their time of creation stays.</summary>
-    /// <returns>The entry to write, or why it is refused.</returns>
+    /// <summary>Rejects attempts to set or change the legacy ID of an existing source, and preserves creation times.</summary>
+    /// <returns>The entry to write, or the reason it is rejected.</returns>
     public static (ServiceIntentionsConfigEntry? Entry, string? Fault) Over(
         ServiceIntentionsConfigEntry stored, ServiceIntentionsConfigEntry written)
     {

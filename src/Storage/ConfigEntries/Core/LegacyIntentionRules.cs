@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>What an intention may say that is written by its id. Unlike entries it is told all of its faults at once.</summary>
+/// <summary>Validates an intention written by ID. Unlike config entry validation, reports all errors rather than the first.</summary>
 public static class LegacyIntentionRules
 {
     public static IReadOnlyList<string> Check(Intention intention)

@@ -2,7 +2,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Rules for how proxies choose an instance.</summary>
+/// <summary>Validates load balancer settings.</summary>
 internal static class LoadBalancerRules
 {
     private const string RingHash = "ring_hash";
@@ -10,10 +10,10 @@ internal static class LoadBalancerRules
     private const string LeastRequest = "least_request";
     private const string Cookie = "cookie";
 
-    /// <summary>Whether the choice follows from a hash of the request.</summary>
+    /// <summary>Returns whether the policy selects an instance by hashing the request.</summary>
     public static bool IsHashBased(string policy) => policy is RingHash or Maglev;
 
-    /// <returns>Null, or the first fault.</returns>
+    /// <returns>The first error, or null.</returns>
     public static string? Check(LoadBalancer balancer)
     {
         string policy = GoText.Quote(balancer.Policy);

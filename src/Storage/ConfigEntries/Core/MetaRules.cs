@@ -4,14 +4,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>How much metadata a configuration entry or an intention may have.</summary>
+/// <summary>Size limits for the metadata of config entries and intentions.</summary>
 internal static class MetaRules
 {
     public const int MaxPairs = 64;
     public const int MaxKeyLength = 128;
     public const int MaxValueLength = 512;
 
-    /// <returns>Null, or all faults in one text.</returns>
+    /// <returns>All errors in one message, or null.</returns>
     public static string? Check(SortedMap<string>? meta) => FaultList.Format(Faults(meta));
 
     public static List<string> Faults(SortedMap<string>? meta)

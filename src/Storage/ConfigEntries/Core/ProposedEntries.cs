@@ -1,7 +1,7 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>The entries as they would be with one of them written, or deleted when <paramref name="proposed"/> is null.</summary>
-/// <remarks>The changed one is known by the exact text of its name: peers decide so, and all must decide alike.</remarks>
+/// <summary>A view of the entries with one entry written, or deleted when <paramref name="proposed"/> is null.</summary>
+/// <remarks>The changed entry is matched by case-sensitive name, because peers do so and all servers must reach the same result.</remarks>
 internal sealed class ProposedEntries(IConfigEntrySource entries, string kind, string name, IConfigEntry? proposed) : IConfigEntrySource
 {
     public IConfigEntry? Find(string asked, string askedName) =>

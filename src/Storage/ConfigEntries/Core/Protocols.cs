@@ -1,20 +1,20 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>The protocol of a service.</summary>
+/// <summary>Determines a service's protocol.</summary>
 internal static class Protocols
 {
     public const string Tcp = "tcp";
 
     public static bool IsHttpLike(string protocol) => protocol is "http" or "http2" or "grpc";
 
-    /// <summary>From the service's own entry; without one, from that of all proxies.</summary>
+    /// <summary>Returns the protocol from service-defaults, or from proxy-defaults if the service has no entry.</summary>
     public static string Of(ServiceConfigEntry? service, ProxyConfigEntry? proxies)
     {
         string protocol = service is null ? OfProxies(proxies) : service.Protocol;
         return protocol.Length == 0 ? Tcp : protocol.ToLowerInvariant();
     }
 
-    /// <summary>The key may be written in any case; the exact one comes first.</summary>
+    /// <summary>Reads the protocol from proxy-defaults. The key is case-insensitive; an exact match takes precedence.</summary>
     private static string OfProxies(ProxyConfigEntry? proxies)
     {
         if (proxies?.Config?.Pairs is not { } config) return "";
@@ -22,7 +22,7 @@ internal static class Protocols
         return WeakText(config.FirstOrDefault(static pair => pair.Key.Equals("protocol", StringComparison.OrdinalIgnoreCase)).Value);
     }
 
-    /// <summary>Numbers and booleans count as texts.</summary>
+    /// <summary>Converts a value to a string, accepting numbers and booleans too.</summary>
     private static string WeakText(object? value) => value switch
     {
         string text => text,

@@ -2,18 +2,18 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Rules for the settings of all proxies.</summary>
+/// <summary>Normalizes and validates proxy-defaults entries.</summary>
 internal static class ProxyDefaultsRules
 {
-    /// <summary>There is one such entry, whatever name it is given.</summary>
+    /// <summary>Normalizes the entry, forcing the name to <c>global</c> because only one such entry exists.</summary>
     public static ProxyConfigEntry Normalize(ProxyConfigEntry entry) =>
         entry with { Kind = ConfigEntryKinds.ProxyDefaults, Name = ConfigEntryKinds.Global };
 
-    /// <returns>Null, or the fault.</returns>
+    /// <returns>The error, or null.</returns>
     public static string? Check(ProxyConfigEntry entry) =>
         MetaRules.Check(entry.Meta) ?? (entry.Config is { } config ? CheckNull(config) : null);
 
-    /// <summary>Servers of Consul cannot read a null from the log: they stop, and stop again at each start.</summary>
+    /// <summary>Rejects null values: Consul servers crash when they read one from the log, and again on every restart.</summary>
     private static string? CheckNull(FreeMap config)
     {
         string key = "";

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>The services that an entry leads to, each once, in byte order. Names are compared with their case.</summary>
+/// <summary>Lists the services that an entry references, deduplicated and in byte order. Names are case-sensitive.</summary>
 internal static class RelatedServices
 {
     public static IReadOnlyCollection<string> Of(IConfigEntry entry)
@@ -11,7 +11,7 @@ internal static class RelatedServices
         switch (entry)
         {
             case ServiceRouterConfigEntry router:
-                // What no route matches goes to the router's own service.
+                // Requests that match no route go to the router's own service.
                 services.Add(router.Name);
                 foreach (ServiceRoute route in router.Routes ?? [])
                 {

@@ -1,6 +1,9 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Rules for the settings of a service. Protocols and modes may be anything: clusters hold such entries.</summary>
+/// <summary>
+/// Normalizes and validates service-defaults entries. Protocols and modes are not validated, because existing clusters contain arbitrary
+/// values.
+/// </summary>
 internal static class ServiceDefaultsRules
 {
     public static ServiceConfigEntry Normalize(ServiceConfigEntry entry) => entry with
@@ -11,7 +14,7 @@ internal static class ServiceDefaultsRules
             upstreams.Overrides is { } overrides ? [.. overrides.Select(Normalize)] : null, Normalize(upstreams.Defaults)),
     };
 
-    /// <returns>Null, or all faults in one text; but a fault of the name comes alone.</returns>
+    /// <returns>All errors in one message, or null. An invalid name is reported on its own.</returns>
     public static string? Check(ServiceConfigEntry entry)
     {
         if (entry.Name.Length == 0) return ConfigEntryRules.NameRequired;
@@ -20,7 +23,7 @@ internal static class ServiceDefaultsRules
         List<string> faults = MetaRules.Faults(entry.Meta);
         foreach (UpstreamConfig? upstream in entry.UpstreamConfig?.Overrides ?? [])
         {
-            // Servers of Consul stop when they meet one.
+            // Consul servers crash on a null override.
             if (upstream is null) faults.Add("an upstream override is null");
             else if (CheckOverride(upstream) is { } fault) faults.Add($"error in upstream override for {upstream.Name}: {fault}");
         }

@@ -3,7 +3,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Rules for subsets, redirects and failover. Each answers null, or the first fault.</summary>
+/// <summary>Validates subsets, redirects and failover. Each check returns the first error, or null.</summary>
 internal static class ServiceResolverRules
 {
     private const int SubsetLengthMax = 63;
@@ -78,7 +78,7 @@ internal static class ServiceResolverRules
 
     private static bool IsSubset(ServiceResolverConfigEntry entry, string name) => entry.Subsets?.TryGetValue(name, out _) == true;
 
-    /// <summary>Subsets become parts of names in certificates.</summary>
+    /// <summary>Returns whether the name is a valid DNS label; subset names become part of names in certificates.</summary>
     private static bool IsLabel(string name) =>
         name[0] != '-' && name[^1] != '-' && name.All(static c => char.IsAsciiLetterLower(c) || char.IsAsciiDigit(c) || c == '-');
 }

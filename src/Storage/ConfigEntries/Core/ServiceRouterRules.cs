@@ -2,7 +2,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Rules for routes.</summary>
+/// <summary>Normalizes and validates service-router entries.</summary>
 internal static class ServiceRouterRules
 {
     public static ServiceRouterConfigEntry Normalize(ServiceRouterConfigEntry entry) => entry with
@@ -11,7 +11,7 @@ internal static class ServiceRouterRules
         Routes = entry.Routes is { } routes ? [.. routes.Select(Normalize)] : null,
     };
 
-    /// <returns>Null, or the first fault.</returns>
+    /// <returns>The first error, or null.</returns>
     public static string? Check(ServiceRouterConfigEntry entry)
     {
         if (entry.Name.Length == 0) return ConfigEntryRules.NameRequired;

@@ -2,14 +2,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>What a proxy asks its settings with.</summary>
-/// <param name="Service">The service it stands before, or a gateway's own.</param>
-/// <param name="Mode">As registered.</param>
-/// <param name="MeshGateway">As registered.</param>
-/// <param name="Upstreams">Names of the services it leads to.</param>
+/// <summary>The parameters of a proxy's request for its resolved settings.</summary>
+/// <param name="Service">The service the proxy fronts, or a gateway's own service name.</param>
+/// <param name="Mode">The proxy mode from the registration.</param>
+/// <param name="MeshGateway">The mesh gateway mode from the registration.</param>
+/// <param name="Upstreams">The names of the proxy's upstream services.</param>
 public sealed record ServiceSettingsQuery(string Service, string Mode, string MeshGateway, IReadOnlyCollection<string> Upstreams);
 
-/// <summary>The settings of a service's proxy, from the configuration entries.</summary>
+/// <summary>The settings of a service's proxy, resolved from config entries.</summary>
 public sealed record ServiceSettings
 {
     private const string Transparent = "transparent";
@@ -24,7 +24,7 @@ public sealed record ServiceSettings
 
     public ExposeConfig Expose { get; private init; } = ExposeConfig.None;
 
-    /// <summary>By the name of the service led to; <c>*</c> for those that have no settings of their own.</summary>
+    /// <summary>Keyed by upstream service name; <c>*</c> applies to upstreams without their own settings.</summary>
     public SortedMap<FreeMap> Upstreams { get; private init; } = SortedMap<FreeMap>.Empty;
 
     /// <returns>The settings, or the error.</returns>
@@ -41,11 +41,11 @@ public sealed record ServiceSettings
         return (settings, null);
     }
 
-    /// <summary>The entry of a service under exactly this name.</summary>
+    /// <summary>Returns the service-defaults entry with exactly this name (case-sensitive).</summary>
     internal static ServiceConfigEntry? Defaults(IConfigEntrySource entries, string service) =>
         entries.Find<ServiceConfigEntry>(ConfigEntryKinds.ServiceDefaults, service) is { } entry && entry.Name == service ? entry : null;
 
-    /// <summary>Settings of the service have precedence over those of all proxies.</summary>
+    /// <summary>Merges the two entries; service-defaults takes precedence over proxy-defaults.</summary>
     private static ServiceSettings Merge(ProxyConfigEntry? proxies, ServiceConfigEntry? service)
     {
         proxies ??= new ProxyConfigEntry();

@@ -3,7 +3,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Rules for splits.</summary>
+/// <summary>Normalizes and validates service-splitter entries.</summary>
 internal static class ServiceSplitterRules
 {
     public static ServiceSplitterConfigEntry Normalize(ServiceSplitterConfigEntry entry) => entry with
@@ -13,7 +13,7 @@ internal static class ServiceSplitterRules
             ? [.. splits.Select(static split => split with { Weight = SplitWeight.Round(split.Weight) })] : null,
     };
 
-    /// <returns>Null, or the first fault.</returns>
+    /// <returns>The first error, or null.</returns>
     public static string? Check(ServiceSplitterConfigEntry entry)
     {
         if (entry.Name.Length == 0) return ConfigEntryRules.NameRequired;

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>Weights of splits are percents, and nothing is smaller than a hundredth of one.</summary>
+/// <summary>Split weights are percentages with a resolution of 0.01.</summary>
 internal static class SplitWeight
 {
     public const long Whole = 10_000;

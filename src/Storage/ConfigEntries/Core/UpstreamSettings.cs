@@ -2,11 +2,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.ConfigEntries.Core;
 
-/// <summary>The settings of a proxy for each of its upstreams. Only what is set is there, since it overrides other settings.</summary>
+/// <summary>
+/// Resolves a proxy's settings for each of its upstreams. The result contains only values that are set, because it overrides other
+/// settings.
+/// </summary>
 internal static class UpstreamSettings
 {
     /// <param name="upstreams">The upstream settings in the entry of the proxy's service.</param>
-    /// <param name="protocol">Of all proxies.</param>
+    /// <param name="protocol">The protocol from proxy-defaults.</param>
     public static SortedMap<FreeMap> Of(
         IConfigEntrySource entries, ServiceSettingsQuery query, UpstreamConfiguration? upstreams, string protocol)
     {
@@ -54,7 +57,7 @@ internal static class UpstreamSettings
 
     private static KeyValuePair<string, object?> GatewayPair(string mode) => Pair("mesh_gateway", ("Mode", mode));
 
-    /// <summary>Agents of Consul cannot read a null in here.</summary>
+    /// <summary>Builds a nested map, omitting null fields because Consul agents cannot decode them.</summary>
     private static KeyValuePair<string, object?> Pair(string key, params (string Key, object? Value)[] fields) =>
         new(key, new FreeMap(from field in fields where field.Value is not null select KeyValuePair.Create(field.Key, field.Value)));
 }

@@ -2,7 +2,7 @@ using System.Collections;
 
 namespace Consul.Fast.Storage.Generator.Model;
 
-/// <summary>A list that equals another with the same items, so that the compiler can tell whether a model changed.</summary>
+/// <summary>A list with value equality, so the compiler can detect whether a model has changed.</summary>
 internal readonly struct EquatableList<T>(IReadOnlyList<T> items) : IEquatable<EquatableList<T>>, IEnumerable<T>
 {
     private readonly IReadOnlyList<T>? _items = items;

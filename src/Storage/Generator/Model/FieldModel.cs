@@ -3,33 +3,33 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Consul.Fast.Storage.Generator.Model;
 
-/// <param name="Member">The property; that of a part whose fields stand among the structure's own comes after the part and a dot.</param>
+/// <param name="Member">The property name; <c>Part.Property</c> for a field of an inlined part.</param>
 /// <param name="Key">The field's name on the wire.</param>
-/// <param name="Standin">What is written instead of null; empty for null itself.</param>
+/// <param name="Standin">The expression written in place of null; empty to write null.</param>
 internal sealed record FieldModel(string Member, string Key, TypeModel Type, FieldOptions Options, string Standin = "")
 {
-    /// <summary>Fields by which peers know versions of a record; they are no part of what it says.</summary>
+    /// <summary>Whether this is a Raft index field, which versions a record and is not part of its content.</summary>
     public bool IsIndex => Key is "CreateIndex" or "ModifyIndex";
 
-    /// <summary>Durations are nanoseconds, and the property's name says so.</summary>
+    /// <summary>Whether this is a duration in nanoseconds, as indicated by the <c>Ns</c> suffix of the property name.</summary>
     public bool IsDuration => Type.Shape == Shape.Int64 && Member.EndsWith("Ns", StringComparison.Ordinal);
 
-    /// <summary>Its number in protobuf, which knows no parts that stand among other fields; 0 when it is not in there.</summary>
+    /// <summary>The protobuf field number; 0 if the field is not encoded in protobuf, which includes all inlined fields.</summary>
     public int Number => Part.Length == 0 ? Options.Number : 0;
 
-    /// <summary>The member as one word.</summary>
+    /// <summary>The member path as a single identifier.</summary>
     public string Identifier => Member.Replace(".", "");
 
-    /// <summary>The part that it is a field of; empty for a field of the structure itself.</summary>
+    /// <summary>The inlined part that contains the field; empty for the struct's own fields.</summary>
     public string Part => Member.Substring(0, Math.Max(0, Member.IndexOf('.')));
 
-    /// <summary>The property of the structure that it is or stands in.</summary>
+    /// <summary>The struct property that is, or contains, this field.</summary>
     public string Property => Part.Length > 0 ? Part : Member;
 
     /// <summary>The key in configuration files.</summary>
     public string FileKey => Options.FileKey.Length > 0 ? Options.FileKey : SnakeCase(Key);
 
-    /// <summary>The variable that holds it while its structure is read.</summary>
+    /// <summary>The local variable that holds the field while its struct is decoded.</summary>
     public string Local
     {
         get
@@ -40,10 +40,10 @@ internal sealed record FieldModel(string Member, string Key, TypeModel Type, Fie
         }
     }
 
-    /// <summary>The expression of its value in a structure.</summary>
+    /// <summary>Returns the expression that reads the field from the given instance.</summary>
     public string Of(string owner) => Standin.Length == 0 ? $"{owner}.{Member}" : $"({owner}.{Member} ?? {Standin})";
 
-    /// <summary><c>GRPCUseTLS</c> becomes <c>grpc_use_tls</c>.</summary>
+    /// <summary>Converts a name to snake case: <c>GRPCUseTLS</c> becomes <c>grpc_use_tls</c>.</summary>
     private static string SnakeCase(string name)
     {
         var text = new StringBuilder();

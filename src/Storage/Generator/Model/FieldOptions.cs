@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Generator.Model;
 
-/// <summary>The switches of the field's attribute, by their names there.</summary>
+/// <summary>The boolean options of the <c>Field</c> attribute, under the same names.</summary>
 [Flags]
 internal enum FieldFlags
 {
@@ -20,9 +20,9 @@ internal enum FieldFlags
     NameInFiles = 4096,
 }
 
-/// <param name="GoType">What error texts call the type, where it is no plain one.</param>
-/// <param name="Aliases">Names that JSON bodies may use too.</param>
-/// <param name="Number">Its number in protobuf; 0 when it is not in there.</param>
+/// <param name="GoType">The Go type name used in error messages, for named types.</param>
+/// <param name="Aliases">Alternative names accepted in JSON bodies.</param>
+/// <param name="Number">The protobuf field number; 0 if the field is not encoded in protobuf.</param>
 /// <param name="FileKey">The key in configuration files; empty for the name in snake case.</param>
 internal sealed record FieldOptions(
     FieldFlags Flags, string GoType, EquatableList<string> Aliases, int Number, string FileKey)

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.Text;
 
 namespace Consul.Fast.Storage.Generator.Model;
 
-/// <summary>A fault of a declaration, comparable unlike the compiler's own form of it.</summary>
+/// <summary>A declaration error. Unlike the compiler's diagnostic type, it has value equality.</summary>
 internal sealed record Finding(
     DiagnosticDescriptor Rule, string File, TextSpan Span, LinePositionSpan Lines, EquatableList<string> Arguments)
 {

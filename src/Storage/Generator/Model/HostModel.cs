@@ -1,7 +1,7 @@
 namespace Consul.Fast.Storage.Generator.Model;
 
-/// <summary>A class that asks for methods on structures.</summary>
-/// <param name="Structs">Those it names and all inside them.</param>
-/// <param name="Own">Names of those for which it has a method itself.</param>
+/// <summary>A host: a class that requests generated methods for structs.</summary>
+/// <param name="Structs">The structs named by the host, and all structs nested in them.</param>
+/// <param name="Own">The names of the structs for which the host has a handwritten method.</param>
 internal sealed record HostModel(
     string Namespace, string Name, EquatableList<StructModel> Structs, EquatableList<string> Own, EquatableList<Finding> Findings);

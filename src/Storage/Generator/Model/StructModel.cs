@@ -1,30 +1,32 @@
 namespace Consul.Fast.Storage.Generator.Model;
 
-/// <summary>A structure as declared. Equal models give the same code.</summary>
-/// <param name="GoName">What error texts call it.</param>
-/// <param name="ConstructorProperties">How many of the properties, the first ones, its constructor takes.</param>
+/// <summary>A struct declaration. Equal models generate the same code.</summary>
+/// <param name="GoName">The type name used in error messages.</param>
+/// <param name="ConstructorProperties">The number of leading properties that are constructor parameters.</param>
 /// <param name="IsLenient">Unknown fields in JSON bodies are dropped.</param>
-/// <param name="IsReply">Metadata may stand among its fields.</param>
-/// <param name="HasZero">It has a member <c>None</c>: the one instance with nothing set.</param>
-/// <param name="Parts">The parts whose fields stand among its own, each with its type.</param>
-/// <param name="RaftIndex">In protobuf, the number of the part with its indexes; 0 when there is none.</param>
-/// <param name="EnterpriseMeta">In protobuf, the number of a part that is always empty; 0 when there is none.</param>
+/// <param name="IsReply">The struct is an RPC reply, whose encoding may include query metadata fields.</param>
+/// <param name="HasZero">The struct has a <c>None</c> member: the shared zero value.</param>
+/// <param name="Parts">The inlined parts and their types.</param>
+/// <param name="RaftIndex">The protobuf field number of the Raft indexes; 0 if there is none.</param>
+/// <param name="EnterpriseMeta">The protobuf field number of the always-empty enterprise metadata; 0 if there is none.</param>
 internal sealed record StructModel(
     string Namespace, string Name, string GoName, bool IsPublic, bool IsValueType, int ConstructorProperties, bool HasZero, bool IsLenient,
     bool IsReply, EquatableList<FieldModel> Fields, EquatableList<(string Member, string Type)> Parts,
     int RaftIndex, int EnterpriseMeta)
 {
-    /// <summary>It has a form in protobuf.</summary>
+    /// <summary>Whether the struct has a protobuf encoding.</summary>
     public bool IsNumbered => Fields.Any(static item => item.Number > 0);
 
     public string FullName => $"global::{Namespace}.{Name}";
 
-    /// <summary>Whether the constructor takes the field, or the part that it stands in.</summary>
+    /// <summary>Returns whether the field, or the inlined part that contains it, is a constructor parameter.</summary>
     public bool IsInConstructor(FieldModel field) =>
         Fields.Select(static other => other.Property).Distinct().Take(ConstructorProperties).Contains(field.Property);
 
-    /// <summary>The properties in their order with their values, a part made of those of its fields.</summary>
-    /// <param name="valueOf">The expression of a field's value; null for a field that is not given.</param>
+    /// <summary>
+    /// Returns the properties in order with their value expressions. An inlined part is constructed from its fields' values.
+    /// </summary>
+    /// <param name="valueOf">Returns a field's value expression, or null to leave the field unset.</param>
     public IEnumerable<(string Member, string Value)> Properties(Func<FieldModel, string?> valueOf)
     {
         var done = new HashSet<string>(StringComparer.Ordinal);

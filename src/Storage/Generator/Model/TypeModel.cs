@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Generator.Model;
 
-/// <summary>How the value of a field is written and read.</summary>
+/// <summary>How a field's value is encoded and decoded.</summary>
 internal enum Shape
 {
     Text,
@@ -13,29 +13,29 @@ internal enum Shape
     Bytes,
     Byte,
 
-    /// <summary>A number with names.</summary>
+    /// <summary>An enum, encoded as an integer.</summary>
     Enum,
 
     /// <summary>A <c>TimeSpan</c>, in nanoseconds.</summary>
     Duration,
 
-    /// <summary>A text that is kept as its bytes.</summary>
+    /// <summary>A string stored as raw bytes.</summary>
     Memory,
     List,
     Map,
 
-    /// <summary>Written and read by the codec that stands beside the type and has its name.</summary>
+    /// <summary>Encoded by the codec class named after the type, in the same namespace.</summary>
     Struct,
 }
 
-/// <param name="Name">As code names it anywhere, with its question mark.</param>
-/// <param name="Default">What stands for a value that is not given.</param>
-/// <param name="HasZero">The default is one shared instance, by which an unset value is known.</param>
-/// <param name="IsMarked">It is a structure whose code is generated; other types have theirs written by hand.</param>
-/// <param name="IsCounted">It has a number of items.</param>
-/// <param name="Standin">What filter expressions see instead of null.</param>
-/// <param name="GoName">What error texts call it.</param>
-/// <param name="Item">What a list or a map holds.</param>
+/// <param name="Name">The fully qualified name, including any nullable annotation.</param>
+/// <param name="Default">The expression used for a missing value.</param>
+/// <param name="HasZero">The default is a shared instance, which identifies an unset value.</param>
+/// <param name="IsMarked">The type is a struct with generated code; other types have handwritten code.</param>
+/// <param name="IsCounted">The type has a <c>Count</c> property.</param>
+/// <param name="Standin">The value that filter expressions see in place of null.</param>
+/// <param name="GoName">The type name used in error messages.</param>
+/// <param name="Item">The element type of a list or map.</param>
 internal sealed record TypeModel(
     Shape Shape, string Name, bool IsNullable, bool IsValueType, string Default, bool HasZero, bool IsMarked, bool IsCounted,
     string Standin, string GoName, TypeModel? Item)
@@ -43,9 +43,9 @@ internal sealed record TypeModel(
     /// <summary>The name without its namespace.</summary>
     public string SimpleName => PlainName.Substring(PlainName.LastIndexOf('.') + 1);
 
-    /// <summary>The name without its question mark.</summary>
+    /// <summary>The name without its nullable annotation.</summary>
     public string PlainName => Name.TrimEnd('?');
 
-    /// <summary>The class that turns it into msgpack and back.</summary>
+    /// <summary>The name of the type's msgpack codec class.</summary>
     public string Codec => PlainName + "Codec";
 }

@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Consul.Fast.Storage.Generator.Reading;
 
-/// <summary>The attributes that declarations are marked with, by name: the generator cannot refer to the project it serves.</summary>
+/// <summary>The marker attributes, identified by name because the generator cannot reference the project it runs on.</summary>
 internal static class Attributes
 {
     public const string Struct = Space + "ConsulStructAttribute";
@@ -21,10 +21,10 @@ internal static class Attributes
     public static AttributeData? Find(ISymbol symbol, string name) =>
         symbol.GetAttributes().FirstOrDefault(attribute => attribute.AttributeClass?.ToDisplayString() == name);
 
-    /// <summary>The text an attribute was made with, or null.</summary>
+    /// <summary>Returns the attribute's first constructor argument as a string, or null.</summary>
     public static string? FirstText(AttributeData? attribute) => attribute?.ConstructorArguments.FirstOrDefault().Value as string;
 
-    /// <summary>The types an attribute was made with.</summary>
+    /// <summary>Returns the types passed to the attribute's constructor.</summary>
     public static IEnumerable<INamedTypeSymbol> Types(AttributeData attribute) =>
         attribute.ConstructorArguments[0].Values.Select(static value => value.Value).OfType<INamedTypeSymbol>();
 
@@ -39,7 +39,7 @@ internal static class Attributes
             Named(attribute, "FileKey").Value as string ?? "");
     }
 
-    /// <summary>The names of options that are true.</summary>
+    /// <summary>Returns the names of the options set to true.</summary>
     public static IEnumerable<string> Switches(AttributeData? attribute) =>
         from option in attribute?.NamedArguments ?? []
         where option.Value is { Kind: TypedConstantKind.Primitive, Value: true }

@@ -3,19 +3,19 @@ using Microsoft.CodeAnalysis;
 
 namespace Consul.Fast.Storage.Generator.Reading;
 
-/// <summary>Finds the structures for which a class asks for code.</summary>
-/// <param name="isFor">Whether a member of the class, written by hand, is the code for a structure.</param>
-/// <param name="without">Options of fields that are left out.</param>
-/// <param name="keepsOwn">Code is generated even for a structure for which the class has its own.</param>
+/// <summary>Finds the structs for which a host class requests generated code.</summary>
+/// <param name="isFor">Returns whether a handwritten member of the class implements the code for a struct.</param>
+/// <param name="without">Fields with any of these options are skipped.</param>
+/// <param name="keepsOwn">Generates code even for structs that have a handwritten member in the class.</param>
 internal sealed class HostReader(Func<ISymbol, INamedTypeSymbol, bool> isFor, FieldFlags without, bool keepsOwn)
 {
-    /// <summary>Methods with this name whose parameter <paramref name="place"/> is the structure.</summary>
+    /// <summary>Matches handwritten methods with this name whose parameter at index <paramref name="place"/> is the struct.</summary>
     public static HostReader ByParameter(string name, int place, FieldFlags without, bool keepsOwn) => new(
         (member, type) => member is IMethodSymbol method && method.Name == name && method.Parameters.Length > place
             && SymbolEqualityComparer.Default.Equals(method.Parameters[place].Type, type),
         without, keepsOwn);
 
-    /// <summary>Members with the name of the structure.</summary>
+    /// <summary>Matches handwritten members named after the struct.</summary>
     public static HostReader ByName(FieldFlags without, bool keepsOwn) =>
         new(static (member, type) => member.Name == type.Name, without, keepsOwn);
 

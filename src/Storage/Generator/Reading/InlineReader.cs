@@ -3,14 +3,14 @@ using Microsoft.CodeAnalysis;
 
 namespace Consul.Fast.Storage.Generator.Reading;
 
-/// <summary>Reads which fields of a part stand among those of a structure.</summary>
+/// <summary>Determines which fields of a part are inlined into a struct.</summary>
 internal static class InlineReader
 {
     private const FieldFlags Omissions = FieldFlags.OmitEmpty | FieldFlags.OmitEmptyInApi | FieldFlags.OmitEmptyInMsgPack;
 
     public static bool IsInline(IPropertySymbol property) => Attributes.Find(property, Attributes.Inline) is not null;
 
-    /// <summary>The fields in the order of the declaration. A name that the part does not have is left out.</summary>
+    /// <summary>Returns the inlined fields in declaration order, skipping names that the part does not have.</summary>
     public static IEnumerable<FieldModel> Read(IPropertySymbol part)
     {
         Dictionary<string, FieldModel> fields = FieldsOf(part);
@@ -23,11 +23,11 @@ internal static class InlineReader
         }
     }
 
-    /// <summary>The first name that the part has no field for, or null.</summary>
+    /// <summary>Returns the first listed name that is not a field of the part, or null.</summary>
     public static string? UnknownName(IPropertySymbol part) =>
         Names(part).Select(static name => name.Own).FirstOrDefault(own => !FieldsOf(part).ContainsKey(own));
 
-    /// <summary>The properties of the part that are shown.</summary>
+    /// <summary>Returns the part's properties that are inlined.</summary>
     public static IEnumerable<IPropertySymbol> Shown(IPropertySymbol part)
     {
         var names = new HashSet<string>(Names(part).Select(static name => name.Own), StringComparer.Ordinal);

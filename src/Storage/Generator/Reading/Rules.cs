@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Consul.Fast.Storage.Generator.Reading;
 
-/// <summary>What can be wrong with a declaration. Each is an error: no code is written for the structure.</summary>
+/// <summary>Diagnostics for invalid declarations. All are errors, and no code is generated for the struct.</summary>
 internal static class Rules
 {
     public static readonly DiagnosticDescriptor Placement = Rule(

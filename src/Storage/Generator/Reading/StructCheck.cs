@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Consul.Fast.Storage.Generator.Reading;
 
-/// <summary>Finds what is wrong with the declaration of a structure, so that it is reported there and not in generated code.</summary>
+/// <summary>Validates a struct declaration, so that errors are reported at the declaration rather than in generated code.</summary>
 internal static class StructCheck
 {
     public static EquatableList<Finding> Check(INamedTypeSymbol type)
@@ -50,7 +50,9 @@ internal static class StructCheck
         Attributes.Find(type, Attributes.Struct) is not null
         || type.ContainingNamespace.GetTypeMembers(type.Name + "Codec").Length > 0;
 
-    /// <summary>Whether <c>new()</c>, or for value types <c>default</c>, gives a value without nulls where none are allowed.</summary>
+    /// <summary>
+    /// Returns whether <c>new()</c>, or <c>default</c> for value types, yields a value whose non-nullable members are not null.
+    /// </summary>
     private static bool HasPlainDefault(INamedTypeSymbol type) => type.IsValueType
         ? type.GetMembers().OfType<IFieldSymbol>().All(static field => field.IsStatic || field.Type.IsValueType)
         : type.InstanceConstructors.Any(static made => made is { Parameters.Length: 0, DeclaredAccessibility: Accessibility.Public })

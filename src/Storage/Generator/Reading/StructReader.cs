@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis;
 
 namespace Consul.Fast.Storage.Generator.Reading;
 
-/// <summary>Reads the declaration of a structure, be it in this project or in one it refers to.</summary>
+/// <summary>Reads a struct declaration from this project or a referenced one.</summary>
 internal static class StructReader
 {
     public static StructModel Read(INamedTypeSymbol type)
@@ -20,7 +20,7 @@ internal static class StructReader
             Attributes.Number(declared, "RaftIndex"), Attributes.Number(declared, "EnterpriseMeta"));
     }
 
-    /// <summary>The field that a property is, or those of a part that stand in its place.</summary>
+    /// <summary>Returns the field for a property, or the inlined fields if the property is an inlined part.</summary>
     public static IEnumerable<FieldModel> FieldsOf(IPropertySymbol property)
     {
         if (InlineReader.IsInline(property)) return InlineReader.Read(property);
@@ -29,9 +29,9 @@ internal static class StructReader
             : [];
     }
 
-    /// <summary>The structures inside it that are generated too.</summary>
-    /// <param name="type">The structure.</param>
-    /// <param name="without">Fields with one of these options do not count.</param>
+    /// <summary>Returns the nested structs that also have generated code.</summary>
+    /// <param name="type">The struct.</param>
+    /// <param name="without">Fields with any of these options are skipped.</param>
     public static IEnumerable<INamedTypeSymbol> Parts(INamedTypeSymbol type, FieldFlags without) =>
         from property in Properties(type, out _).SelectMany(static item => InlineReader.IsInline(item) ? InlineReader.Shown(item) : [item])
         where (Attributes.FieldOptions(Attributes.Find(property, Attributes.Field)).Flags & without) == 0
@@ -42,9 +42,9 @@ internal static class StructReader
     public static string KeyOf(IPropertySymbol property) =>
         Attributes.FirstText(Attributes.Find(property, Attributes.Field)) ?? property.Name;
 
-    /// <summary>The fields in their order: those of the constructor, then all others that can be set.</summary>
-    /// <param name="type">The structure.</param>
-    /// <param name="constructorFields">How many are given to the constructor; -1 when it asks for something else.</param>
+    /// <summary>Returns the properties in order: constructor parameters first, then all other settable properties.</summary>
+    /// <param name="type">The struct.</param>
+    /// <param name="constructorFields">The number of constructor parameters; -1 if any parameter is not a property.</param>
     public static IReadOnlyList<IPropertySymbol> Properties(INamedTypeSymbol type, out int constructorFields)
     {
         IPropertySymbol[] settable = [.. Visible(type).Where(IsField)];
@@ -60,7 +60,7 @@ internal static class StructReader
         return [.. settable.OrderBy(property => Array.IndexOf(given, property.Name) is >= 0 and var place ? place : given.Length)];
     }
 
-    /// <summary>The properties of a structure and those of its base classes that it neither overrides nor hides.</summary>
+    /// <summary>Returns the struct's properties, including inherited ones that it does not override or hide.</summary>
     private static IEnumerable<IPropertySymbol> Visible(INamedTypeSymbol type)
     {
         var seen = new HashSet<string>(StringComparer.Ordinal);
@@ -78,7 +78,7 @@ internal static class StructReader
     private static bool IsCopy(IMethodSymbol constructor, INamedTypeSymbol type) =>
         constructor.Parameters.Length == 1 && SymbolEqualityComparer.Default.Equals(constructor.Parameters[0].Type, type);
 
-    /// <summary>Every value type has a constructor without parameters, which sets nothing.</summary>
+    /// <summary>Returns whether this is the implicit parameterless constructor of a value type, which sets nothing.</summary>
     private static bool IsImplicit(IMethodSymbol constructor) =>
         constructor is { IsImplicitlyDeclared: true, Parameters.Length: 0, ContainingType.IsValueType: true };
 }

@@ -3,13 +3,13 @@ using Microsoft.CodeAnalysis;
 
 namespace Consul.Fast.Storage.Generator.Reading;
 
-/// <summary>Decides how the type of a field is written and read.</summary>
+/// <summary>Determines how a field's type is encoded and decoded.</summary>
 internal static class TypeReader
 {
     private static readonly SymbolDisplayFormat s_nameFormat = SymbolDisplayFormat.FullyQualifiedFormat
         .AddMiscellaneousOptions(SymbolDisplayMiscellaneousOptions.IncludeNullableReferenceTypeModifier);
 
-    /// <returns>Null for a type that no field can have.</returns>
+    /// <returns>Null if the type is not supported for fields.</returns>
     public static TypeModel? Read(ITypeSymbol type)
     {
         bool isNullable = type.NullableAnnotation == NullableAnnotation.Annotated;
@@ -33,19 +33,19 @@ internal static class TypeReader
             Item: null);
     }
 
-    /// <summary>The structure inside a type: itself, or what its lists and maps hold.</summary>
+    /// <summary>Returns the struct a type refers to: the type itself, or the element type of its lists and maps.</summary>
     public static INamedTypeSymbol? StructIn(ITypeSymbol type)
     {
         while (type is INamedTypeSymbol { IsGenericType: true } generic) type = generic.TypeArguments[0];
         return Scalar(type) is null ? type as INamedTypeSymbol : null;
     }
 
-    /// <summary>The name as code may use it anywhere, without a question mark.</summary>
+    /// <summary>Returns the fully qualified name, without a nullable annotation.</summary>
     public static string FullName(ITypeSymbol type) => type.ToDisplayString(SymbolDisplayFormat.FullyQualifiedFormat);
 
     public static string GoName(ITypeSymbol type) => Attributes.FirstText(Attributes.Find(type, Attributes.Struct)) ?? type.Name;
 
-    /// <summary>The instance with nothing set, if the type has one.</summary>
+    /// <summary>Returns the expression for the type's shared zero value, or null if it has none.</summary>
     public static string? ZeroOf(ITypeSymbol type) => StaticOf(type, "None");
 
     private static string? StaticOf(ITypeSymbol type, string name) =>

@@ -3,8 +3,8 @@ using Consul.Fast.Storage.Generator.Model;
 namespace Consul.Fast.Storage.Generator.Writing;
 
 /// <summary>
-/// Methods that read structures from blocks of configuration files, each with the name of its structure. Where the host has that
-/// method itself, the generated one is called <c>…Fields</c>, for the host's to use.
+/// Generates methods, named after each struct, that read structs from config file blocks. If the host defines the method itself, the
+/// generated one is named <c>…Fields</c> so the host's method can call it.
 /// </summary>
 internal static class BlockReaderCode
 {

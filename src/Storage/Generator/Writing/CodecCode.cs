@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Generator.Model;
 
 namespace Consul.Fast.Storage.Generator.Writing;
 
-/// <summary>The class that turns a structure into msgpack and back: all fields go out, sorted by key, and come in any order.</summary>
+/// <summary>Generates a struct's msgpack codec, which encodes all fields sorted by key and decodes them in any order.</summary>
 internal static class CodecCode
 {
     public static string Of(StructModel model)
@@ -20,7 +20,7 @@ internal static class CodecCode
         return code.Close().ToString();
     }
 
-    /// <summary>Writes a field and its key.</summary>
+    /// <summary>Emits code that writes a field's key and value.</summary>
     public static void AddField(CodeText code, FieldModel field)
     {
         if (Omission(field) is { } condition) code.Line($"if (!({condition}))").Line("{");
@@ -31,11 +31,11 @@ internal static class CodecCode
         if (Omission(field) is not null) code.Line("}");
     }
 
-    /// <summary>How many fields are left out, as terms to subtract.</summary>
+    /// <summary>Returns the terms to subtract from the field count for omitted fields.</summary>
     public static string Omitted(FieldModel[] sorted) =>
         string.Concat(sorted.Select(Omission).OfType<string>().Select(static condition => $" - ({condition} ? 1 : 0)"));
 
-    /// <summary>Reads all fields into variables.</summary>
+    /// <summary>Emits code that reads all fields into local variables.</summary>
     /// <param name="other">Statements that read the value of an unknown <c>_key</c>.</param>
     public static void AddFields(CodeText code, FieldModel[] sorted, params string[] other)
     {
@@ -56,7 +56,7 @@ internal static class CodecCode
         code.Line("reader.LeaveMap();");
     }
 
-    /// <summary>Makes the structure of the variables.</summary>
+    /// <summary>Emits code that constructs the struct from the local variables.</summary>
     public static void AddCreation(CodeText code, StructModel model, string before)
     {
         (string Member, string Value)[] properties = [.. model.Properties(
@@ -89,7 +89,7 @@ internal static class CodecCode
         code.Close();
     }
 
-    /// <summary>The condition under which a field is left out, or null.</summary>
+    /// <summary>Returns the condition under which a field is omitted, or null if it is always written.</summary>
     private static string? Omission(FieldModel field) =>
         field.Options.Has(FieldFlags.OmitEmptyInMsgPack) ? ValueCode.IsUnset(field.Type, field.Of("value")) : null;
 
@@ -102,7 +102,7 @@ internal static class CodecCode
         code.Close();
     }
 
-    /// <summary>The condition that nothing is set, or null when a field does not show it.</summary>
+    /// <summary>Returns a condition that is true when no field is set, or null if some field cannot be tested for that.</summary>
     public static string? Unset(StructModel model)
     {
         string?[] conditions = [.. model.Fields.Where(IsReplicated).Select(static field => ValueCode.IsUnset(field.Type, field.Local))];

@@ -3,9 +3,9 @@ using Consul.Fast.Storage.Generator.Model;
 namespace Consul.Fast.Storage.Generator.Writing;
 
 /// <summary>
-/// Methods <c>Same</c> that compare structures by content, their indexes aside. What makes lists and maps the same is the
-/// host's to say, with its own <c>SameList</c> and <c>SameMap</c>. Where the host has a <c>Same</c> itself, the generated one is
-/// called <c>SameFields</c>, for the host's to use.
+/// Generates <c>Same</c> methods that compare structs by content, ignoring their indexes. The host defines list and map equality with its
+/// own <c>SameList</c> and <c>SameMap</c>. If the host defines <c>Same</c> itself, the generated method is named <c>SameFields</c> so the
+/// host's method can call it.
 /// </summary>
 internal static class ComparisonCode
 {
@@ -33,7 +33,7 @@ internal static class ComparisonCode
             code.Line("if (left is null || right is null) return false;");
         }
 
-        // What is quick to compare comes first.
+        // Compare the cheapest fields first.
         FieldModel[] compared = [.. model.Fields.Where(IsCompared).OrderBy(static field => field.Type.Shape)];
         for (int i = 0; i < compared.Length; i++)
         {

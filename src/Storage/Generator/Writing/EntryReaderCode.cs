@@ -3,8 +3,8 @@ using Consul.Fast.Storage.Generator.Model;
 namespace Consul.Fast.Storage.Generator.Writing;
 
 /// <summary>
-/// Methods that read structures from configuration entries as users write them, each with the name of its structure. A field is known
-/// by its name and by its key in configuration files.
+/// Generates methods, named after each struct, that read structs from user-written config entries. A field is matched by its name or its
+/// config file key.
 /// </summary>
 internal static class EntryReaderCode
 {

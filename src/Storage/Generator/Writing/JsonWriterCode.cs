@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Generator.Model;
 
 namespace Consul.Fast.Storage.Generator.Writing;
 
-/// <summary>Methods <c>Write</c> that show structures in JSON as Go does, fields in their declared order.</summary>
+/// <summary>Generates <c>Write</c> methods that encode structs as JSON the way Go does, with fields in declaration order.</summary>
 internal static class JsonWriterCode
 {
     public static string Of(HostModel host)
@@ -67,7 +67,7 @@ internal static class JsonWriterCode
         };
     }
 
-    /// <summary>The method that writes a value without its name.</summary>
+    /// <summary>Returns the method that writes a value without its property name.</summary>
     private static string ItemWriter(TypeModel type) => type switch
     {
         { Shape: Shape.Struct, IsMarked: true } => "Write",
@@ -77,7 +77,7 @@ internal static class JsonWriterCode
         _ => "JsonParts.Write" + type.Shape,
     };
 
-    /// <summary>When the field is written, or null for always.</summary>
+    /// <summary>Returns the condition under which the field is written, or null if it is always written.</summary>
     private static string? Condition(FieldModel field, string value)
     {
         bool omitEmpty = field.Options.Has(FieldFlags.OmitEmpty);

@@ -3,8 +3,8 @@ using Consul.Fast.Storage.Generator.Model;
 namespace Consul.Fast.Storage.Generator.Writing;
 
 /// <summary>
-/// The class that turns a structure into protobuf and back. Fields go out by number, zero values not at all, parts always;
-/// what comes may be in any order, and fields without a number stay unset.
+/// Generates a struct's protobuf codec. Encoding writes fields in number order, omits zero values and always writes nested messages.
+/// Decoding accepts any order and leaves unnumbered fields unset.
 /// </summary>
 internal static class ProtobufCode
 {
@@ -99,7 +99,9 @@ internal static class ProtobufCode
         ", ", model.Fields.Where(static field => field.IsIndex).OrderBy(static field => field.Key, StringComparer.Ordinal)
             .Select(static field => field.Local));
 
-    /// <summary>The class of a part's own form; it stands beside the type and has its name.</summary>
+    /// <summary>
+    /// Returns the name of a nested type's protobuf codec class, which is named after the type and in the same namespace.
+    /// </summary>
     private static string Class(TypeModel type) => type.PlainName + "Protobuf";
 
     private static string Pair(FieldModel map) => $"global::System.Collections.Generic.KeyValuePair<string, {map.Type.Item!.Name}>";

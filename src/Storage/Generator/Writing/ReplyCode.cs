@@ -2,10 +2,12 @@ using Consul.Fast.Storage.Generator.Model;
 
 namespace Consul.Fast.Storage.Generator.Writing;
 
-/// <summary>Methods of a codec for the reply to a read: the metadata of the read stand among the fields, all sorted together.</summary>
+/// <summary>
+/// Generates the codec methods for a read RPC's reply, in which the query metadata and the struct's fields share one sorted map.
+/// </summary>
 internal static class ReplyCode
 {
-    /// <summary>The keys of the metadata, as <c>QueryMetaFields</c> has them.</summary>
+    /// <summary>The query metadata keys, in the same order as in <c>QueryMetaFields</c>.</summary>
     private static readonly string[] s_metadata = ["Backend", "ConsistencyLevel", "Index", "KnownLeader", "LastContact", "NotModified"];
 
     public static void Add(CodeText code, StructModel model, FieldModel[] sorted)

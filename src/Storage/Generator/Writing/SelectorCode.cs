@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Generator.Model;
 
 namespace Consul.Fast.Storage.Generator.Writing;
 
-/// <summary>What filter expressions may select in structures: a property for each, with its name.</summary>
+/// <summary>Generates the selectors available to filter expressions: one property per struct, named after the struct.</summary>
 internal static class SelectorCode
 {
     public static string Of(HostModel host)
@@ -22,7 +22,7 @@ internal static class SelectorCode
 
     private static void AddSelectors(CodeText code, StructModel model)
     {
-        // Made on first use: static fields of another file may need it before those of this file are initialized.
+        // Initialize lazily: static fields in another file may need the property before this file's fields are initialized.
         code.Line($"public static RecordSelectable<{model.FullName}> {model.Name} => field ??= new RecordSelectable<{model.FullName}>()");
         foreach (FieldModel field in model.Fields)
         {
@@ -33,7 +33,7 @@ internal static class SelectorCode
         code.Line("    ;");
     }
 
-    /// <returns>Null for what expressions cannot look into.</returns>
+    /// <returns>Null for fields that filter expressions cannot select.</returns>
     private static string? Selector(FieldModel field)
     {
         string get = $"\"{field.Key}\", static record => record.{field.Member}";

@@ -2,11 +2,11 @@ using Consul.Fast.Storage.Generator.Model;
 
 namespace Consul.Fast.Storage.Generator.Writing;
 
-/// <summary>The code that writes or reads one value in msgpack.</summary>
+/// <summary>Generates the code that encodes or decodes one msgpack value.</summary>
 internal static class ValueCode
 {
-    /// <summary>A statement that writes <paramref name="value"/>.</summary>
-    /// <param name="local">A name that nothing else has, for a nullable value that is given.</param>
+    /// <summary>Returns a statement that writes <paramref name="value"/>.</summary>
+    /// <param name="local">A unique variable name for the unwrapped value of a nullable.</param>
     public static string Write(TypeModel type, string writer, string value, string local)
     {
         if (type is { IsNullable: true, IsValueType: true })
@@ -35,7 +35,7 @@ internal static class ValueCode
         };
     }
 
-    /// <summary>An expression that reads a value.</summary>
+    /// <summary>Returns an expression that reads a value.</summary>
     public static string Read(TypeModel type, string reader)
     {
         string read = type.Shape switch
@@ -62,7 +62,7 @@ internal static class ValueCode
         return type.IsNullable ? $"{reader}.TryReadNil() ? null : {read}" : read;
     }
 
-    /// <summary>The condition that a value is the default, or null when that does not show.</summary>
+    /// <summary>Returns a condition that is true when the value is the default, or null if that cannot be tested.</summary>
     public static string? IsUnset(TypeModel type, string value) => type switch
     {
         { IsNullable: true } => $"{value} is null",
