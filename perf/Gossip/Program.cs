@@ -23,7 +23,7 @@ if (!File.Exists(path)) await File.WriteAllLinesAsync(path, [MeasurementPlan.Csv
 foreach (MeasurementPlan plan in Plans())
 {
     Measure(path, plan);
-    // Two pools of ten thousand do not fit beside each other.
+    // Two pools of 10,000 nodes do not fit in memory together.
     GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
 }
 

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Perf.Load;
 
 /// <summary>
-/// Thousands of client agents at one server: they register, rest, are told of changes, and may lose their server. The times of the
-/// report are from a change to its arrival; its failures are clients that lost their session or registration.
+/// Simulates thousands of client agents on one server: they register, idle, receive changes, and optionally lose their server. Reported
+/// latencies run from a change to its delivery. Failures are clients that lost their session or registration.
 /// </summary>
 internal static class ClientsRun
 {
@@ -77,7 +77,7 @@ internal static class ClientsRun
         return meter.Report(recorder);
     }
 
-    /// <summary>In the middle of a wave of registrations.</summary>
+    /// <summary>Kills the server in the middle of a wave of registrations.</summary>
     private static async Task KillAsync(SimulatedClient[] clients, int victim)
     {
         using Process server = Process.GetProcessById(victim);

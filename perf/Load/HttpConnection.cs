@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>The connections of <c>consul-fast bench</c>, for the works that it does not have.</summary>
+/// <summary>Opens <c>consul-fast bench</c> connections for the workloads that the command does not provide.</summary>
 internal static class HttpConnection
 {
     public static async Task<BenchConnection> OpenAsync(LoadOptions options)
@@ -13,7 +13,7 @@ internal static class HttpConnection
         return new BenchConnection(new NetworkStream(socket, ownsSocket: true));
     }
 
-    /// <exception cref="InvalidOperationException">The agent refused.</exception>
+    /// <exception cref="InvalidOperationException">The agent returned an error status.</exception>
     public static async Task<BenchAnswer> AskAsync(this BenchConnection connection, byte[] request)
     {
         await connection.SendAsync(request, default);

@@ -3,26 +3,30 @@ using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>What the connections do.</summary>
+/// <summary>The workload to run.</summary>
 internal enum Work
 {
-    /// <summary>All connections wait for one key, which is then changed again and again; times are from change to answer.</summary>
+    /// <summary>
+    /// All connections run a blocking query on one key, which is changed repeatedly. Measures the time from change to response.
+    /// </summary>
     Watch,
-    /// <summary>All connections subscribe to one service whose instances then change one by one; times are from change to event.</summary>
+    /// <summary>
+    /// All connections subscribe to one service, whose instances change one at a time. Measures the time from change to event.
+    /// </summary>
     Subscribe,
-    /// <summary>Make a policy and a token for each round and read a key with it; the memory is that which they keep.</summary>
+    /// <summary>Each round creates a policy and a token and reads a key with that token. Measures the memory they retain.</summary>
     Tokens,
-    /// <summary>Repeat each of the heaviest allowed requests; times are those of other clients that read a key.</summary>
+    /// <summary>Repeats each of the heaviest allowed requests. Measures the latency of other clients that read a key.</summary>
     Stall,
-    /// <summary>Calls that do nothing.</summary>
+    /// <summary>No-op RPCs.</summary>
     RpcPing,
-    /// <summary>Read one key.</summary>
+    /// <summary>Reads one key.</summary>
     RpcGet,
-    /// <summary>Write keys of a range of the stream's own.</summary>
+    /// <summary>Each stream writes its own range of keys.</summary>
     RpcPut,
-    /// <summary>Read many large keys with one answer.</summary>
+    /// <summary>Reads many large keys in one reply.</summary>
     RpcBulk,
-    /// <summary>Connections that make one call and then keep its stream; times are from dialling to the answer.</summary>
+    /// <summary>Each connection makes one RPC and keeps its stream open. Measures the time from dial to reply.</summary>
     RpcIdle,
     /// <summary>Each connection is a client agent with a service, a check, a session and five blocking queries.</summary>
     Clients,
@@ -68,10 +72,12 @@ internal sealed record LoadOptions
     public string Token { get; private set; } = "";
     public long[] ProcessIds { get; private set; } = [];
 
-    /// <summary>What the named processes use now; null when none is named.</summary>
+    /// <summary>Returns the current resource usage of the <c>-pid</c> processes, or null if none were given.</summary>
     public ServerUse? Use() => ProcessIds.Length == 0 ? null : ServerUse.Of(ProcessIds);
 
-    /// <summary>Their resident bytes without pages of files, which come and go with the code that runs.</summary>
+    /// <summary>
+    /// Returns the resident bytes of the <c>-pid</c> processes, excluding file-backed pages, which vary with the code being run.
+    /// </summary>
     public long? PrivateMemory() => ProcessIds.Length == 0 ? null : ProcessIds.Sum(static process =>
     {
         long[] pages = Array.ConvertAll(File.ReadAllText($"/proc/{process}/statm").Split(' '), long.Parse);

@@ -4,9 +4,9 @@ using System.Text;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>What a run measured.</summary>
-/// <param name="Latencies">Sorted, in ticks of the stopwatch.</param>
-/// <param name="ServerCpu">CPU time of the server processes during the run; null when their ids were not given.</param>
+/// <summary>The results of a run.</summary>
+/// <param name="Latencies">Sorted, in stopwatch ticks.</param>
+/// <param name="ServerCpu">CPU time of the server processes during the run, or null if their PIDs were not given.</param>
 /// <param name="ClientCpu">CPU time of this process during the run.</param>
 internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, long[] Latencies, TimeSpan? ServerCpu, TimeSpan ClientCpu)
 {
@@ -14,16 +14,16 @@ internal sealed record LoadReport(Work Work, long Failures, TimeSpan Elapsed, lo
 
     private static readonly double[] s_percentiles = [50, 90, 99, 99.9, 100];
 
-    /// <summary>Bytes of each answer's body when the run is about bytes; else 0.</summary>
+    /// <summary>Size of each reply body in bytes for throughput runs, otherwise 0.</summary>
     public long AnswerBytes { get; init; }
 
-    /// <summary>What each connection has added to the server's resident memory; null when that was not measured.</summary>
+    /// <summary>Server resident memory per connection, or null if not measured.</summary>
     public double? ConnectionBytes { get; init; }
 
-    /// <summary>The same for each token.</summary>
+    /// <summary>Server memory per token, or null if not measured.</summary>
     public double? TokenBytes { get; init; }
 
-    /// <summary>The part of the server's time between a change and its last answer.</summary>
+    /// <summary>Server CPU time spent between a change and the last response to it.</summary>
     public TimeSpan? WakingCpu { get; init; }
 
     public string Describe()

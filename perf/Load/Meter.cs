@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>Runs loops side by side and measures them together with the processes involved.</summary>
+/// <summary>Runs request loops concurrently and measures them and the processes involved.</summary>
 internal sealed class Meter(LoadOptions options)
 {
     private readonly TimeSpan? _serverCpu = options.Use()?.Cpu;
@@ -11,10 +11,10 @@ internal sealed class Meter(LoadOptions options)
 
     private TimeSpan Elapsed => Stopwatch.GetElapsedTime(_begin);
 
-    /// <summary>False when a loop has to end.</summary>
+    /// <summary>False once the run's duration has elapsed.</summary>
     public bool IsRunning => Elapsed < options.Duration;
 
-    /// <summary>Runs one loop per recorder until all have ended.</summary>
+    /// <summary>Runs one loop per recorder and waits for all loops to finish.</summary>
     public static async Task<LoadReport> RunAsync(LoadOptions options, int loops, Func<int, Meter, Recorder, Task> loop)
     {
         var meter = new Meter(options);
@@ -32,14 +32,14 @@ internal sealed class Meter(LoadOptions options)
         Environment.CpuUsage.TotalTime - _clientCpu);
 }
 
-/// <summary>What one loop notes.</summary>
+/// <summary>The measurements of one loop.</summary>
 internal sealed class Recorder
 {
     public List<long> Latencies { get; } = [];
 
     public long Failures { get; private set; }
 
-    /// <summary>Notes a request that began at <paramref name="begin"/> and has ended now.</summary>
+    /// <summary>Records a request that started at <paramref name="begin"/> and has just completed.</summary>
     public void Add(long begin, bool succeeded)
     {
         Latencies.Add(Stopwatch.GetTimestamp() - begin);

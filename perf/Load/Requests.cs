@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>Requests as bytes.</summary>
+/// <summary>Builds raw HTTP requests.</summary>
 internal static class Requests
 {
     public const string Key = "load/key";
@@ -17,13 +17,13 @@ internal static class Requests
     public static byte[] Put(string path, int valueBytes) =>
         [.. Encoding.ASCII.GetBytes($"PUT {path} HTTP/1.1\r\nHost: load\r\n{Header(Token)}Content-Length: {valueBytes}\r\n\r\n"), .. Value(valueBytes)];
 
-    /// <summary>With a JSON body.</summary>
+    /// <summary>Builds a PUT request with a JSON body.</summary>
     public static byte[] Put(string path, string body) =>
         Encoding.ASCII.GetBytes($"PUT {path} HTTP/1.1\r\nHost: load\r\n{Header(Token)}Content-Length: {body.Length}\r\n\r\n{body}");
 
     private static string Header(string token) => token.Length == 0 ? "" : $"X-Consul-Token: {token}\r\n";
 
-    /// <summary>Bytes that do not compress to nothing.</summary>
+    /// <summary>Returns incompressible random bytes.</summary>
     public static byte[] Value(int bytes)
     {
         byte[] value = new byte[bytes];

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>Calls of a server's RPC port through the pool that agents use, each stream one call after the other.</summary>
+/// <summary>Sends RPCs to a server through the agents' connection pool. Each stream sends one RPC at a time.</summary>
 internal sealed class RpcRun : IAsyncDisposable
 {
     private const string Datacenter = "dc1";
@@ -21,10 +21,10 @@ internal sealed class RpcRun : IAsyncDisposable
     private const int BulkValueBytes = 128 * 1024;
     private const int PutKeys = 100;
 
-    /// <summary>The server may still be busy with the last connections; and memory it has freed goes back late.</summary>
+    /// <summary>The server may still be handling the last connections, and it returns freed memory to the OS with a delay.</summary>
     private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(2);
 
-    /// <summary>The list of the bulk keys, of which only the length is looked at: what is measured is how it comes.</summary>
+    /// <summary>Lists the bulk keys. Only the reply's length is read, because the run measures transfer rather than decoding.</summary>
     private static readonly RpcMethodCall<KeyRequest, long> s_bulk = new(KvsMethods.List.Name, KeyRequestCodec.Write, ReadLength);
 
     private readonly LoadOptions _options;
@@ -116,11 +116,11 @@ internal sealed class RpcRun : IAsyncDisposable
         if (!response.IsSuccess) throw new InvalidOperationException($"The server answered to the first write: {response.Error}");
     }
 
-    /// <summary>The pool keeps one connection per node, so each connection is a node of its own at the same address.</summary>
+    /// <summary>The pool keeps one connection per node, so each connection uses a different node name with the same address.</summary>
     private RpcServerAddress Server(int connection) =>
         new(Datacenter, $"server-{connection}", new IPEndPoint(IPAddress.Parse(_options.Host), _options.Port), ProtocolVersion: 2);
 
-    /// <summary>Each changes its key: what changes nothing is answered without the log.</summary>
+    /// <summary>Builds writes that each modify their key, because no-op writes bypass the Raft log.</summary>
     private KvsRequest[] Puts(int number) =>
         [.. Enumerable.Range(0, 2 * PutKeys).Select(i => Put($"load/{number}/{i % PutKeys}", _options.ValueBytes, (ulong)i))];
 

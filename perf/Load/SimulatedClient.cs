@@ -11,8 +11,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Perf.Load;
 
 /// <summary>
-/// What a server sees of a client agent, but for gossip: one connection, a node with a service and its TTL check, a session that is
-/// renewed, and five blocking queries. Ten clients share a service, and all of them watch that of the first ten.
+/// Simulates a client agent as a server sees it, without gossip: one connection, a node with a service and a TTL check, a renewed session,
+/// and five blocking queries. Every ten clients share a service, and all clients watch the first service.
 /// </summary>
 internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions options, CancellationToken stop)
 {
@@ -22,7 +22,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_patience = TimeSpan.FromMinutes(1);
 
-    /// <summary>Only the index of the answer is read, which leaves the machine to the server.</summary>
+    /// <summary>Decodes only the reply's index, to leave the CPU to the server.</summary>
     private static readonly RpcMethodCall<ServiceSpecificRequest, RpcResult<bool>> s_health =
         new(HealthMethods.ServiceNodes.Name, ServiceSpecificRequestCodec.Write, ReplyForm.Metadata.Read);
 
@@ -32,7 +32,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
     private string _session = "";
     private int _version;
 
-    /// <summary>Gives the time stamp at which the next change of the service that all watch arrives.</summary>
+    /// <summary>Returns the timestamp at which the next change to the commonly watched service arrives.</summary>
     public Task<long> NextChange() => (_told = new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
 
     /// <summary>Each registration changes the service and its check.</summary>
@@ -57,7 +57,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
         _session = (await CallAsync(SessionMethods.Apply.Call, request)).Value;
     }
 
-    /// <summary>Watches and renews until the run is stopped.</summary>
+    /// <summary>Runs the blocking queries and renews the session until the run is stopped.</summary>
     public Task LiveAsync() => Task.WhenAll(
         WatchAsync(s_health, new() { ServiceName = Service(0) }, () => _told.TrySetResult(Stopwatch.GetTimestamp())),
         WatchAsync(s_health, new() { ServiceName = Service((number / Instances) + 1) }),
@@ -66,7 +66,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
         WatchAsync(KvsMethods.List.Call, new() { Key = Encoding.ASCII.GetBytes($"config/{Service(number / Instances)}/") }),
         KeepSessionAsync());
 
-    /// <summary>Whether the servers have the session and the last registration that they confirmed.</summary>
+    /// <summary>Returns whether the servers still have the session and the last acknowledged registration.</summary>
     public async Task<bool> IsWholeAsync()
     {
         var request = new NodeSpecificRequest { Datacenter = Datacenter, Node = _node };
@@ -75,7 +75,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
 
     private static string Service(int number) => $"service-{number}";
 
-    /// <summary>The pool keeps one connection for each name.</summary>
+    /// <summary>The pool keeps one connection per server name, so each client uses a different name.</summary>
     private static RpcServerAddress Server(int number, string host, int port) =>
         new(Datacenter, $"{host}-{number}", new IPEndPoint(IPAddress.Parse(host), port), ProtocolVersion: 2);
 
@@ -100,7 +100,7 @@ internal sealed class SimulatedClient(int number, RpcPool pool, LoadOptions opti
         }
     }
 
-    /// <summary>Where there is another server, a call that fails is repeated there.</summary>
+    /// <summary>Sends an RPC. If a second server is configured, a failed RPC is retried there.</summary>
     private async Task<TReply> CallAsync<TRequest, TReply>(RpcMethodCall<TRequest, TReply> method, TRequest request)
     {
         long? failed = null;

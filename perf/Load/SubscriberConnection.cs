@@ -8,8 +8,8 @@ using Consul.Fast.Net.Protobuf;
 namespace Consul.Fast.Perf.Load;
 
 /// <summary>
-/// One subscription on an HTTP/2 connection of its own, which counts messages and looks at none: the generator takes little of the
-/// machine it measures.
+/// One subscription on a dedicated HTTP/2 connection. It counts messages without decoding them, so that the load generator uses little of
+/// the machine under test.
 /// </summary>
 internal sealed class SubscriberConnection : IDisposable
 {
@@ -20,7 +20,7 @@ internal sealed class SubscriberConnection : IDisposable
     private const byte PingFrame = 6;
     private const byte WindowUpdateFrame = 8;
 
-    /// <summary>END_STREAM of data, ACK of settings and pings.</summary>
+    /// <summary>END_STREAM on DATA frames, ACK on SETTINGS and PING frames.</summary>
     private const byte LastFlag = 1;
     private const byte EndHeadersFlag = 4;
 
@@ -33,7 +33,7 @@ internal sealed class SubscriberConnection : IDisposable
     private int _headCount;
     private uint _length;
 
-    /// <summary>Subscribes, and waits for the first messages.</summary>
+    /// <summary>Subscribes and waits for the initial messages.</summary>
     public static async Task<SubscriberConnection> OpenAsync(string host, int port, string service, int messages)
     {
         var connection = new SubscriberConnection { _awaited = messages };
@@ -51,7 +51,7 @@ internal sealed class SubscriberConnection : IDisposable
         return connection;
     }
 
-    /// <summary>When the next event has come, as a time stamp.</summary>
+    /// <summary>Returns the timestamp at which the next event arrives.</summary>
     public Task<long> NextAsync()
     {
         _reached = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -61,7 +61,7 @@ internal sealed class SubscriberConnection : IDisposable
 
     public void Dispose() => _socket.Dispose();
 
-    /// <summary>POST to the one method there is; names and values as they are, without a table.</summary>
+    /// <summary>Builds the HPACK headers for a POST to the Subscribe method, using literals and no dynamic table.</summary>
     private static byte[] Headers() =>
     [
         0x83, 0x86, .. Literal([0x04], "/subscribe.StateChangeSubscription/Subscribe"), .. Literal([0x01], "server.dc1"),
@@ -108,7 +108,7 @@ internal sealed class SubscriberConnection : IDisposable
 
     private int Length(int start) => FrameHead + (int)(BinaryPrimitives.ReadUInt32BigEndian(_buffer.AsSpan(start)) >> 8);
 
-    /// <returns>What is to be sent back, or null.</returns>
+    /// <returns>The frames to send in response, or null.</returns>
     private byte[]? Take(ReadOnlySpan<byte> frame)
     {
         (byte type, byte flags) = (frame[3], frame[4]);
@@ -124,7 +124,7 @@ internal sealed class SubscriberConnection : IDisposable
         return [.. Frame(WindowUpdateFrame, 0, 0, more), .. Frame(WindowUpdateFrame, 0, 1, more)];
     }
 
-    /// <summary>Messages may lie across frames in any way.</summary>
+    /// <summary>Counts gRPC messages, which may be split across frames at any point.</summary>
     private void Count(ReadOnlySpan<byte> data)
     {
         while (!data.IsEmpty)

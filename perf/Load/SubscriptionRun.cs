@@ -4,14 +4,14 @@ using Consul.Fast.Daemon.Cli.Bench;
 namespace Consul.Fast.Perf.Load;
 
 /// <summary>
-/// Many subscribers of one service, each on a connection of its own as agents are: how long a changed instance takes to reach them
-/// all, and what that costs the server.
+/// Runs many subscribers to one service, each on its own connection like a real agent. Measures how long an instance change takes to reach
+/// all subscribers, and the cost to the server.
 /// </summary>
 internal static class SubscriptionRun
 {
     private const int Instances = 100;
 
-    /// <summary>After the last subscriber is there, and between two changes.</summary>
+    /// <summary>The delays after the last subscriber connects and between changes.</summary>
     private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(100);
 

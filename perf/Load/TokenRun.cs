@@ -3,10 +3,12 @@ using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>Many tokens, each with a policy of its own, and each used: what one costs in memory. The agent needs access control.</summary>
+/// <summary>
+/// Creates and uses many tokens, each with its own policy, and measures the memory per token. The agent must have ACLs enabled.
+/// </summary>
 internal static class TokenRun
 {
-    /// <summary>The agent gives memory back when it has been quiet for a while.</summary>
+    /// <summary>The agent returns memory to the OS after an idle period.</summary>
     private static readonly TimeSpan s_settle = TimeSpan.FromSeconds(40);
 
     public static async Task<LoadReport> ExecuteAsync(LoadOptions options)

@@ -3,10 +3,12 @@ using Consul.Fast.Daemon.Cli.Bench;
 
 namespace Consul.Fast.Perf.Load;
 
-/// <summary>Many blocking queries on one key: how long one change takes to reach them all, and what that costs the server.</summary>
+/// <summary>
+/// Runs many blocking queries on one key. Measures how long a change takes to reach all of them, and the cost to the server.
+/// </summary>
 internal static class WatchRun
 {
-    /// <summary>After the last query of a round is sent, before the change: the queries have to be asleep.</summary>
+    /// <summary>The delay between the last query of a round and the change, so that all queries are parked.</summary>
     private static readonly TimeSpan s_settle = TimeSpan.FromMilliseconds(500);
 
     public static async Task<LoadReport> ExecuteAsync(LoadOptions options)

@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>What access control adds to a read: finding the caller's rights and asking them, and leaving out of a list what is hidden.</summary>
+/// <summary>Measures the ACL overhead of a read: resolving the token, checking a permission, and filtering a list.</summary>
 [MemoryDiagnoser]
 public class AccessBenchmarks : IDisposable
 {

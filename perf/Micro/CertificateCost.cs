@@ -4,8 +4,8 @@ using Consul.Fast.Daemon.Mesh;
 namespace Consul.Fast.Perf.Micro;
 
 /// <summary>
-/// How many certificates the mesh's authority signs for each second of processor time: reading the request, checking who made it,
-/// signing. Run with <c>certificates</c>.
+/// Measures how many certificates the Connect CA signs per CPU second, including parsing and verifying the CSR. Run with
+/// <c>certificates</c>.
 /// </summary>
 internal static class CertificateCost
 {

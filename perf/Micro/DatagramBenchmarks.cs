@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>Gossip-sized datagrams over loopback, one implementation against the other; sending is part of the time.</summary>
+/// <summary>Compares the two datagram implementations with gossip-sized packets over loopback. Times include sending.</summary>
 [MemoryDiagnoser]
 public class DatagramBenchmarks : IDisposable
 {
-    /// <summary>Fits the receive buffer a system grants by default.</summary>
+    /// <summary>Fits in the default OS receive buffer.</summary>
     private const int Packets = 256;
 
     private const int PacketBytes = 200;
@@ -70,7 +70,7 @@ public class DatagramBenchmarks : IDisposable
 
     internal static int Await(ValueTask<int> task)
     {
-        // Everything is there; only the receiver's turns end later.
+        // All packets are already queued; a receive completes asynchronously only when the receiver yields.
         while (!task.IsCompleted) Thread.Yield();
         return task.GetAwaiter().GetResult();
     }

@@ -7,8 +7,8 @@ using Consul.Fast.Net.Datagrams;
 namespace Consul.Fast.Perf.Micro;
 
 /// <summary>
-/// CPU time and memory a received datagram costs the process, which no benchmark of wall time tells: with a queue that is
-/// already full, and with another process sending at a rate.
+/// Measures the CPU time and allocations per received datagram, which wall-clock benchmarks do not show. Runs with a prefilled queue, and
+/// with a second process sending at a fixed rate.
 /// </summary>
 internal static class DatagramCost
 {
@@ -18,8 +18,8 @@ internal static class DatagramCost
     private const int Burst = 32;
     private static readonly TimeSpan Live = TimeSpan.FromSeconds(3);
 
-    /// <summary>Prints a table; or, as the other process, sends.</summary>
-    /// <param name="args">Nothing, or the port and the rate of the sender.</param>
+    /// <summary>Prints the results table or, in the sender process, sends packets.</summary>
+    /// <param name="args">Empty, or the port and rate for the sender process.</param>
     public static async Task RunAsync(string[] args)
     {
         if (args.Length == 2)
@@ -99,7 +99,7 @@ internal static class DatagramCost
         long start = Stopwatch.GetTimestamp();
         for (long sent = 0; ; sent += Burst)
         {
-            // Bursts, because a node's gossip comes from many peers at once and not evenly spaced.
+            // Send in bursts, because a node receives gossip from many peers concurrently rather than evenly spaced.
             while (rate > 0 && Stopwatch.GetElapsedTime(start).TotalSeconds < (double)sent / rate) Thread.Yield();
             DatagramBenchmarks.Await(sender.SendAsync(output));
         }

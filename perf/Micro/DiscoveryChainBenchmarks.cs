@@ -11,7 +11,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>Where calls of a service lead, over ten configuration entries: put together anew, and read again.</summary>
+/// <summary>Measures compiling a discovery chain from ten config entries, and reading it again unchanged.</summary>
 [MemoryDiagnoser]
 public class DiscoveryChainBenchmarks : IDisposable
 {

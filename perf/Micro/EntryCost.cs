@@ -11,7 +11,9 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>The memory of configuration entries beside their bytes, and the processor time of a chain. Run with <c>entries</c>.</summary>
+/// <summary>
+/// Measures the memory of config entries relative to their encoded size, and the CPU time of a discovery chain. Run with <c>entries</c>.
+/// </summary>
 internal static class EntryCost
 {
     private const int Services = 1000;
@@ -28,7 +30,7 @@ internal static class EntryCost
     private static void MeasureMemory()
     {
         using var timers = new TimerWheel(TimeProvider.System);
-        // Once before, for what is made only once.
+        // Warm up, to exclude one-time allocations.
         Fill(new StateStore(new WatchHub(timers), TimeProvider.System), 1);
         var store = new StateStore(new WatchHub(timers), TimeProvider.System);
         long before = GC.GetTotalMemory(forceFullCollection: true);

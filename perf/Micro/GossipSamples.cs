@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>What real nodes tell about themselves.</summary>
+/// <summary>Realistic gossip payloads.</summary>
 internal static class GossipSamples
 {
     /// <summary>Metadata of a Consul server.</summary>
@@ -21,7 +21,7 @@ internal static class GossipSamples
         return meta;
     }
 
-    /// <summary>Payload of an acknowledgement: a coordinate that has settled.</summary>
+    /// <summary>Returns an ack payload with a converged coordinate.</summary>
     public static byte[] PingPayload()
     {
         VivaldiCoordinate coordinate = new() { Error = 0.37, Adjustment = 4.2e-05, Height = 2.3e-05 };

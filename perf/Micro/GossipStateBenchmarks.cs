@@ -6,7 +6,7 @@ using Consul.Fast.Gossip.Wire.Streams;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>The whole state of a pool of a thousand: what every exchange by stream costs each side.</summary>
+/// <summary>Measures encoding and decoding the full state of a 1,000-member pool, as in every push/pull.</summary>
 [MemoryDiagnoser]
 public class GossipStateBenchmarks
 {

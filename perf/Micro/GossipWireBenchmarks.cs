@@ -7,8 +7,8 @@ using Consul.Fast.Gossip.Wire.Security;
 namespace Consul.Fast.Perf.Micro;
 
 /// <summary>
-/// One gossip message to a whole datagram and back: what a node pays for each packet beside the socket. The alive message is a
-/// Consul server's, with all its tags.
+/// Measures encoding one gossip message into a datagram and decoding it: the per-packet cost excluding the socket. The alive message has
+/// all the tags of a Consul server.
 /// </summary>
 [MemoryDiagnoser]
 public class GossipWireBenchmarks
@@ -25,7 +25,7 @@ public class GossipWireBenchmarks
     private byte[] _ackDatagram = [];
     private byte[] _aliveDatagram = [];
 
-    /// <summary>AES-256 or none.</summary>
+    /// <summary>Whether to encrypt with AES-256.</summary>
     [Params(false, true)]
     public bool Encrypted { get; set; }
 

@@ -3,8 +3,8 @@ using System.IO.Pipelines;
 namespace Consul.Fast.Perf.Micro;
 
 /// <summary>
-/// One end of a connection in memory: a write runs the other end's read loop before it returns, so that an exchange is one
-/// thread's work and its cost that of the code alone.
+/// One end of an in-memory connection. A write runs the other end's read loop synchronously, so a round trip stays on one thread and
+/// measures only the code under test.
 /// </summary>
 internal sealed class InlineConnection : Stream
 {
@@ -32,7 +32,7 @@ internal sealed class InlineConnection : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Two ends that are connected.</summary>
+    /// <summary>Creates a connected pair.</summary>
     public static (InlineConnection Left, InlineConnection Right) CreatePair()
     {
         var options = new PipeOptions(

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>A key's command through the codec: what every write pays twice.</summary>
+/// <summary>Measures encoding and decoding a KV command. Every write does both.</summary>
 [MemoryDiagnoser]
 public class MsgPackBenchmarks
 {

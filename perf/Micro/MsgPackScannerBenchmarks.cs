@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>The end of a message found in what a stream brings: in one piece, and in pieces as small frames bring it.</summary>
+/// <summary>Measures finding the end of a message in a stream, both in one buffer and split across small frames.</summary>
 [MemoryDiagnoser]
 public class MsgPackScannerBenchmarks
 {
@@ -11,7 +11,7 @@ public class MsgPackScannerBenchmarks
 
     private byte[] _message = [];
 
-    /// <summary>Entries of the listed keys: a small answer and a large one.</summary>
+    /// <summary>The number of entries in the list reply.</summary>
     [Params(1, 1000)]
     public int Entries { get; set; }
 

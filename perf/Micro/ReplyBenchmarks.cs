@@ -11,7 +11,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>A service's instances on the wire and in JSON, and the request for them: what generated codecs cost.</summary>
+/// <summary>Measures the generated codecs on a service nodes request and its reply, in msgpack and JSON.</summary>
 [MemoryDiagnoser]
 public class ReplyBenchmarks
 {

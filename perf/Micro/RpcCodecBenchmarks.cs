@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>Small calls to bytes and back: header and body, as the two ends of a stream pay for them.</summary>
+/// <summary>Measures encoding and decoding small RPCs, header and body, on both ends of a stream.</summary>
 [MemoryDiagnoser]
 public class RpcCodecBenchmarks
 {
@@ -95,7 +95,7 @@ public class RpcCodecBenchmarks
         return _output.WrittenCount;
     }
 
-    /// <summary>What it allocates is the entry, which the caller keeps.</summary>
+    /// <summary>Allocates only the entry that is returned to the caller.</summary>
     [Benchmark]
     public int ReadGetResponse()
     {
@@ -105,7 +105,7 @@ public class RpcCodecBenchmarks
         return Checked(reader, body);
     }
 
-    /// <summary>Finds the header's end and reads it, as a stream's reader does.</summary>
+    /// <summary>Finds the end of the header and decodes it, as the stream reader does.</summary>
     private static ReadOnlySpan<byte> AfterRequestHeader(ReadOnlySpan<byte> message)
     {
         int end = End(message);

@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>Calls as they stand on a stream: header and body, request or response.</summary>
+/// <summary>Sample RPC requests and responses, with header and body as sent on a stream.</summary>
 internal static class RpcSamples
 {
     public const ulong Seq = 123_456;
@@ -30,7 +30,7 @@ internal static class RpcSamples
         ModifyIndex = 123_456,
     };
 
-    /// <summary>The response to a list of so many entries.</summary>
+    /// <summary>Encodes a list response with the given number of entries.</summary>
     public static byte[] ListResponse(int entries, int valueBytes)
     {
         var output = new ArrayBufferWriter<byte>();

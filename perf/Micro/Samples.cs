@@ -7,7 +7,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>Commands and states to measure with.</summary>
+/// <summary>Sample commands and state for benchmarks.</summary>
 internal static class Samples
 {
     public const string Service = "web";
@@ -28,11 +28,11 @@ internal static class Samples
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>A write that changes the entry, because its flags are new.</summary>
+    /// <summary>Builds a write that modifies the entry by changing its flags.</summary>
     public static LogEntry Entry(ulong index, byte[] key, int flags) =>
         new(index, 1, EntryType.Command, Encode(Set(Encoding.UTF8.GetString(key), 64, (ulong)flags)));
 
-    /// <summary>Writes the keys, and a service with a hundred instances; gives the last index.</summary>
+    /// <summary>Writes the keys and a service with 100 instances. Returns the last index.</summary>
     public static ulong Fill(StateStore store, byte[][] keys)
     {
         ulong index = 0;

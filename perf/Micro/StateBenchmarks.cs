@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>The tables under the sizes of a large cluster: the state machine's batches and the look-ups of the hot reads.</summary>
+/// <summary>Measures FSM batches and hot read paths with the table sizes of a large cluster.</summary>
 [MemoryDiagnoser]
 public class StateBenchmarks : IDisposable
 {
@@ -69,7 +69,7 @@ public class StateBenchmarks : IDisposable
         return _index;
     }
 
-    /// <summary>Whether a write changes anything: every write pays for that look.</summary>
+    /// <summary>Measures the no-op check that runs for every write.</summary>
     [Benchmark]
     public int LookForChange() => UnchangedCommands.IsLikely(_store.Current, _write) ? 1 : 0;
 

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Perf.Micro;
 
-/// <summary>Frames, and whole exchanges of two sessions without a network between them.</summary>
+/// <summary>Measures frame headers, and round trips between two sessions connected in memory.</summary>
 [MemoryDiagnoser]
 public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
 {
@@ -21,7 +21,7 @@ public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
     private YamuxStream _stream = null!;
     private byte[] _answer = [];
 
-    /// <summary>A small answer, and one of several frames.</summary>
+    /// <summary>A small reply, and a reply that spans several frames.</summary>
     [Params(40, 50_000)]
     public int AnswerBytes { get; set; }
 
@@ -53,13 +53,13 @@ public class YamuxBenchmarks : IYamuxAcceptor, IDisposable
         return (int)FrameHeader.Read(_frame).Length;
     }
 
-    /// <summary>A request and its answer on a stream that is used again and again.</summary>
+    /// <summary>Measures a round trip on a reused stream.</summary>
     [Benchmark]
     public int ExchangeOnStream() => Exchange(_stream);
 
     /// <summary>
-    /// The same on a stream that is opened for it and closed afterwards. What it allocates is the loop of the answering side,
-    /// one for each stream; the sessions use their stream objects again.
+    /// Measures a round trip on a stream that is opened and closed for it. The only allocation is the responder's loop, one per stream; the
+    /// sessions reuse their stream objects.
     /// </summary>
     [Benchmark]
     public int ExchangeOnNewStream()

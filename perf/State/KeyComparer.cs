@@ -1,6 +1,6 @@
 namespace Consul.Fast.Perf.State;
 
-/// <summary>Keys in a plain dictionary, with the fast hash of the runtime.</summary>
+/// <summary>Compares byte keys in a plain dictionary, using the runtime's fast hash.</summary>
 internal sealed class KeyComparer : IEqualityComparer<byte[]>
 {
     public bool Equals(byte[]? x, byte[]? y) => x.AsSpan().SequenceEqual(y);

@@ -14,19 +14,19 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Perf.State;
 
 /// <summary>
-/// Measures one state with many keys. All times are CPU time of the process, collections included: other programs disturb it less than
-/// the clock.
+/// Benchmarks a state store with many keys. All times are process CPU time, including GC, which other processes affect less than wall-clock
+/// time.
 /// </summary>
 internal sealed class StateRun(int keys, int valueBytes, int rounds)
 {
-    /// <summary>As many as the server applies together under load.</summary>
+    /// <summary>The batch size that a server applies under load.</summary>
     private const int Batch = 512;
 
     private const int Commands = 4000 * Batch;
     private const int LongestValueHeader = 5;
     private const int KeysPerPrefix = 1000;
 
-    /// <summary>Few enough for the time slice of a busy machine: the best round is then one that nobody interrupted.</summary>
+    /// <summary>Small enough to fit in one time slice on a busy machine, so the best round runs without preemption.</summary>
     private const int Reads = 4096;
     private const int Listings = 20;
     private const int ReadRounds = 100;
@@ -36,7 +36,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     private readonly object?[] _results = new object?[Batch];
     private ulong _index;
 
-    /// <summary>Writes all keys in random order, as they would come.</summary>
+    /// <summary>Writes all keys in random order, as real clients would.</summary>
     public void Fill()
     {
         long before = Settled();
@@ -49,8 +49,8 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
     }
 
     /// <summary>
-    /// Changes keys that are there, for so long that full collections fall into each round. One batch of commands is rewritten again and
-    /// again, so that the garbage is the state's own.
+    /// Updates existing keys for long enough that every round includes full GCs. One batch of commands is reused, so all garbage comes from
+    /// the state store.
     /// </summary>
     public void Apply()
     {
@@ -104,7 +104,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         ReadDictionary(names);
     }
 
-    /// <summary>What the machine allows: the same keys in a table that can do nothing but this.</summary>
+    /// <summary>Measures a baseline: reading the same keys from a plain dictionary.</summary>
     private void ReadDictionary(byte[][] names)
     {
         var all = new Dictionary<byte[], DirEntry>(keys, new KeyComparer());
@@ -152,7 +152,7 @@ internal sealed class StateRun(int keys, int valueBytes, int rounds)
         Report("archive", $"{archive.Length / 1e6:F0} MB", file);
     }
 
-    /// <summary><c>app/42/…</c>, a thousand under each number.</summary>
+    /// <summary>Returns a key of the form <c>app/42/…</c>, with 1,000 keys per prefix.</summary>
     private static byte[] KeyOf(int number)
     {
         byte[] key = [.. "app/000000/0000"u8];

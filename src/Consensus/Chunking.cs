@@ -1,42 +1,42 @@
 namespace Consul.Fast.Consensus;
 
 /// <summary>
-/// Commands too large for one entry travel in several: each piece is an entry of its own with a header in
-/// <see cref="LogEntry.Extensions"/>, and the state machine puts them together again.
+/// Splits commands that are too large for one log entry. Each chunk is a separate entry with a header in <see cref="LogEntry.Extensions"/>,
+/// and the FSM reassembles the chunks.
 /// </summary>
 public static class Chunking
 {
-    /// <summary>Bytes of payload in one entry, the command's type byte included.</summary>
+    /// <summary>Payload bytes per chunk, including the command's type byte.</summary>
     public const int ChunkSize = 524288;
 
     /// <summary>
-    /// Longest command in one entry. Every server must be able to take it in one request, write it while others wait, and read it
-    /// back at every start. It is the longest request of the RPC port too, so that all servers accept the same.
+    /// Maximum size of a command in one entry. Every server must be able to receive it in one request, write it while other writes wait,
+    /// and read it back on every start. This is also the RPC port's request limit, so all servers accept the same commands.
     /// </summary>
     public const int EntryMax = 64 << 20;
 
-    /// <summary>Longest command in pieces: the value it sets has to fit into a record of a snapshot, with room to spare.</summary>
+    /// <summary>Maximum size of a chunked command. The value it sets must fit in a snapshot record, with headroom.</summary>
     public const int CommandMax = 512 << 20;
 
-    /// <summary>Error for a proposer whose last piece did not complete the command: pieces were lost to a change of leader.</summary>
+    /// <summary>The error returned when the last chunk did not complete the command, because chunks were lost in a leader change.</summary>
     public const string Resubmit = "please resubmit call for rechunking";
 
-    /// <summary>Type of the only command that is ever split: a KV change.</summary>
+    /// <summary>The message type of KV commands, the only commands that are chunked.</summary>
     private const byte KvCommand = 2;
 
-    /// <summary>True when the command has to be split.</summary>
+    /// <summary>Returns true if the command must be chunked.</summary>
     public static bool IsNeeded(ReadOnlySpan<byte> command) => command.Length > ChunkSize && command[0] == KvCommand;
 
-    /// <summary>Why a command of this length cannot be proposed, or null.</summary>
-    /// <param name="isSplit">It travels in pieces.</param>
+    /// <summary>Returns an error if a command of this length is too large to propose, otherwise null.</summary>
+    /// <param name="isSplit">Whether the command is chunked.</param>
     public static string? FindFault(int length, bool isSplit)
     {
         int max = isSplit ? CommandMax : EntryMax;
         return length <= max ? null : $"command too large ({length} bytes), max size: {max} bytes";
     }
 
-    /// <summary>Splits a command. The pieces refer to its memory.</summary>
-    /// <param name="operation">Random number that the pieces share.</param>
+    /// <summary>Splits a command into chunks that reference the command's memory.</summary>
+    /// <param name="operation">A random ID shared by all chunks of the command.</param>
     public static Chunk[] Split(ReadOnlyMemory<byte> command, ulong operation)
     {
         int count = (command.Length + ChunkSize - 1) / ChunkSize;
@@ -70,12 +70,12 @@ public static class Chunking
     }
 }
 
-/// <summary>One piece of a split command.</summary>
+/// <summary>One chunk of a command.</summary>
 public readonly record struct Chunk(ReadOnlyMemory<byte> Data, ReadOnlyMemory<byte> Extensions);
 
 /// <summary>
-/// Result of the entry that completed a split command. The entries before it have none, so a proposer that finds none for
-/// its last piece knows that a piece was lost.
+/// The result of the entry that completed a chunked command. Earlier chunks have no result, so a missing result for the last chunk means
+/// that a chunk was lost.
 /// </summary>
-/// <param name="Value">What the command itself returned.</param>
+/// <param name="Value">The result of the reassembled command.</param>
 public sealed record ChunkedResult(object? Value);

@@ -5,16 +5,16 @@ public sealed record ClusterConfiguration(IReadOnlyList<RaftServer> Servers)
 {
     public static readonly ClusterConfiguration Empty = new([]);
 
-    /// <summary>True when <paramref name="id"/> may vote and stand for election.</summary>
+    /// <summary>Returns true if <paramref name="id"/> may vote and become a candidate.</summary>
     public bool IsVoter(string id) => Servers.Any(s => s.Id == id && s.Suffrage == Suffrage.Voter);
 }
 
-/// <param name="Suffrage">Whether it counts.</param>
-/// <param name="Id">The node id (UUID text).</param>
+/// <param name="Suffrage">Whether the server is a voter.</param>
+/// <param name="Id">The node ID (a UUID string).</param>
 /// <param name="Address">The RPC address, <c>ip:port</c>.</param>
 public sealed record RaftServer(Suffrage Suffrage, string Id, string Address);
 
-/// <summary>The numbers are on the wire.</summary>
+/// <summary>The numeric values are part of the wire format.</summary>
 public enum Suffrage
 {
     Voter = 0,

@@ -2,20 +2,20 @@ namespace Consul.Fast.Consensus;
 
 public enum ConfigurationChangeKind
 {
-    /// <summary>A new voter; an existing server becomes voter and takes the address.</summary>
+    /// <summary>Adds a voter. An existing server is promoted to voter and its address is updated.</summary>
     AddVoter,
 
-    /// <summary>A new non-voter; an existing server keeps its suffrage and takes the address.</summary>
+    /// <summary>Adds a non-voter. An existing server keeps its suffrage and its address is updated.</summary>
     AddNonVoter,
 
-    /// <summary>A voter becomes non-voter.</summary>
+    /// <summary>Demotes a voter to non-voter.</summary>
     Demote,
 
     Remove,
 }
 
-/// <summary>One change of the cluster's servers.</summary>
-/// <param name="ServerId">The server concerned.</param>
-/// <param name="Address">Its address (<c>ip:port</c>) when it is added.</param>
-/// <param name="PreviousIndex">When not 0, the change is refused unless the latest configuration has this index.</param>
+/// <summary>A single change to the Raft configuration.</summary>
+/// <param name="ServerId">The ID of the server to change.</param>
+/// <param name="Address">The server's address (<c>ip:port</c>), when adding a server.</param>
+/// <param name="PreviousIndex">If nonzero, the change is rejected unless the latest configuration has this index.</param>
 public sealed record ConfigurationChange(ConfigurationChangeKind Kind, string ServerId, string Address = "", ulong PreviousIndex = 0);

@@ -1,47 +1,47 @@
 namespace Consul.Fast.Consensus;
 
-/// <summary>What the rest of a server needs of Raft. Thread safe.</summary>
+/// <summary>The interface to Raft for the rest of the server. Thread safe.</summary>
 public interface IConsensus
 {
-    /// <summary>A consistent picture of role, term and indexes; cheap, allocates nothing when unchanged.</summary>
+    /// <summary>A consistent view of role, term and indexes. Cheap, and does not allocate when unchanged.</summary>
     RaftStatus Status { get; }
 
-    /// <summary>True while any proposal is queued, or appended but not yet applied. Allocates nothing.</summary>
+    /// <summary>True while any proposal is queued, or appended but not yet applied. Does not allocate.</summary>
     bool HasPendingProposals { get; }
 
     /// <summary>
-    /// Proposes a command and completes when it is applied here. The payload must stay unchanged until completion; the
-    /// entry keeps a reference to it. A command that is too large for a follower is refused (<see cref="Chunking.EntryMax"/>).
+    /// Proposes a command and completes when it is applied locally. The entry references the payload, which must not be modified until
+    /// completion. A command that is too large for a follower is rejected (<see cref="Chunking.EntryMax"/>).
     /// </summary>
     ValueTask<ProposalResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellation = default);
 
-    /// <summary>Completes when everything proposed before has been applied here.</summary>
+    /// <summary>Completes when all earlier proposals have been applied locally.</summary>
     ValueTask<ProposalResult> BarrierAsync(CancellationToken cancellation = default);
 
     /// <summary>
-    /// Changes the servers of the cluster, one change at a time; completes when the new configuration is committed. It waits
-    /// for a change under way.
+    /// Changes the Raft configuration and completes when the new configuration is committed. Changes are made one at a time, so this waits
+    /// for any change in flight.
     /// </summary>
     ValueTask<ProposalResult> ChangeConfigurationAsync(ConfigurationChange change, CancellationToken cancellation = default);
 
-    /// <summary>Confirms with a quorum that this server still leads; waiting callers share one round.</summary>
-    /// <returns>Null when confirmed, otherwise the error text.</returns>
+    /// <summary>Verifies with a quorum that this server is still the leader. Concurrent callers share one round.</summary>
+    /// <returns>Null if leadership is confirmed, otherwise the error message.</returns>
     ValueTask<string?> VerifyLeaderAsync(CancellationToken cancellation = default);
 
     /// <summary>
-    /// Hands leadership to another voter, by default to the one that is most up to date. Until it has it, or the time of an
-    /// election is over, everything that would be written is refused with <see cref="RaftErrors.TransferInProgress"/>.
+    /// Transfers leadership to another voter, by default the most up-to-date voter. Until the transfer completes or an election timeout
+    /// elapses, all writes are rejected with <see cref="RaftErrors.TransferInProgress"/>.
     /// </summary>
-    /// <returns>Null when this server no longer leads, otherwise the error text.</returns>
+    /// <returns>Null once this server is no longer the leader, otherwise the error message.</returns>
     ValueTask<string?> TransferLeadershipAsync(string? serverId = null, CancellationToken cancellation = default);
 
-    /// <summary>Takes a snapshot now, whatever the thresholds say.</summary>
-    /// <returns>The snapshot, or the error text.</returns>
+    /// <summary>Takes a snapshot immediately, regardless of the thresholds.</summary>
+    /// <returns>The snapshot, or the error message.</returns>
     ValueTask<(SnapshotMeta? Snapshot, string? Error)> SnapshotAsync(CancellationToken cancellation = default);
 
     /// <summary>
-    /// Replaces the state by a user's snapshot under a new index above everything in the log; pending writes fail with <see
-    /// cref="RaftErrors.SnapshotRestored"/>.
+    /// Replaces the state with a user snapshot, at a new index above all log entries. Pending writes fail with
+    /// <see cref="RaftErrors.SnapshotRestored"/>.
     /// </summary>
     /// <returns>Null on success, otherwise the error.</returns>
     ValueTask<string?> RestoreAsync(SnapshotMeta meta, Stream state, CancellationToken cancellation = default);
@@ -54,9 +54,9 @@ public interface IConsensus
 }
 
 /// <summary>Result of a proposal.</summary>
-/// <param name="Index">Index of the entry; 0 when it was refused.</param>
+/// <param name="Index">Index of the entry, or 0 if the proposal was rejected.</param>
 /// <param name="Value">What the state machine returned.</param>
-/// <param name="Error">Text of a Raft error (not of an apply error), or null.</param>
+/// <param name="Error">The Raft error message, or null. Apply errors are not reported here.</param>
 public readonly record struct ProposalResult(ulong Index, object? Value, string? Error);
 
 public enum RaftRole
@@ -68,9 +68,11 @@ public enum RaftRole
 }
 
 /// <param name="LeaderAddress"><c>ip:port</c> of the known leader, empty for none.</param>
-/// <param name="LeaderId">Its node id, empty when unknown.</param>
-/// <param name="LastContact"> The last contact with the leader, in <see cref="TimeProvider.GetTimestamp"/>'s units; null on the
-/// leader itself or when never. </param>
+/// <param name="LeaderId">The leader's node ID, empty if unknown.</param>
+/// <param name="LastContact">
+/// Time of the last contact with the leader, in <see cref="TimeProvider.GetTimestamp"/> units. Null on the leader, or if there has been no
+/// contact.
+/// </param>
 public sealed record RaftStatus(
     RaftRole Role,
     ulong Term,
@@ -85,13 +87,13 @@ public sealed record RaftStatus(
     long? LastContact)
 {
     /// <summary>
-    /// The last moment at which all committed entries were applied here; null while that has not happened since the start. Not
-    /// updated while this server leads. In the units of <see cref="LastContact"/>.
+    /// The last time at which all committed entries were applied locally, in the units of <see cref="LastContact"/>. Null if that has not
+    /// happened since startup. Not updated while this server is the leader.
     /// </summary>
     public long? CompleteAt { get; init; }
 }
 
-/// <summary>Error texts that other components and users match on.</summary>
+/// <summary>Error messages that other components and users match on.</summary>
 public static class RaftErrors
 {
     public const string NotLeader = "node is not the leader";

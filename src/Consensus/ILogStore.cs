@@ -1,18 +1,18 @@
 namespace Consul.Fast.Consensus;
 
 /// <summary>
-/// The durable log with term and vote. Written by one thread, the log writer; <see cref="TryRead"/> and the index
-/// properties may be called from any thread at any time.
+/// Durable storage for the Raft log, term and vote. Only the log writer thread writes to it; <see cref="TryRead"/> and the index properties
+/// may be called from any thread at any time.
 /// </summary>
 public interface ILogStore : IDisposable
 {
-    /// <summary>Index of the oldest entry kept; 0 when the log is empty.</summary>
+    /// <summary>Index of the oldest retained entry; 0 when the log is empty.</summary>
     ulong FirstIndex { get; }
 
     /// <summary>Index of the newest entry written; 0 when the log is empty.</summary>
     ulong LastIndex { get; }
 
-    /// <summary>The last state handed to <see cref="SetHardState"/>, recovered at opening.</summary>
+    /// <summary>The last state passed to <see cref="SetHardState"/>; recovered when the store is opened.</summary>
     HardState HardState { get; }
 
     /// <summary>
@@ -25,19 +25,21 @@ public interface ILogStore : IDisposable
     void SetHardState(HardState state);
 
     /// <summary>
-    /// Makes the current batch durable with one sync. On failure (a full or broken disk) nothing of the batch counts as written:
-    /// the in-memory view goes back to the last durable batch, the exception has the cause, and a later call may succeed.
+    /// Makes the current batch durable with one fsync. On failure (a full or broken disk) the whole batch is discarded: the in-memory view
+    /// rolls back to the last durable batch, the exception reports the cause, and a later call may succeed.
     /// </summary>
     /// <exception cref="IOException">The batch is not durable.</exception>
     void Sync();
 
-    /// <summary>Reads one entry of the durable or current batch; false when it is below the head, above the tail or in a gap.</summary>
+    /// <summary>Reads one durable or pending entry. Returns false if the index is below the head, above the tail or in a gap.</summary>
     bool TryRead(ulong index, out LogEntry entry);
 
-    /// <summary>Reads consecutive entries, many at once where that is cheaper. From any thread, like <see cref="TryRead"/>.</summary>
+    /// <summary>
+    /// Reads consecutive entries, in bulk where that is cheaper. May be called from any thread, like <see cref="TryRead"/>.
+    /// </summary>
     /// <returns>
-    /// How many were read: fewer than asked for at the first that <see cref="TryRead"/> would not find, and where they are so large
-    /// that all of them would fill the memory.
+    /// The number of entries read. Stops early at the first entry that <see cref="TryRead"/> would not find, or if the entries would use
+    /// too much memory.
     /// </returns>
     int Read(ulong first, Span<LogEntry> entries)
     {
@@ -46,18 +48,18 @@ public interface ILogStore : IDisposable
         return count;
     }
 
-    /// <summary>The same, but commands may come without their payload, for callers that need only the headers.</summary>
+    /// <summary>Like <c>Read</c>, but may omit command payloads, for callers that need only the headers.</summary>
     int ReadHeads(ulong first, Span<LogEntry> entries) => Read(first, entries);
 
     /// <summary>
-    /// Forgets the entries up to and including <paramref name="index"/>. Belongs to the current batch: their space is given back
-    /// by the <see cref="Sync"/> that makes it durable.
+    /// Deletes the entries up to and including <paramref name="index"/> as part of the current batch. Their space is reclaimed by the
+    /// <see cref="Sync"/> that makes the batch durable.
     /// </summary>
     void TruncateHead(ulong index);
 
     /// <summary>
-    /// Forgets every entry, so that the next may have any index: used when a snapshot replaces the log. Belongs to the current
-    /// batch like <see cref="TruncateHead"/>; term and vote stay.
+    /// Deletes all entries, so that the next entry may have any index. Used when a snapshot replaces the log. Part of the current batch,
+    /// like <see cref="TruncateHead"/>. Term and vote are preserved.
     /// </summary>
     void Reset();
 }

@@ -1,31 +1,31 @@
 namespace Consul.Fast.Consensus;
 
-/// <summary>Where a server keeps its own snapshots: newest first, a fixed number retained.</summary>
+/// <summary>Stores a server's local snapshots, newest first, and retains a fixed number of them.</summary>
 public interface ISnapshotStore
 {
-    /// <summary>The snapshots that are complete, newest (highest term, then index) first.</summary>
+    /// <summary>Lists the complete snapshots, newest (highest term, then index) first.</summary>
     IReadOnlyList<SnapshotMeta> List();
 
-    /// <summary>What is wrong with each snapshot that is there but that <see cref="List"/> leaves out; names the file.</summary>
+    /// <summary>Returns an error, naming the file, for each existing snapshot that <see cref="List"/> omits.</summary>
     IReadOnlyList<string> FindDamage();
 
-    /// <summary>Where the snapshots are, for messages.</summary>
+    /// <summary>The snapshot location, for use in messages.</summary>
     string Location { get; }
 
     /// <summary>
-    /// Starts a snapshot. Bytes written to the sink become visible as a snapshot only by
-    /// <see cref="ISnapshotSink.CommitAsync"/>; disposing it without a commit leaves nothing behind.
+    /// Starts a snapshot. Data written to the sink becomes visible only after <see cref="ISnapshotSink.CommitAsync"/>. Disposing the sink
+    /// without a commit discards the data.
     /// </summary>
     ISnapshotSink Create(ulong index, ulong term, ClusterConfiguration configuration, ulong configurationIndex);
 
-    /// <summary>The state stream of a snapshot, verified while it is read.</summary>
+    /// <summary>Opens a snapshot's state stream, which is verified as it is read.</summary>
     /// <exception cref="InvalidDataException">
-    /// Raised by reading at the first damaged block; the message names file and position.
+    /// Thrown when a read reaches the first corrupt block. The message names the file and position.
     /// </exception>
     Stream Open(SnapshotMeta snapshot);
 
-    /// <summary>Takes a snapshot away that must not count; nothing happens when it is gone already.</summary>
-    /// <exception cref="IOException">It is still there.</exception>
+    /// <summary>Deletes a snapshot that must not be used. Does nothing if it is already gone.</summary>
+    /// <exception cref="IOException">The snapshot could not be deleted.</exception>
     void Remove(SnapshotMeta snapshot);
 }
 
@@ -34,16 +34,16 @@ public interface ISnapshotSink : IAsyncDisposable
 {
     Stream Stream { get; }
 
-    /// <summary>Makes the snapshot durable and visible, then removes those beyond the retention.</summary>
+    /// <summary>Makes the snapshot durable and visible, then deletes snapshots beyond the retention count.</summary>
     ValueTask<SnapshotMeta> CommitAsync();
 }
 
 /// <param name="Id"><c>term-index-milliseconds</c>, unique in its store.</param>
 /// <param name="Index">Last entry that the state contains.</param>
-/// <param name="Term">Term of that entry.</param>
+/// <param name="Term">Term of the last entry.</param>
 /// <param name="Configuration">The committed configuration at that point.</param>
-/// <param name="ConfigurationIndex">Index of that configuration's entry.</param>
-/// <param name="Size">Bytes of the uncompressed state stream.</param>
+/// <param name="ConfigurationIndex">Index of the configuration's log entry.</param>
+/// <param name="Size">Size of the uncompressed state stream in bytes.</param>
 public sealed record SnapshotMeta(
     string Id,
     ulong Index,

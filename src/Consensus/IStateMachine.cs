@@ -1,24 +1,24 @@
 namespace Consul.Fast.Consensus;
 
-/// <summary>The replicated state machine. All members are called by one loop, never two at once.</summary>
+/// <summary>The replicated state machine. All members are called from a single loop, never concurrently.</summary>
 public interface IStateMachine
 {
     /// <summary>
-    /// Applies committed entries in order and publishes the new state once, after the last of them. For every command
-    /// entry the result (null, a value, or an <see cref="ApplyError"/>) goes to the same position of
-    /// <paramref name="results"/>; entries of other types are not passed. A piece of a split command gives
-    /// null while others are missing, the piece that completes it a <see cref="ChunkedResult"/>.
+    /// Applies committed entries in order and publishes the new state once, after the last entry. The result of each command (null, a
+    /// value, or an <see cref="ApplyError"/>) is stored at the same position in <paramref name="results"/>. Only command entries are
+    /// passed. A chunk yields null while other chunks are missing, and the chunk that completes the command yields a
+    /// <see cref="ChunkedResult"/>.
     /// </summary>
     void Apply(ReadOnlySpan<LogEntry> entries, Span<object?> results);
 
-    /// <summary>Keeps hold of the present state for a snapshot: constant time, no copy.</summary>
+    /// <summary>Captures the current state for a snapshot, in constant time and without copying.</summary>
     IStateCapture Capture();
 
-    /// <summary>Replaces the whole state by a state stream. On failure the old state stays.</summary>
-    /// <exception cref="InvalidDataException">The stream is damaged; the message says where.</exception>
+    /// <summary>Replaces the whole state with the contents of a state stream. On failure the old state is preserved.</summary>
+    /// <exception cref="InvalidDataException">The stream is corrupt; the message gives the position.</exception>
     void Restore(Stream state);
 
-    /// <summary>Goes back to a state that <see cref="Capture"/> of this machine returned: constant time.</summary>
+    /// <summary>Rolls back, in constant time, to a state returned by this machine's <see cref="Capture"/>.</summary>
     void Revert(IStateCapture capture);
 }
 
@@ -29,5 +29,7 @@ public interface IStateCapture
     void WriteTo(Stream output, CancellationToken cancellation);
 }
 
-/// <summary>A command that was applied as "no change" because of its content; every replica gives the same text.</summary>
+/// <summary>
+/// The result of a command that was rejected because of its content and changed nothing. Every replica produces the same message.
+/// </summary>
 public sealed record ApplyError(string Message);

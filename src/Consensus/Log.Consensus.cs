@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus;
 
-/// <summary>Log messages of Raft; ids from 3000.</summary>
+/// <summary>Raft log messages; event IDs start at 3000.</summary>
 internal static partial class Log
 {
     [LoggerMessage(3000, LogLevel.Information, "initial configuration: index={Index} servers={Servers}")]

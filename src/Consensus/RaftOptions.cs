@@ -5,45 +5,47 @@ namespace Consul.Fast.Consensus;
 /// <summary>Settings of a Raft node.</summary>
 public sealed record RaftOptions
 {
-    /// <summary>Own node id (UUID text).</summary>
+    /// <summary>This server's node ID (a UUID string).</summary>
     public required string ServerId { get; init; }
 
-    /// <summary>Own RPC address, <c>ip:port</c>, exactly as other members compute it.</summary>
+    /// <summary>This server's RPC address, <c>ip:port</c>, exactly as other members compute it.</summary>
     public required string ServerAddress { get; init; }
 
     public RaftTimings Timings { get; init; } = RaftTimings.ForMultiplier(5);
 
     public SnapshotPolicy Snapshots { get; init; } = new();
 
-    /// <summary>Entries in one AppendEntries.</summary>
+    /// <summary>Maximum number of entries in one AppendEntries request.</summary>
     public int MaxAppendEntries { get; init; } = 64;
 
-    /// <summary>Proposals that may be under way; more wait. Several times the expected concurrency, for group commit.</summary>
+    /// <summary>
+    /// Maximum number of proposals in flight; further proposals wait. Several times the expected concurrency, to allow group commit.
+    /// </summary>
     public int MaxPendingProposals { get; init; } = 8192;
 
-    /// <summary>Bytes of payload that may be under way; one larger proposal alone is let through.</summary>
+    /// <summary>Maximum payload bytes in flight. A larger proposal is admitted if it is the only one.</summary>
     public long MaxPendingBytes { get; init; } = 64 << 20;
 
-    /// <summary>How long a proposal waits for room before it fails with <see cref="RaftErrors.EnqueueTimeout"/>.</summary>
+    /// <summary>How long a proposal waits for capacity before it fails with <see cref="RaftErrors.EnqueueTimeout"/>.</summary>
     public TimeSpan EnqueueTimeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>How long an orderly stop waits for what is under way.</summary>
+    /// <summary>How long a graceful shutdown waits for in-flight operations.</summary>
     public TimeSpan StopTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Directory of <c>peers.json</c>, the operator's way out of a lost quorum; null for none.</summary>
+    /// <summary>The directory of <c>peers.json</c>, used to recover from quorum loss; null for none.</summary>
     public string? PeersDirectory { get; init; }
 
-    /// <summary>Where the node reports its measurements.</summary>
+    /// <summary>The sink for the node's metrics.</summary>
     public IMetrics Metrics { get; init; } = NoMetrics.Instance;
 
-    /// <summary>Seed of the election time-outs; different on every server.</summary>
+    /// <summary>Random seed for election timeouts; different on every server.</summary>
     public ulong Seed { get; init; } = (ulong)Random.Shared.NextInt64();
 }
 
-/// <summary>When snapshots are taken and how much log stays behind them. Can be replaced while running.</summary>
-/// <param name="Interval">The log is looked at every [interval, 2 × interval).</param>
-/// <param name="Threshold">Entries since the last snapshot that make a new one due.</param>
-/// <param name="TrailingLogs">Entries kept after a snapshot for followers that are behind.</param>
+/// <summary>Controls when snapshots are taken and how many log entries are retained. Reloadable.</summary>
+/// <param name="Interval">The log is checked after a random delay in [interval, 2 × interval).</param>
+/// <param name="Threshold">Number of entries since the last snapshot that triggers a new snapshot.</param>
+/// <param name="TrailingLogs">Number of entries retained after a snapshot for lagging followers.</param>
 public sealed record SnapshotPolicy(TimeSpan Interval, ulong Threshold, ulong TrailingLogs)
 {
     public SnapshotPolicy()

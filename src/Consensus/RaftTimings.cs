@@ -1,14 +1,15 @@
 namespace Consul.Fast.Consensus;
 
-/// <summary>The protocol's time-outs. Lease ≤ heartbeat ≤ election.</summary>
-/// <param name="Heartbeat">A follower without contact for this long stands for election; leaders send heartbeats ten times as
-/// often.</param>
-/// <param name="Election">Shortest time a candidacy lasts before the next one.</param>
-/// <param name="LeaderLease">A leader without contact to a quorum for this long steps down.</param>
-/// <param name="Commit">Shortest pause between replication calls to an idle peer.</param>
+/// <summary>The Raft timeouts. Lease ≤ heartbeat ≤ election.</summary>
+/// <param name="Heartbeat">
+/// A follower with no leader contact for this long starts an election. Leaders send heartbeats ten times per timeout.
+/// </param>
+/// <param name="Election">Minimum time before a candidate starts another election.</param>
+/// <param name="LeaderLease">A leader that cannot reach a quorum for this long steps down.</param>
+/// <param name="Commit">Minimum interval between replication RPCs to an idle peer.</param>
 public sealed record RaftTimings(TimeSpan Heartbeat, TimeSpan Election, TimeSpan LeaderLease, TimeSpan Commit)
 {
-    /// <summary>Consul's time-outs for a <c>raft_multiplier</c>, from 1 to 10.</summary>
+    /// <summary>Returns Consul's timeouts for a <c>raft_multiplier</c> from 1 to 10.</summary>
     public static RaftTimings ForMultiplier(int multiplier)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(multiplier, 1);
@@ -20,7 +21,7 @@ public sealed record RaftTimings(TimeSpan Heartbeat, TimeSpan Election, TimeSpan
             TimeSpan.FromMilliseconds(50));
     }
 
-    /// <summary>The short time-outs of development mode.</summary>
+    /// <summary>The short timeouts used in dev mode.</summary>
     public static readonly RaftTimings Development = new(
         TimeSpan.FromMilliseconds(35), TimeSpan.FromMilliseconds(52), TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(50));
 }

@@ -1,14 +1,15 @@
 namespace Consul.Fast.Consensus.Autopilot;
 
-/// <summary>How a server that has come gets into the configuration.</summary>
+/// <summary>Decides how a joining server is added to the Raft configuration.</summary>
 public static class AdditionRules
 {
     private const string TooManyRemovals =
         "Preventing server addition that would require removal of too many servers and cause cluster instability";
 
     /// <summary>
-    /// A server of that id keeps its vote and takes the address. Others at that address are gone for good, it could not be
-    /// theirs otherwise: they are removed first, unless too many voters would go. A new server gets no vote yet.
+    /// Plans the addition of a server. An existing server with the same ID keeps its vote and gets the new address. Other servers with that
+    /// address must be permanently gone, so they are removed first, unless that would remove too many voters. A new server starts as a
+    /// non-voter.
     /// </summary>
     public static AdditionPlan Decide(ClusterConfiguration configuration, string id, string address)
     {
@@ -30,7 +31,7 @@ public static class AdditionRules
 }
 
 /// <param name="Error">Why the server cannot be added, or null.</param>
-/// <param name="Removals">Ids of the servers to be removed first, in order.</param>
+/// <param name="Removals">IDs of the servers to remove first, in order.</param>
 /// <param name="Change">Null when there is nothing to do.</param>
 public sealed record AdditionPlan(string? Error, IReadOnlyList<string> Removals, ConfigurationChange? Change)
 {

@@ -3,28 +3,28 @@ namespace Consul.Fast.Consensus.Autopilot;
 /// <summary>The health of a cluster at one moment. Immutable.</summary>
 public sealed record AutopilotState
 {
-    /// <summary>Before the first look.</summary>
+    /// <summary>The state before the first health update.</summary>
     public static readonly AutopilotState None = new();
 
-    /// <summary>When this leader looked for the first time, by its monotonic clock; null for <see cref="None"/>.</summary>
+    /// <summary>Time of this leader's first health update, on its monotonic clock; null for <see cref="None"/>.</summary>
     public TimeSpan? FirstLook { get; init; }
 
-    /// <summary>All servers are healthy.</summary>
+    /// <summary>Whether all servers are healthy.</summary>
     public bool Healthy { get; init; }
 
     /// <summary>How many healthy voters may fail without an outage.</summary>
     public int FailureTolerance { get; init; }
 
-    /// <summary>The servers of the configuration, by id.</summary>
+    /// <summary>The servers in the configuration, sorted by ID.</summary>
     public IReadOnlyList<ServerState> Servers { get; init; } = [];
 
-    /// <summary>Id of the leader, empty for none.</summary>
+    /// <summary>The leader's ID, empty for none.</summary>
     public string Leader { get; init; } = "";
 
-    /// <summary>Ids of the voters: the leader, then the healthy ones, those that have been so for longer first.</summary>
+    /// <summary>The voters' IDs: the leader first, then healthy voters, longest stable first.</summary>
     public IReadOnlyList<string> Voters { get; init; } = [];
 
-    /// <summary>Null when the configuration has no such server.</summary>
+    /// <summary>Returns the server with this ID, or null if it is not in the configuration.</summary>
     public ServerState? Find(string id)
     {
         foreach (ServerState server in Servers)
@@ -36,14 +36,14 @@ public sealed record AutopilotState
     }
 }
 
-/// <summary>The inputs of the next state, collected at about one moment.</summary>
+/// <summary>The inputs for computing the next state, collected at about the same time.</summary>
 /// <param name="Now">Wall clock, for display.</param>
 /// <param name="Clock">The same moment on the leader's monotonic clock, for durations.</param>
-/// <param name="LeaderId">This server.</param>
-/// <param name="LastIndex">Of the last entry in the leader's log, from before the others were asked.</param>
-/// <param name="LastTerm">Of the same entry.</param>
-/// <param name="Known">What the pool knows, by id.</param>
-/// <param name="Stats">The servers' answers, by id; those that did not answer in time are absent.</param>
+/// <param name="LeaderId">This server's ID.</param>
+/// <param name="LastIndex">Index of the leader's last log entry, read before the other servers were queried.</param>
+/// <param name="LastTerm">Term of the leader's last log entry.</param>
+/// <param name="Known">The servers known to the gossip pool, by ID.</param>
+/// <param name="Stats">The servers' Raft stats, by ID. Servers that did not reply in time are absent.</param>
 public sealed record AutopilotInputs(
     DateTimeOffset Now,
     TimeSpan Clock,

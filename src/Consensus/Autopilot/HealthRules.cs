@@ -2,10 +2,10 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Autopilot;
 
-/// <summary>Which servers are healthy, and the failure tolerance of the cluster.</summary>
+/// <summary>Computes server health and the cluster's failure tolerance.</summary>
 public static class HealthRules
 {
-    /// <summary>The state after a look. The result's leader is empty when the configuration does not have it.</summary>
+    /// <summary>Computes the next state. The result's leader is empty if the leader is not in the configuration.</summary>
     public static AutopilotState Next(AutopilotState previous, AutopilotInputs inputs)
     {
         ArgumentNullException.ThrowIfNull(previous);
@@ -27,14 +27,14 @@ public static class HealthRules
         };
     }
 
-    /// <summary>Voters that make a majority.</summary>
+    /// <summary>Returns the quorum size for a number of voters.</summary>
     internal static int Quorum(int voters) => (voters / 2) + 1;
 
     internal static int CountVoters(ClusterConfiguration configuration) => ConfigurationRules.CountVoters(configuration);
 
     private static ServerState Next(RaftServer server, ServerState? prior, AutopilotInputs inputs)
     {
-        // The pool forgets a server long after it has left; its last known data still identifies it to operators.
+        // The gossip pool eventually reaps a server that has left; its last known data still identifies it to operators.
         KnownServer known = inputs.Known.TryGetValue(server.Id, out KnownServer? found)
             ? found
             : (prior?.Server ?? new KnownServer(server.Id, "", "", "")) with { Status = NodeStatus.Left };
@@ -69,7 +69,7 @@ public static class HealthRules
         };
     }
 
-    /// <summary>Of healthy servers the longest stable comes first, of unhealthy ones the latest to fall ill.</summary>
+    /// <summary>Orders healthy servers by longest stable first, and unhealthy servers by most recently failed first.</summary>
     private static int CompareVoters(ServerState x, ServerState y)
     {
         if (x.Standing != y.Standing) return x.Standing == ServerStanding.Leader ? -1 : 1;

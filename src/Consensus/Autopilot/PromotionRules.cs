@@ -1,10 +1,10 @@
 namespace Consul.Fast.Consensus.Autopilot;
 
-/// <summary>Which servers get a vote. No server loses its vote here, and leadership does not move.</summary>
+/// <summary>Decides which servers are promoted to voter. Never demotes a server or transfers leadership.</summary>
 public static class PromotionRules
 {
-    /// <summary>Servers without a vote that have been healthy for long enough, by id.</summary>
-    /// <param name="clock">The monotonic clock that the state was made with.</param>
+    /// <summary>Returns the non-voters that have been healthy for long enough, sorted by ID.</summary>
+    /// <param name="clock">The current time on the monotonic clock used to build the state.</param>
     public static IReadOnlyList<ServerState> Due(AutopilotState state, AutopilotPolicy policy, TimeSpan clock)
     {
         ArgumentNullException.ThrowIfNull(state);
@@ -13,7 +13,10 @@ public static class PromotionRules
         return [.. state.Servers.Where(s => s.Standing == ServerStanding.NonVoter && s.Healthy && clock - s.StableAt >= required)];
     }
 
-    /// <summary>A leader that has not looked for that long itself cannot know, and would leave a young cluster without voters.</summary>
+    /// <summary>
+    /// Returns the required stabilization time. It is zero until the leader itself has tracked health for that long; otherwise a new
+    /// cluster would be left without voters.
+    /// </summary>
     private static TimeSpan Required(AutopilotState state, AutopilotPolicy policy, TimeSpan clock) =>
         state.FirstLook is { } first && clock - first > policy.StabilizationTime ? policy.StabilizationTime : TimeSpan.Zero;
 }

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Consensus.Autopilot;
 
-/// <summary>Which dead servers are removed, in which order, and which are kept for safety.</summary>
+/// <summary>Decides which dead servers are removed, in which order, and which are retained for safety.</summary>
 public static class PruningRules
 {
     /// <summary>
-    /// Servers of the configuration that the pool does not know are stale, those that it knows to have failed or left are
-    /// failed. Servers without a vote go first. Fewer than half of the voters go at a time, and never so many that fewer stay
-    /// than the policy demands.
+    /// Plans the removals. A configured server is stale if it is not in the gossip pool, and failed if the pool reports it as failed or
+    /// left. Non-voters are removed first. Fewer than half of the voters are removed at a time, and the voter count never drops below the
+    /// policy's minimum.
     /// </summary>
     public static IReadOnlyList<PruningStep> Plan(
         ClusterConfiguration configuration, IReadOnlyDictionary<string, KnownServer> known, AutopilotPolicy policy)
@@ -43,7 +43,7 @@ public static class PruningRules
         return steps;
     }
 
-    /// <summary>The dead servers of the configuration, by id.</summary>
+    /// <summary>Returns the dead servers in the configuration, sorted by ID.</summary>
     private static List<Dead> Find(ClusterConfiguration configuration, IReadOnlyDictionary<string, KnownServer> known)
     {
         List<Dead> dead = [];
@@ -58,27 +58,27 @@ public static class PruningRules
         return dead;
     }
 
-    /// <param name="Failed">Null when it is stale.</param>
+    /// <param name="Failed">Null if the server is stale.</param>
     private sealed record Dead(string Id, bool HasVote, KnownServer? Failed)
     {
         public PruningStep Removal => new(Failed is null ? PruningAction.Remove : PruningAction.ForceLeave, Id, HasVote, Failed);
     }
 }
 
-/// <param name="Failed">What the pool knows of it; null when it is stale.</param>
+/// <param name="Failed">The server's gossip data; null if the server is stale.</param>
 public sealed record PruningStep(PruningAction Action, string Id, bool HasVote, KnownServer? Failed);
 
 public enum PruningAction
 {
-    /// <summary>The pool treats it as one that left, which takes it out of the configuration and out of the catalog.</summary>
+    /// <summary>Marks the server as left in the gossip pool, which removes it from the configuration and the catalog.</summary>
     ForceLeave,
 
-    /// <summary>Only the configuration knows it: it is removed there.</summary>
+    /// <summary>Removes a server that exists only in the Raft configuration.</summary>
     Remove,
 
-    /// <summary>Kept, as fewer voters would stay than the policy demands.</summary>
+    /// <summary>Retains the server, because the voter count would drop below the policy's minimum.</summary>
     KeepForMinQuorum,
 
-    /// <summary>Kept, as too many voters would go at once.</summary>
+    /// <summary>Retains the server, because too many voters would be removed at the same time.</summary>
     KeepForMajority,
 }

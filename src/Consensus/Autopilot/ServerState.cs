@@ -1,12 +1,12 @@
 namespace Consul.Fast.Consensus.Autopilot;
 
-/// <summary>A server of the configuration with what is known of it. Immutable.</summary>
-/// <param name="Server">Its address is that of the configuration.</param>
+/// <summary>Autopilot's view of a server in the configuration. Immutable.</summary>
+/// <param name="Server">The server, with its address taken from the Raft configuration.</param>
 /// <param name="Standing">One of <see cref="ServerStanding"/>.</param>
-/// <param name="Stats">From its last answer.</param>
-/// <param name="Healthy">As the leader sees it.</param>
-/// <param name="StableSince">When its health changed last, by the wall clock.</param>
-/// <param name="NodeType">What it is meant to become; servers of this edition have one kind.</param>
+/// <param name="Stats">The Raft stats from the server's last reply.</param>
+/// <param name="Healthy">Whether the leader considers the server healthy.</param>
+/// <param name="StableSince">Wall-clock time of the last change in the server's health.</param>
+/// <param name="NodeType">The server's intended role; this edition has only one node type.</param>
 public sealed record ServerState(
     KnownServer Server,
     string Standing,
@@ -17,13 +17,13 @@ public sealed record ServerState(
 {
     public const string VoterType = "voter";
 
-    /// <summary>The moment of <see cref="StableSince"/> on the leader's monotonic clock; meaningless on other servers.</summary>
+    /// <summary><see cref="StableSince"/> on the leader's monotonic clock; meaningless on other servers.</summary>
     public TimeSpan StableAt { get; init; }
 
     public bool HasVote => Standing is ServerStanding.Leader or ServerStanding.Voter;
 }
 
-/// <summary>What a server is in Raft; the texts are on the wire and in the API.</summary>
+/// <summary>A server's role in Raft. The strings are used on the wire and in the API.</summary>
 public static class ServerStanding
 {
     public const string None = "none";
@@ -34,7 +34,7 @@ public static class ServerStanding
 }
 
 /// <summary>The Raft progress of a server.</summary>
-/// <param name="LastContactNs">Nanoseconds since its last contact with the leader.</param>
-/// <param name="LastTerm">Of the last entry in its log; 0 while unknown.</param>
-/// <param name="LastIndex">Of the same entry.</param>
+/// <param name="LastContactNs">Nanoseconds since the server's last contact with the leader.</param>
+/// <param name="LastTerm">Term of the server's last log entry; 0 if unknown.</param>
+/// <param name="LastIndex">Index of the server's last log entry.</param>
 public readonly record struct ServerProgress(long LastContactNs, ulong LastTerm, ulong LastIndex);

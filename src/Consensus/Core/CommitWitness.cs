@@ -1,8 +1,8 @@
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
-/// How much was committed at a moment, by the word of a leader that had committed something itself: a state with all of it is
-/// complete as of then.
+/// The commit index at a point in time, as reported by a leader that had committed an entry in its own term. A state that has applied this
+/// index is complete as of that time.
 /// </summary>
-/// <param name="Index">That leader's commit index.</param>
+/// <param name="Index">The leader's commit index.</param>
 internal readonly record struct CommitWitness(ulong Index, TimeSpan At);

@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>The form of a configuration in log entries and snapshots.</summary>
+/// <summary>Encodes and decodes Raft configurations in log entries and snapshots.</summary>
 internal static class ConfigurationCodec
 {
     public static byte[] Encode(ClusterConfiguration configuration)
@@ -27,7 +27,7 @@ internal static class ConfigurationCodec
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>The legacy form: the addresses of the voters.</summary>
+    /// <summary>Encodes the legacy format: a list of voter addresses.</summary>
     public static byte[] EncodePeers(ClusterConfiguration configuration)
     {
         ArrayBufferWriter<byte> output = new(64 + (configuration.Servers.Count * 32));
@@ -41,7 +41,7 @@ internal static class ConfigurationCodec
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>False when the bytes are not a configuration.</summary>
+    /// <summary>Decodes a configuration. Returns false if the data is invalid.</summary>
     public static bool TryDecode(ReadOnlySpan<byte> encoded, out ClusterConfiguration configuration)
     {
         var reader = new MsgPackReader(encoded);
@@ -61,7 +61,7 @@ internal static class ConfigurationCodec
         return !reader.Failed;
     }
 
-    /// <summary>Decodes the legacy form, a list of addresses: identities equal addresses, all of them vote.</summary>
+    /// <summary>Decodes the legacy format, a list of addresses. Each address is also the server's ID, and all servers are voters.</summary>
     public static bool TryDecodePeers(ReadOnlySpan<byte> encoded, out ClusterConfiguration configuration)
     {
         var reader = new MsgPackReader(encoded);
@@ -76,7 +76,7 @@ internal static class ConfigurationCodec
         return !reader.Failed;
     }
 
-    /// <summary>The configuration an entry brings; false when it is not a configuration entry or cannot be decoded.</summary>
+    /// <summary>Decodes an entry's configuration. Returns false if it is not a configuration entry or cannot be decoded.</summary>
     public static bool TryDecode(LogEntry entry, out ClusterConfiguration configuration)
     {
         switch (entry.Type)

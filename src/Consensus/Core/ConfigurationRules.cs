@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>How changes turn one configuration into the next, and what makes one valid.</summary>
+/// <summary>Applies changes to Raft configurations and validates the results.</summary>
 internal static class ConfigurationRules
 {
     /// <summary>Applies a change. The result may be invalid: see <see cref="Validate"/>.</summary>
@@ -28,7 +28,7 @@ internal static class ConfigurationRules
         return new ClusterConfiguration(servers);
     }
 
-    /// <summary>Null when the configuration may be used, otherwise what is wrong with it.</summary>
+    /// <summary>Returns null if the configuration is valid, otherwise the error message.</summary>
     public static string? Validate(ClusterConfiguration configuration)
     {
         HashSet<string> ids = [];
@@ -53,7 +53,7 @@ internal static class ConfigurationRules
     public static int CountVoters(ClusterConfiguration configuration)
     {
         int voters = 0;
-        // Counted with every write: an enumerator of the interface would be allocated each time.
+        // This runs on every write, so avoid allocating an interface enumerator.
         for (int i = 0; i < configuration.Servers.Count; i++)
         {
             if (configuration.Servers[i].Suffrage == Suffrage.Voter) voters++;

@@ -1,6 +1,9 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>Consecutive log entries in memory, by index: those not yet durable or applied, and recent ones that a peer lacks.</summary>
+/// <summary>
+/// A ring buffer of consecutive log entries, by index. Holds entries that are not yet durable or applied, and recent entries that a peer
+/// still needs.
+/// </summary>
 internal sealed class EntryRing
 {
     private LogEntry?[] _slots = new LogEntry?[256];
@@ -10,14 +13,14 @@ internal sealed class EntryRing
 
     public int Count { get; private set; }
 
-    /// <summary>Memory that the entries held take, roughly.</summary>
+    /// <summary>Approximate memory used by the entries.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>The entry at an index, null when it is not held.</summary>
+    /// <summary>The entry at an index, or null if it is not in the ring.</summary>
     public LogEntry? this[ulong index] =>
         Count > 0 && index >= First && index - First < (ulong)Count ? _slots[Slot(index)] : null;
 
-    /// <summary>Adds the next entry; an index that does not follow starts the ring anew.</summary>
+    /// <summary>Appends the next entry. A non-consecutive index clears the ring first.</summary>
     public void Append(LogEntry entry)
     {
         if (Count == 0 || entry.Index != First + (ulong)Count)
@@ -32,13 +35,13 @@ internal sealed class EntryRing
         Bytes += SizeOf(entry);
     }
 
-    /// <summary>Drops the oldest entries up to <paramref name="last"/> that are beyond the bounds.</summary>
+    /// <summary>Drops the oldest entries, up to <paramref name="last"/>, while the ring exceeds the limits.</summary>
     public void Trim(ulong last, int maxCount, long maxBytes)
     {
         while (Count > 0 && First <= last && (Count > maxCount || Bytes > maxBytes)) DropFirst();
     }
 
-    /// <summary>What an entry costs in memory and, about, on the wire.</summary>
+    /// <summary>Returns an entry's size in memory, which also approximates its size on the wire.</summary>
     public static int SizeOf(LogEntry entry) => entry.Data.Length + entry.Extensions.Length + 96;
 
     public void DropBefore(ulong index)

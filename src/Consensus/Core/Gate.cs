@@ -1,22 +1,24 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>Something that may happen only once a write is durable.</summary>
-/// <param name="Write">The write it waits for.</param>
-/// <param name="Kind">What it is.</param>
-/// <param name="Term">Term in which it was decided.</param>
-/// <param name="Commit">For an append: commit index to take over.</param>
-/// <param name="AllAt">For an append: when this was all that the leader had committed; null when there was more.</param>
+/// <summary>An action that is deferred until a write is durable.</summary>
+/// <param name="Write">The write to wait for.</param>
+/// <param name="Kind">The kind of action.</param>
+/// <param name="Term">The term in which the action was queued.</param>
+/// <param name="Commit">For an append: the commit index to adopt.</param>
+/// <param name="AllAt">
+/// For an append: the time at which this index was the leader's commit index; null if the leader had committed more.
+/// </param>
 internal readonly record struct Gate(
     long Write, GateKind Kind, ulong Term, ulong Commit, object? Token, RaftResponse? Response, TimeSpan? AllAt = null);
 
 internal enum GateKind
 {
-    /// <summary>An answer with a term or a vote.</summary>
+    /// <summary>A reply that carries a term or a vote.</summary>
     Reply,
 
-    /// <summary>An answer that confirms stored entries.</summary>
+    /// <summary>A reply that acknowledges stored entries.</summary>
     Stored,
 
-    /// <summary>A candidacy: own vote and requests for others.</summary>
+    /// <summary>The start of an election: this server's own vote and its vote requests.</summary>
     Candidacy,
 }

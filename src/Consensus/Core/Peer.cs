@@ -1,18 +1,18 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>The leader's state of one other server.</summary>
+/// <summary>The leader's replication state for one other server.</summary>
 internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
 {
-    /// <summary>Requests under way in pipeline mode.</summary>
+    /// <summary>Maximum number of requests in flight in pipeline mode.</summary>
     public const int MaxInflight = 128;
 
     /// <summary>
-    /// Requests that are sent although there was room for more entries in them: one that the peer writes, one that waits there,
-    /// one on the way. Further entries gather until they fill a request or an answer comes.
+    /// Maximum number of partially filled requests in flight: one being written by the peer, one queued there, and one in transit. Further
+    /// entries accumulate until they fill a request or a reply arrives.
     /// </summary>
     public const int MaxInflightUnfilled = 3;
 
-    /// <summary>Bytes of entries under way; one request alone may be larger.</summary>
+    /// <summary>Maximum bytes of entries in flight. A single request may be larger.</summary>
     public const long MaxInflightBytes = 8 << 20;
 
     private const int BackoffCap = 12;
@@ -28,25 +28,25 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
 
     public ulong MatchIndex { get; set; }
 
-    /// <summary>When the newest request that was answered had been sent.</summary>
+    /// <summary>The send time of the newest request that received a reply.</summary>
     public TimeSpan LastContact { get; private set; } = now;
 
-    /// <summary>Requests are sent ahead of their answers; begins with the first success.</summary>
+    /// <summary>Whether requests are sent without waiting for earlier replies. Enabled after the first success.</summary>
     public bool Pipelining { get; set; }
 
     public int Inflight { get; private set; }
 
     public long InflightBytes { get; private set; }
 
-    /// <summary>No room for another request.</summary>
+    /// <summary>True if no further request may be sent.</summary>
     public bool IsWindowFull => Inflight >= (Pipelining ? MaxInflight : 1) || (Inflight > 0 && InflightBytes >= MaxInflightBytes);
 
-    /// <summary>How far the next question for a common entry goes back when this one is refused.</summary>
+    /// <summary>How many entries the next probe for a matching entry steps back if the current probe is rejected.</summary>
     public ulong ProbeStep { get; set; } = 1;
 
     public bool SnapshotInflight { get; set; }
 
-    /// <summary>Not even the whole log is something to begin with: the peer has another past.</summary>
+    /// <summary>True if the peer's history has diverged, so that not even the full log has a matching entry.</summary>
     public bool NeedsSnapshot { get; set; }
 
     public int Failures { get; private set; }
@@ -62,10 +62,10 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
 
     public int HeartbeatFailures { get; set; }
 
-    /// <summary>Newest verify round this peer confirmed.</summary>
+    /// <summary>The newest leadership verification round that this peer confirmed.</summary>
     public ulong ConfirmedRound { get; set; }
 
-    /// <summary>Until then verify rounds are left to the peers that answered sooner.</summary>
+    /// <summary>Until this time, verification rounds use only the peers that replied faster.</summary>
     public TimeSpan SpareUntil { get; set; }
 
     public void Begin(AppendRequest request)
@@ -76,7 +76,7 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
 
     public void End(AppendRequest request)
     {
-        // A server that was removed and added again may still answer what it was sent before.
+        // A server that was removed and added again may still reply to earlier requests.
         Inflight = Math.Max(0, Inflight - 1);
         InflightBytes = Inflight == 0 ? 0 : Math.Max(0, InflightBytes - request.Size);
     }
@@ -86,8 +86,8 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
         if (sentAt > LastContact) LastContact = sentAt;
     }
 
-    /// <summary>Counts a failure; requests of one pipeline that fail together are one.</summary>
-    /// <param name="sentAt">When the request that failed was sent.</param>
+    /// <summary>Records a failure. Pipelined requests that fail together count as one failure.</summary>
+    /// <param name="sentAt">The send time of the failed request.</param>
     public void Fail(TimeSpan now, TimeSpan sentAt)
     {
         Pipelining = false;
@@ -103,7 +103,7 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
         PausedUntil = TimeSpan.Zero;
     }
 
-    /// <summary>The peer is reachable: the next attempts are due at once.</summary>
+    /// <summary>Clears the backoff because the peer is reachable, so the next attempts are due immediately.</summary>
     public void Wake(TimeSpan now)
     {
         PausedUntil = TimeSpan.Zero;
@@ -111,6 +111,6 @@ internal sealed class Peer(RaftServer server, ulong nextIndex, TimeSpan now)
         HeartbeatAt = now;
     }
 
-    /// <summary>Pause after n failures in a row: 10 ms twice, then doubling up to 10.24 s.</summary>
+    /// <summary>Returns the backoff after n consecutive failures: 10 ms twice, then doubling up to 10.24 s.</summary>
     public static TimeSpan Backoff(int failures) => BackoffBase * (1 << Math.Max(0, Math.Min(failures, BackoffCap) - 2));
 }

@@ -1,20 +1,20 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>Followers' time-outs, candidacies and votes.</summary>
+/// <summary>Follower timeouts, elections and voting.</summary>
 internal sealed partial class RaftCore
 {
     private readonly HashSet<string> _votes = [];
     private bool _transferCandidacy;
 
-    /// <summary>Another server asks for this one's vote.</summary>
-    /// <param name="token">Comes back with the answer.</param>
+    /// <summary>Handles a RequestVote request.</summary>
+    /// <param name="token">An opaque value that is returned with the reply.</param>
     public void OnVoteRequest(TimeSpan now, VoteRequest request, object token)
     {
         HearFromLost(now, request.Candidate);
         bool leaderKnown = !request.LeadershipTransfer && HearsLeader(now, request.Candidate);
         if (leaderKnown || request.Term < Term)
         {
-            // With a leader the term is not raised, whatever the candidate's is: a lost server must not disturb the rest.
+            // While a leader is known, ignore the candidate's term: a partitioned server must not disrupt the cluster.
             Reply(token, new VoteResponse(Term, Granted: false));
             return;
         }
@@ -46,7 +46,7 @@ internal sealed partial class RaftCore
         return true;
     }
 
-    /// <summary>The heartbeat time-out: one to two times its setting after the last contact with the leader.</summary>
+    /// <summary>Arms the heartbeat timeout, at one to two times the configured value after the last contact with the leader.</summary>
     private void ArmFollowerTimer(TimeSpan now)
     {
         TimeSpan since = LastContact is { } contact && now - contact < _settings.Timings.Heartbeat ? contact : now;
@@ -60,12 +60,14 @@ internal sealed partial class RaftCore
         if (heard && !IsSoleVoter) return;
         if (Leader.Length > 0) _lastLeader = Leader;
         Leader = "";
-        // What is being received ends soon without its leader; until then the state is not this log's.
+        // Without a leader, the snapshot install ends soon. Until then, the state does not match this log.
         if (_install is not null) _output.CancelInstall = true;
         else StandUnlessStalled(now);
     }
 
-    /// <summary>Begins what may lead to a candidacy. A server whose disk hangs could not even vote for itself.</summary>
+    /// <summary>
+    /// Starts a pre-vote or an election. A server with a stalled disk does not, because it could not persist its own vote.
+    /// </summary>
     private void StandUnlessStalled(TimeSpan now)
     {
         if (!IsVoter(_settings.ServerId)) return;
@@ -80,7 +82,7 @@ internal sealed partial class RaftCore
         StandUnlessStalled(now);
     }
 
-    /// <param name="transfer">On behalf of the present leader.</param>
+    /// <param name="transfer">True if the current leader requested the election to transfer leadership.</param>
     private void Campaign(TimeSpan now, bool transfer)
     {
         EndPreVote();

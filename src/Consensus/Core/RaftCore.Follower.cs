@@ -1,32 +1,32 @@
 
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>What a server does with a leader's requests.</summary>
+/// <summary>Handling of requests from the leader.</summary>
 internal sealed partial class RaftCore
 {
     private SnapshotInstall? _install;
     private bool _held;
 
-    /// <summary>The leader's log is another one than that of the snapshot here: only its own snapshot can help.</summary>
+    /// <summary>True if the leader's log diverges from the local snapshot. Only installing the leader's snapshot resolves this.</summary>
     private bool _estranged;
 
     /// <summary>
-    /// The end of a log that was discarded for a conflicting one. Its entries may have been part of a majority, so no candidate
-    /// with a shorter log gets a vote, this server included.
+    /// The last entry of a log that was discarded because of a conflict. Its entries may have counted toward a quorum, so no candidate with
+    /// a shorter log gets a vote, including this server.
     /// </summary>
     private (ulong Term, ulong Index) _forgotten;
 
     /// <summary>
-    /// Keeps committed entries back while the driver replaces the state, until <see cref="ReleaseCommitted"/>: what is applied
-    /// must not move meanwhile.
+    /// Holds back committed entries until <see cref="ReleaseCommitted"/>, so that the applied index does not advance while the driver
+    /// replaces the state.
     /// </summary>
     public void HoldCommitted() => _held = true;
 
     /// <summary>Ends <see cref="HoldCommitted"/>.</summary>
     public void ReleaseCommitted() => _held = false;
 
-    /// <summary>A leader replicates or beats.</summary>
-    /// <param name="token">Comes back with the answer.</param>
+    /// <summary>Handles an AppendEntries request, including heartbeats.</summary>
+    /// <param name="token">An opaque value that is returned with the reply.</param>
     public void OnAppendRequest(TimeSpan now, AppendRequest request, object token)
     {
         ulong lastLog = LastIndex;
@@ -43,7 +43,7 @@ internal sealed partial class RaftCore
             return;
         }
 
-        // A leader that has the entry that the snapshot ends with has the same past.
+        // A leader that has the snapshot's last entry shares this server's history.
         bool estranged = _estranged;
         if (request.PrevIndex == SnapshotIndex && request.PrevTerm == SnapshotTerm) _estranged = false;
         else _estranged |= IsEstrangedBy(request);
@@ -61,7 +61,7 @@ internal sealed partial class RaftCore
         }
 
         LastContact = now;
-        // Only what this request has proven equal to the leader's log may be committed by it.
+        // Commit only entries that this request has proven to match the leader's log.
         ulong commit = Math.Min(request.LeaderCommit, request.LastIndex);
         AppendResponse stored = new(Term, lastLog, Success: true);
         long write = request.LastIndex <= DurableIndex ? _log.HardStateWrite : _log.CurrentWrite;
@@ -70,7 +70,9 @@ internal sealed partial class RaftCore
         OpenGates(now);
     }
 
-    /// <summary>A leader offers its snapshot because the log it would have to send is gone.</summary>
+    /// <summary>
+    /// Handles an InstallSnapshot request, which the leader sends when the entries this server needs have been compacted.
+    /// </summary>
     public void OnSnapshotRequest(TimeSpan now, InstallSnapshotRequest request, object token)
     {
         if (!Follow(now, request.Term, request.Leader) || _install is not null || _held)
@@ -80,12 +82,12 @@ internal sealed partial class RaftCore
         }
 
         LastContact = now;
-        // Where logs agree on an entry at the end of the snapshot here or after it, they have the same past.
+        // If the logs match at or after the local snapshot's last entry, they share the same history.
         bool agrees = _log.TryTermAt(request.LastLogIndex, out ulong term) && term == request.LastLogTerm;
         if (agrees && request.LastLogIndex >= SnapshotIndex) _estranged = false;
         if (request.LastLogIndex <= CommitIndex && !_estranged)
         {
-            // Everything in it is here already; going back would undo what was applied.
+            // This server already has everything in the snapshot; installing it would undo applied entries.
             Reply(token, new InstallSnapshotResponse(Term, Success: true));
             return;
         }
@@ -95,8 +97,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// The snapshot of <see cref="RaftOutput.Install"/> is stored and restored, or that failed. Nothing was handed out to be
-    /// applied meanwhile, so the snapshot is ahead of the state it replaced, even where the commit index has passed it.
+    /// Reports whether the snapshot in <see cref="RaftOutput.Install"/> was stored and restored. No entries were released for applying in
+    /// the meantime, so the snapshot is ahead of the state it replaced, even if the commit index has passed it.
     /// </summary>
     public void OnSnapshotInstalled(TimeSpan now, SnapshotInstall install, bool success)
     {
@@ -112,7 +114,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Entries after the snapshot stay when the log agrees with it: the leader may count on having them stored here.
+    /// Adopts an installed snapshot. Later entries are retained if the log matches the snapshot, because the leader may rely on them being
+    /// stored here.
     /// </summary>
     private void AdoptSnapshot(InstallSnapshotRequest request)
     {
@@ -133,7 +136,8 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// True when the log up to here matches the leader's. Committed entries always match, even when only a snapshot has them.
+    /// Returns true if the log matches the leader's up to this index. Committed entries always match, even if they exist only in a
+    /// snapshot.
     /// </summary>
     private bool AgreesAt(ulong index, ulong leaderTerm)
     {
@@ -143,9 +147,9 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// True when the request shows an entry at or below the end of the snapshot here that is of a later term: terms only grow, so
-    /// the leader's log never held that snapshot. Only operators can cause this: by a recovery that committed entries which others
-    /// did not have, or by a user's restore that reached only a leader that then failed.
+    /// Returns true if the request has an entry at or below the local snapshot's index with a later term. Terms only increase, so the
+    /// leader's log never contained that snapshot. Only operators can cause this: with a recovery that committed entries that other servers
+    /// lacked, or with a user restore that reached only a leader that then failed.
     /// </summary>
     private bool IsEstrangedBy(AppendRequest request)
     {
@@ -155,7 +159,7 @@ internal sealed partial class RaftCore
         return covered > 0 && request.Entries is { } entries && covered <= entries.Count && entries[covered - 1].Term > SnapshotTerm;
     }
 
-    /// <summary>False when the sender's term is over.</summary>
+    /// <summary>Accepts the sender as leader. Returns false if the sender's term is stale.</summary>
     private bool Follow(TimeSpan now, ulong term, string leader)
     {
         if (Role == RaftRole.Shutdown || term < Term) return false;
@@ -166,7 +170,7 @@ internal sealed partial class RaftCore
         return true;
     }
 
-    /// <summary>Takes over the entries that are new, replacing what differs. False when the request makes no sense.</summary>
+    /// <summary>Stores new entries and replaces conflicting entries. Returns false if the request is invalid.</summary>
     private bool TryStore(AppendRequest request)
     {
         if (request.Entries is null) return request.Count == 0;

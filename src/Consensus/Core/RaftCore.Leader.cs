@@ -6,34 +6,34 @@ internal enum ChangeOutcome
 {
     Appended,
 
-    /// <summary>The change before it is not committed yet: try again after the next commit.</summary>
+    /// <summary>The previous change is not committed yet; retry after the next commit.</summary>
     Wait,
 
     Refused,
 }
 
-/// <summary>What a leader does: appending, committing, membership.</summary>
+/// <summary>Leader logic: appending, committing and membership changes.</summary>
 internal sealed partial class RaftCore
 {
-    /// <summary>The other servers in the order of the configuration; empty on a server that does not lead.</summary>
+    /// <summary>The other servers, in configuration order; empty unless this server is the leader.</summary>
     private readonly List<Peer> _peers = [];
     private ulong _termStart;
     private ulong[] _positions = [];
 
-    /// <summary>The other servers; empty on a server that does not lead.</summary>
+    /// <summary>The other servers; empty unless this server is the leader.</summary>
     public IReadOnlyList<Peer> Peers => _peers;
 
     /// <summary>True when the last change, and an entry of this leader's term, are committed.</summary>
     public bool CanChangeConfiguration =>
         Role == RaftRole.Leader && Latest.Index == Committed.Index && CommitIndex >= _termStart;
 
-    /// <summary>Appends an entry of the own term; 0 when this server does not lead, or hands over.</summary>
+    /// <summary>Appends an entry in the current term. Returns 0 if this server is not the leader or is transferring leadership.</summary>
     public ulong Propose(TimeSpan now, EntryType type, ReadOnlyMemory<byte> data, ReadOnlyMemory<byte> extensions = default) =>
         Role == RaftRole.Leader && !IsTransferring ? AppendOwn(now, type, data, extensions, null) : 0;
 
-    /// <summary>Changes the cluster's servers, one change at a time.</summary>
-    /// <param name="index">Index of the configuration entry when it was appended.</param>
-    /// <param name="error">Why it was refused.</param>
+    /// <summary>Changes the Raft configuration, one change at a time.</summary>
+    /// <param name="index">Index of the configuration entry, if it was appended.</param>
+    /// <param name="error">The reason the change was rejected.</param>
     public ChangeOutcome ChangeConfiguration(TimeSpan now, ConfigurationChange change, out ulong index, out string? error)
     {
         index = 0;
@@ -69,7 +69,7 @@ internal sealed partial class RaftCore
         return ChangeOutcome.Appended;
     }
 
-    /// <summary>Null when a user's snapshot may be restored now, otherwise why not.</summary>
+    /// <summary>Returns null if a user snapshot may be restored now, otherwise the error message.</summary>
     public string? CanRestore()
     {
         if (Role != RaftRole.Leader) return RaftErrors.NotLeader;
@@ -97,7 +97,7 @@ internal sealed partial class RaftCore
         return entry.Index;
     }
 
-    /// <summary>Makes the peers those of the latest configuration.</summary>
+    /// <summary>Updates the peers to match the latest configuration.</summary>
     private void SyncPeers(TimeSpan now)
     {
         _shared = null;
@@ -142,7 +142,7 @@ internal sealed partial class RaftCore
         if (index > CommitIndex && index >= _termStart) CommitUpTo(now, index);
     }
 
-    /// <summary>The highest value that a majority of the voters has reached.</summary>
+    /// <summary>Returns the highest value that a quorum of voters has reached.</summary>
     private ulong QuorumPosition(ulong own, Func<Peer, ulong> position)
     {
         int voters = ConfigurationRules.CountVoters(Latest.Configuration);

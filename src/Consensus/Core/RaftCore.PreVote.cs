@@ -1,8 +1,8 @@
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
-/// Pre-vote: a server raises its term only when a majority would vote for it, so that one that was partitioned or restarted does
-/// not unseat a leader that the others still follow.
+/// Pre-vote: a server increments its term only if a quorum would vote for it, so that a partitioned or restarted server does not depose a
+/// leader that the others still follow.
 /// </summary>
 internal sealed partial class RaftCore
 {
@@ -22,7 +22,7 @@ internal sealed partial class RaftCore
         if (Role is RaftRole.Shutdown or RaftRole.Leader) return;
         if (!response.Granted && response.Term > Term)
         {
-            // The term exists already; a candidacy has to be above it.
+            // This term already exists, so an election must use a higher term.
             BecomeFollower(now, response.Term);
             return;
         }
@@ -31,7 +31,9 @@ internal sealed partial class RaftCore
         if (_preVotes.Add(peerId) && IsQuorum(_preVotes.Count)) Campaign(now, transfer: false);
     }
 
-    /// <summary>Asks the other voters, and again soon while there is no leader: a pre-vote has no side effects.</summary>
+    /// <summary>
+    /// Sends pre-vote requests to the other voters. Retries quickly while there is no leader, because a pre-vote has no side effects.
+    /// </summary>
     private void BeginPreVote(TimeSpan now)
     {
         _firstPreVote = _preVoteTerm == 0;
@@ -50,23 +52,23 @@ internal sealed partial class RaftCore
 
     private void EndPreVote() => _preVoteTerm = 0;
 
-    /// <summary>Whether the candidate would get this server's vote. Changes nothing.</summary>
+    /// <summary>Returns whether the candidate would get this server's vote. Has no side effects.</summary>
     private bool WouldVote(TimeSpan now, PreVoteRequest request)
     {
         if (Role == RaftRole.Shutdown || HearsLeader(now, request.Candidate) || request.Term < Term) return false;
-        // A vote that cannot be written would not help.
+        // A vote that cannot be persisted would not help.
         if (IsDiskStalled(now)) return false;
         HardState state = _log.HardState;
         bool voted = state.VoteTerm == request.Term && state.VotedFor.Length > 0 && state.VotedFor != request.Candidate;
         if (voted || !IsUpToDate(request.LastLogIndex, request.LastLogTerm)) return false;
-        // Of two candidates that ask each other at once only one may stand; otherwise both would vote for themselves.
+        // If two servers pre-vote concurrently, only one may become a candidate; otherwise both would vote for themselves.
         bool tie = _firstPreVote && _preVoteTerm == request.Term && LastIndex == request.LastLogIndex && LastTerm == request.LastLogTerm;
         return !tie || string.CompareOrdinal(request.Candidate, _settings.ServerAddress) < 0;
     }
 
     /// <summary>
-    /// A leader is known, is not the candidate itself, and made contact within the heartbeat time-out. On the leader itself the
-    /// lease decides.
+    /// Returns true if a leader other than the candidate is known and made contact within the heartbeat timeout. On the leader itself, the
+    /// lease applies instead.
     /// </summary>
     private bool HearsLeader(TimeSpan now, string candidate)
     {
@@ -74,7 +76,9 @@ internal sealed partial class RaftCore
         return Role == RaftRole.Leader || (LastContact is { } contact && now - contact < _settings.Timings.Heartbeat);
     }
 
-    /// <summary>True when a log that ends there holds everything that may be committed, as far as this server knows.</summary>
+    /// <summary>
+    /// Returns true if a log with this last entry contains everything that may be committed, as far as this server knows.
+    /// </summary>
     private bool IsUpToDate(ulong lastIndex, ulong lastTerm)
     {
         (ulong Term, ulong Index) own = (LastTerm, LastIndex);
@@ -82,7 +86,9 @@ internal sealed partial class RaftCore
         return (lastTerm, lastIndex).CompareTo(own) >= 0;
     }
 
-    /// <summary>A follower that asks its leader for a vote has lost contact: the back-off after failures ends.</summary>
+    /// <summary>
+    /// Clears the backoff for a follower that requests a vote from its leader, which shows that the follower has lost contact.
+    /// </summary>
     private void HearFromLost(TimeSpan now, string candidate)
     {
         if (Role != RaftRole.Leader) return;

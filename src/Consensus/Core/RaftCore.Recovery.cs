@@ -1,13 +1,13 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>The way out of a lost majority without a restart.</summary>
+/// <summary>Recovery from quorum loss without a restart.</summary>
 internal sealed partial class RaftCore
 {
     /// <summary>
-    /// An operator has given up the other voters: this server goes on alone with everything in its log, committed or not. The caller
-    /// sees to it that the others are gone, or take nothing from this server's past any more.
+    /// Makes this server the only voter at an operator's request, keeping its whole log, committed or not. The caller must ensure that the
+    /// other servers are gone or no longer accept entries from this server's history.
     /// </summary>
-    /// <returns>Null when it stands for election, which it wins alone; otherwise why not.</returns>
+    /// <returns>Null if this server started an election, which it wins alone; otherwise the error message.</returns>
     public string? GoOnAlone(TimeSpan now)
     {
         if (Role == RaftRole.Shutdown) return RaftErrors.Shutdown;
@@ -15,7 +15,7 @@ internal sealed partial class RaftCore
         if (LastIndex == 0) return "there is no data to go on with";
         if (_install is not null || _held) return "a snapshot is being restored";
         _estranged = false;
-        // A term of its own: no other server can have another entry with the same index and term.
+        // Use a new term, so that no other server can have a different entry with the same index and term.
         BecomeFollower(now, Term + 1);
         ClusterConfiguration alone = new([new RaftServer(Suffrage.Voter, _settings.ServerId, _settings.ServerAddress)]);
         AppendOwn(now, EntryType.Configuration, ConfigurationCodec.Encode(alone), default, new ConfigurationPoint(alone, LastIndex + 1));

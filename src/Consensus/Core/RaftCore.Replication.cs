@@ -1,14 +1,16 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>A leader's traffic with its peers: entries, heartbeats and the lease.</summary>
+/// <summary>Replication, heartbeats and the leader lease.</summary>
 internal sealed partial class RaftCore
 {
     private static readonly TimeSpan LeaseRecheckFloor = TimeSpan.FromMilliseconds(10);
 
-    /// <summary>Bytes of entries in one request; a single entry may be larger.</summary>
+    /// <summary>Maximum bytes of entries in one request; a single entry may be larger.</summary>
     private const int MaxRequestBytes = 1 << 20;
 
-    /// <summary>What a request counts for whose entries are only read when it is sent: few of them at a time.</summary>
+    /// <summary>
+    /// The assumed size of a request whose entries are read from disk at send time. Large, so that few such requests are in flight.
+    /// </summary>
     private const int UnreadSize = 2 << 20;
 
     /// <summary>Removed servers that still need the entry that removes them.</summary>
@@ -56,7 +58,7 @@ internal sealed partial class RaftCore
         AdvanceCommit(now);
     }
 
-    /// <summary>A request got no answer.</summary>
+    /// <summary>Handles a request that got no reply.</summary>
     public void OnRequestFailed(TimeSpan now, string peerId, RaftRequest request)
     {
         if (Role != RaftRole.Leader || request.Term != Term || FindPeer(peerId) is not { } peer) return;
@@ -82,7 +84,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Never so long that a server that comes back would miss its leader.</summary>
+    /// <summary>Returns the heartbeat backoff, capped so that a returning server hears from the leader before it times out.</summary>
     private TimeSpan HeartbeatPause(int failures)
     {
         TimeSpan longest = _settings.Timings.Heartbeat / 2;
@@ -114,7 +116,7 @@ internal sealed partial class RaftCore
         }
 
         peer.Pipelining = false;
-        // Later requests of a broken pipeline are refused too; only the first refusal has new information.
+        // Later requests in a broken pipeline are rejected too; only the first rejection carries new information.
         if (request.PrevIndex == 0)
         {
             peer.NeedsSnapshot = true;
@@ -127,9 +129,9 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Where to look next for an entry that both have, when they differ at <paramref name="index"/>: at the peer's end, or twice
-    /// as far back as before, but at every border between terms and at the oldest entry there is. A log that went astray for
-    /// thousands of entries is led back in a few steps; farther than that would leave what a peer keeps before its snapshot.
+    /// Returns the next index to probe for a matching entry when the logs differ at <paramref name="index"/>: the peer's last index, or
+    /// twice the previous step back, stopping at every term boundary and at the oldest entry. This repairs a log that diverged by thousands
+    /// of entries in a few steps. Stepping back further could overshoot the entries that a peer retains before its snapshot.
     /// </summary>
     private ulong FindEarlier(Peer peer, ulong index, AppendResponse response)
     {
@@ -196,8 +198,9 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Entries are sent while the own write runs, but no configuration before it is on the own disk: else the only server that
-    /// has it after a crash may be one that it takes the vote from, which keeps the others from winning and never stands.
+    /// The newest index that may be sent. Entries are sent in parallel with the local write, but a configuration is sent only once it is
+    /// durable locally. Otherwise, after a crash, the only server that has it may be one that it strips of its vote, and that server would
+    /// block the other candidates while never becoming a candidate itself.
     /// </summary>
     private ulong Sendable => Latest.Index > DurableIndex ? Math.Min(LastIndex, Latest.Index - 1) : LastIndex;
 
@@ -221,7 +224,7 @@ internal sealed partial class RaftCore
         if (_departing.Count > 0 && DurableIndex >= Latest.Index) Dismiss(now);
     }
 
-    /// <summary>One last attempt to send removed servers the entry that removes them. They get no later ones.</summary>
+    /// <summary>Makes a final attempt to send removed servers the entry that removes them. They receive no later entries.</summary>
     private void Dismiss(TimeSpan now)
     {
         _shared = null;
@@ -242,7 +245,7 @@ internal sealed partial class RaftCore
         return available == _settings.MaxAppendEntries || CountCached(peer.NextIndex, available, out _) < available;
     }
 
-    /// <summary>Sends the next entries, none when the peer is up to date, or the snapshot when they are gone.</summary>
+    /// <summary>Sends the next entries (none if the peer is up to date), or the snapshot if the entries have been compacted.</summary>
     /// <param name="last">Newest entry that may be sent.</param>
     private void SendEntries(TimeSpan now, Peer peer, ulong last)
     {
@@ -277,7 +280,7 @@ internal sealed partial class RaftCore
         _output.Requests.Add(new PeerRequest(peer.Server, request));
     }
 
-    /// <summary>The request for peers that have everything up to <paramref name="prev"/>; several share one.</summary>
+    /// <summary>Returns the request for peers that have all entries up to <paramref name="prev"/>. Such peers share one request.</summary>
     private AppendRequest EntriesAfter(TimeSpan now, ulong prev, ulong prevTerm, ulong last)
     {
         if (_shared is { } shared && shared.PrevIndex == prev && shared.SentAt == now && shared.LeaderCommit == CommitIndex) return shared;
@@ -299,7 +302,10 @@ internal sealed partial class RaftCore
         return _shared;
     }
 
-    /// <summary>Entries in memory from <paramref name="first"/> on that fit into one request; 0 when the driver has to read them.</summary>
+    /// <summary>
+    /// Counts the cached entries from <paramref name="first"/> that fit in one request. Returns 0 if the driver must read them from the
+    /// log.
+    /// </summary>
     private int CountCached(ulong first, int available, out int size)
     {
         size = 0;

@@ -1,28 +1,30 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>Handing leadership over: on request, and when the own disk no longer keeps up.</summary>
+/// <summary>Leadership transfer, on request or when the local disk stalls.</summary>
 internal sealed partial class RaftCore
 {
-    /// <summary>Shorter waits for the disk are nothing to hand over for, however short the time-outs are.</summary>
+    /// <summary>Disk stalls shorter than this never trigger a transfer, however short the timeouts are.</summary>
     private static readonly TimeSpan StallFloor = TimeSpan.FromMilliseconds(500);
 
     private string? _transferTo;
     private bool _timeoutNowSent;
     private TimeSpan _transferUntil;
 
-    /// <summary>While it is true nothing is appended.</summary>
+    /// <summary>True during a leadership transfer, when no entries are appended.</summary>
     public bool IsTransferring => _transferTo is not null;
 
-    /// <summary>Why the last attempt failed, or null; of interest when it ended and this server still leads.</summary>
+    /// <summary>
+    /// The error from the last transfer, or null. Relevant if the transfer has ended and this server is still the leader.
+    /// </summary>
     public string? TransferError { get; private set; }
 
     private TimeSpan StallLimit => _settings.Timings.Election > StallFloor ? _settings.Timings.Election : StallFloor;
 
     /// <summary>
-    /// Begins to hand over to a server, or to the voter that is most up to date. The attempt ends with leadership, or with
-    /// <see cref="TransferError"/> when that takes longer than an election.
+    /// Starts a leadership transfer to the given server, or to the most up-to-date voter. The transfer ends when this server loses
+    /// leadership, or fails with <see cref="TransferError"/> after an election timeout.
     /// </summary>
-    /// <returns>Null when it has begun, otherwise why not.</returns>
+    /// <returns>Null if the transfer started, otherwise the error message.</returns>
     public string? TransferLeadership(TimeSpan now, string? serverId)
     {
         if (Role != RaftRole.Leader) return RaftErrors.NotLeader;
@@ -38,7 +40,7 @@ internal sealed partial class RaftCore
         return null;
     }
 
-    /// <summary>The leader hands over to this server.</summary>
+    /// <summary>Handles a TimeoutNow request: the leader is transferring leadership to this server.</summary>
     public void OnTimeoutNow(TimeSpan now, TimeoutNowRequest request, object token)
     {
         _output.Replies.Add(new PeerReply(token, new TimeoutNowResponse(0)));
@@ -46,7 +48,7 @@ internal sealed partial class RaftCore
         if (IsVoter(_settings.ServerId) && !IsDiskStalled(now) && IsUpToDate(LastIndex, LastTerm)) Campaign(now, transfer: true);
     }
 
-    /// <summary>True while a write has been under way for so long that nothing that needs the disk makes sense.</summary>
+    /// <summary>Returns true if a write has been in flight for so long that operations that need the disk should not be started.</summary>
     private bool IsDiskStalled(TimeSpan now) => _log.OldestWriteDue is { } since && now - since >= StallLimit / 2;
 
     private Peer? MostUpToDate()
@@ -61,7 +63,7 @@ internal sealed partial class RaftCore
         return best;
     }
 
-    /// <summary>Lets the target stand as soon as it has everything.</summary>
+    /// <summary>Sends TimeoutNow to the target as soon as it has caught up.</summary>
     private void AdvanceTransfer()
     {
         if (_transferTo is null || _timeoutNowSent || FindPeer(_transferTo) is not { } target || target.MatchIndex < LastIndex) return;
@@ -73,13 +75,13 @@ internal sealed partial class RaftCore
     {
         EndTransfer();
         TransferError = error;
-        // With such a disk, leading is no better than no leader.
+        // A leader with a stalled disk is no better than no leader.
         if (MustHandOver(now)) BecomeFollower(now, Term);
     }
 
     private void EndTransfer() => _transferTo = null;
 
-    /// <summary>Writes to the disk have taken too long, and another voter could lead.</summary>
+    /// <summary>Returns true if a disk write has stalled and another voter could be the leader.</summary>
     private bool MustHandOver(TimeSpan now) => !IsSoleVoter && _log.OldestWriteDue is { } since && now - since >= StallLimit;
 
     private TimeSpan? NextTransferDeadline()

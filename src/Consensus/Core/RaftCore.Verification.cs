@@ -1,27 +1,29 @@
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
-/// How a leader learns that it still leads: by rounds of heartbeats, one round at a time. Questions that come meanwhile share the next.
+/// Leadership verification with rounds of heartbeats, one round at a time. Requests that arrive during a round share the next round.
 /// </summary>
 internal sealed partial class RaftCore
 {
-    /// <summary>A peer that confirmed after the quorum sits out verify rounds this long: the most that a read loses by it.</summary>
+    /// <summary>
+    /// A peer that confirmed after the quorum skips verification rounds for this long. This is also the maximum delay added to a read.
+    /// </summary>
     private static readonly TimeSpan SpareTime = TimeSpan.FromMilliseconds(5);
 
-    /// <summary>The round that heartbeats carry.</summary>
+    /// <summary>The round number that heartbeats carry.</summary>
     private ulong _verifyRound;
 
-    /// <summary>The round that the last question waits for.</summary>
+    /// <summary>The round that the latest verification request waits for.</summary>
     private ulong _wantedRound;
 
-    /// <summary>Newest verify round that a quorum has confirmed.</summary>
+    /// <summary>The newest verification round that a quorum has confirmed.</summary>
     public ulong VerifiedRound { get; private set; }
 
     private bool IsVerifying => VerifiedRound < _verifyRound;
 
     /// <summary>
-    /// Asks a quorum whether this server still leads. The question is answered yes when <see cref="VerifiedRound"/> has
-    /// reached the returned round, and no when leadership ends before; 0 when this server does not lead.
+    /// Starts verifying with a quorum that this server is still the leader. Verification succeeds when <see cref="VerifiedRound"/> reaches
+    /// the returned round, and fails if leadership is lost first. Returns 0 if this server is not the leader.
     /// </summary>
     public ulong VerifyLeader(TimeSpan now)
     {
@@ -59,7 +61,7 @@ internal sealed partial class RaftCore
 
     private void AskForRound(TimeSpan now, Peer peer)
     {
-        // A peer that fails gets the round with its next attempt: one for each read would flood the log.
+        // A failing peer gets the round with its next retry; one attempt per read would flood the log.
         if (peer.HeartbeatFailures > 0 && now < peer.HeartbeatAt) return;
         if (now >= peer.SpareUntil) SendHeartbeat(now, peer);
         else if (peer.SpareUntil < peer.HeartbeatAt) peer.HeartbeatAt = peer.SpareUntil;

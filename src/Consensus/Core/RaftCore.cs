@@ -4,17 +4,17 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
-/// One Raft server as a pure state machine: inputs are the <c>On…</c> methods with the present monotonic time, effects are
-/// collected in a <see cref="RaftOutput"/>. Log writes are asynchronous: everything goes on while they run, and what must
-/// not happen before one is durable is held back here. Not thread safe; deterministic for a seed.
+/// One Raft server as a pure state machine. Inputs are the <c>On…</c> methods, which take the current monotonic time; effects are collected
+/// in a <see cref="RaftOutput"/>. Log writes are asynchronous: processing continues while they run, and the core defers any action that
+/// requires a durable write. Not thread safe; deterministic for a given seed.
 /// </summary>
-/// <remarks>After one or more inputs the driver calls <see cref="Flush"/> and carries out the output.</remarks>
+/// <remarks>After one or more inputs, the driver calls <see cref="Flush"/> and executes the output.</remarks>
 internal sealed partial class RaftCore
 {
-    /// <summary>Pause before something that a failed write lost is written again.</summary>
+    /// <summary>The delay before retrying a failed write.</summary>
     public static readonly TimeSpan WriteRetryPause = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>Entries kept in memory for peers that are behind by what a slow disk makes of some seconds.</summary>
+    /// <summary>Maximum number of entries cached for lagging peers; covers a few seconds of lag caused by a slow disk.</summary>
     private const int MaxCachedEntries = 16384;
 
     private const long MaxCachedBytes = 32 << 20;
@@ -37,7 +37,7 @@ internal sealed partial class RaftCore
         _log = new RaftLog(state, output);
         Committed = state.Committed;
         SnapshotConfiguration = state.SnapshotConfiguration;
-        // What the snapshot holds was committed; nothing above it is known to be.
+        // Everything in the snapshot is committed; later entries are not known to be.
         CommitIndex = state.SnapshotIndex;
         _handedOut = state.SnapshotIndex;
     }
@@ -67,29 +67,29 @@ internal sealed partial class RaftCore
 
     public HardState HardState => _log.HardState;
 
-    /// <summary>Newest configuration, in force whether committed or not.</summary>
+    /// <summary>The newest configuration, which takes effect whether or not it is committed.</summary>
     public ConfigurationPoint Latest => _log.Latest;
 
     public ConfigurationPoint Committed { get; private set; }
 
     public ConfigurationPoint SnapshotConfiguration { get; private set; }
 
-    /// <summary>The last contact with a leader; null when never.</summary>
+    /// <summary>Time of the last contact with a leader; null if there has been none.</summary>
     public TimeSpan? LastContact { get; private set; }
 
-    /// <summary>When this server last stopped leading: until then it knew all there was to know. Null when it never did.</summary>
+    /// <summary>When this server last lost leadership, and so was last known to be up to date. Null if that has never happened.</summary>
     public TimeSpan? LastLed { get; private set; }
 
-    /// <summary>The newest one; null when there is none since the start.</summary>
+    /// <summary>The newest commit witness; null if there has been none since startup.</summary>
     public CommitWitness? Witness { get; private set; }
 
-    /// <summary>True when this server is the only voter: elections and verification need no other.</summary>
+    /// <summary>True if this server is the only voter, so elections and leadership verification need no peers.</summary>
     public bool IsSoleVoter { get; private set; }
 
-    /// <summary>True while a write is not settled.</summary>
+    /// <summary>True while a write is pending or in flight.</summary>
     public bool HasWriteUnderWay => _log.SettledWrite < _log.CurrentWrite;
 
-    /// <summary>When <see cref="OnTick"/> has something to do; null for never.</summary>
+    /// <summary>When <see cref="OnTick"/> must next be called; null for never.</summary>
     public TimeSpan? NextDeadline
     {
         get
@@ -104,10 +104,10 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Term of an entry; false when the log does not hold it and the snapshot does not end there.</summary>
+    /// <summary>Gets the term of an entry. Returns false if the entry is neither in the log nor the snapshot's last entry.</summary>
     public bool TryTermAt(ulong index, out ulong term) => _log.TryTermAt(index, out term);
 
-    /// <summary>Begins as follower; the only voter stands for election at once.</summary>
+    /// <summary>Starts as a follower. A sole voter starts an election immediately.</summary>
     public void Start(TimeSpan now)
     {
         OnConfigurationChanged();
@@ -133,8 +133,7 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// Makes a new server the member of a first cluster: term 1 and the configuration as entry 1. False when it has any
-    /// state already.
+    /// Bootstraps a new server with term 1 and the configuration as entry 1. Returns false if the server already has state.
     /// </summary>
     public bool TryBootstrap(TimeSpan now, ClusterConfiguration configuration)
     {
@@ -147,7 +146,7 @@ internal sealed partial class RaftCore
         return true;
     }
 
-    /// <summary>Every write up to <paramref name="id"/> is durable.</summary>
+    /// <summary>Reports that all writes up to <paramref name="id"/> are durable.</summary>
     public void OnWritten(TimeSpan now, long id)
     {
         _log.Complete(id);
@@ -156,14 +155,14 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A write failed, and all writes of its generation after it were dropped. Entries that were not durable are gone; a leader
-    /// with peers steps down, for others may hold them. A lone leader goes on: no other server had them.
+    /// Reports that a write failed and that all later writes of its generation were dropped. Entries that were not durable are lost. A
+    /// leader with peers steps down, because the peers may have those entries. A leader without peers continues.
     /// </summary>
     public void OnWriteFailed(TimeSpan now, int generation)
     {
         if (generation != _log.Generation) return;
         _log.Rewind();
-        // The removal of the last peer may be among what is gone.
+        // The lost entries may include the removal of the last peer.
         bool hasPeers = _peers.Count > 0 || Latest.Configuration.Servers.Any(server => server.Id != _settings.ServerId);
         FailGates(_stateGates);
         FailGates(_entryGates);
@@ -173,7 +172,9 @@ internal sealed partial class RaftCore
         else if (Role == RaftRole.Leader) SyncPeers(now);
     }
 
-    /// <summary>A local snapshot is durable; entries below <paramref name="firstKept"/> are about to leave the log.</summary>
+    /// <summary>
+    /// Reports that a local snapshot is durable and that entries below <paramref name="firstKept"/> are about to be compacted.
+    /// </summary>
     public void OnSnapshotTaken(ulong index, ulong term, ConfigurationPoint configuration, ulong firstKept)
     {
         if (index < SnapshotIndex) return;
@@ -182,21 +183,21 @@ internal sealed partial class RaftCore
     }
 
     /// <summary>
-    /// A user's snapshot was stored and restored on the leader, under an index above everything here. The log starts anew after it;
-    /// the restoring server appends an entry, whose commit proves that a quorum has the snapshot.
+    /// Reports that a user snapshot was stored and restored on the leader, at an index above all local entries. The log restarts after that
+    /// index. The restoring server then appends an entry, whose commit proves that a quorum has the snapshot.
     /// </summary>
     public void OnSnapshotRestored(ulong index, ulong term)
     {
         SnapshotConfiguration = Latest;
         ReplaceLog(index, term, Latest);
-        // No other server has it yet: the configuration may change only when an entry after it is committed.
+        // No other server has the snapshot yet, so the configuration may change only after a later entry is committed.
         _termStart = index + 1;
     }
 
-    /// <summary>No input is taken after this.</summary>
+    /// <summary>Shuts the core down. No input is accepted afterwards.</summary>
     public void Stop() => ChangeRole(RaftRole.Shutdown);
 
-    /// <summary>Completes the output after inputs: requests to peers, the write, the entries to apply.</summary>
+    /// <summary>Completes the output after a set of inputs, adding peer requests, the log write and the entries to apply.</summary>
     public void Flush(TimeSpan now)
     {
         if (Role == RaftRole.Leader)
@@ -218,7 +219,9 @@ internal sealed partial class RaftCore
         ReleaseEntries();
     }
 
-    /// <summary>What all peers have goes at once: entries that grow old leave holes in the heap which only a pause closes.</summary>
+    /// <summary>
+    /// Immediately releases entries that all peers have. Long-lived entries fragment the heap, which only a compacting GC pause repairs.
+    /// </summary>
     private void ReleaseEntries()
     {
         ulong everywhere = _handedOut;
@@ -238,7 +241,7 @@ internal sealed partial class RaftCore
 
     private void ReplaceLog(ulong index, ulong term, ConfigurationPoint configuration)
     {
-        // Entries being written are dropped with the log: they must not be acknowledged.
+        // In-flight entries are dropped with the log, so they must not be acknowledged.
         FailGates(_entryGates);
         _log.ResetTo(index, term, configuration);
         CommitIndex = index;
@@ -276,7 +279,7 @@ internal sealed partial class RaftCore
                 return;
             case GateKind.Stored when Term == gate.Term:
                 if (gate.Commit > CommitIndex) CommitUpTo(now, gate.Commit);
-                // A new leader does not know what was committed before it until something of its own is.
+                // A new leader does not know the commit index of earlier terms until it commits an entry in its own term.
                 if (gate.AllAt is { } at && _log.TryTermAt(gate.Commit, out ulong term) && term == Term) Witness = new(gate.Commit, at);
                 break;
         }
@@ -300,7 +303,7 @@ internal sealed partial class RaftCore
         }
     }
 
-    /// <summary>Answers as soon as term and vote are durable; entries under way do not delay it.</summary>
+    /// <summary>Replies as soon as term and vote are durable, without waiting for in-flight entries.</summary>
     private void Reply(object token, RaftResponse response)
     {
         if (_log.HardStateWrite <= _log.SettledWrite) _output.Replies.Add(new PeerReply(token, response));

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>The settings of the core.</summary>
-/// <param name="ServerId">Own node id.</param>
-/// <param name="ServerAddress">Own address text, compared byte for byte with what others call this server.</param>
-/// <param name="Timings">The protocol's time-outs.</param>
-/// <param name="MaxAppendEntries">Entries in one AppendEntries.</param>
-/// <param name="Seed">Seed of all random choices.</param>
-/// <param name="Epoch">UTC time at which the monotonic time was zero; stamps entries.</param>
+/// <summary>Settings for the Raft core.</summary>
+/// <param name="ServerId">This server's node ID.</param>
+/// <param name="ServerAddress">This server's address, compared byte for byte with the address that peers use for it.</param>
+/// <param name="Timings">The Raft timeouts.</param>
+/// <param name="MaxAppendEntries">Maximum number of entries in one AppendEntries request.</param>
+/// <param name="Seed">Seed for all random choices.</param>
+/// <param name="Epoch">The UTC time at which the monotonic time was zero; used to timestamp entries.</param>
 internal sealed record RaftCoreSettings(
     string ServerId,
     string ServerAddress,
@@ -15,12 +15,12 @@ internal sealed record RaftCoreSettings(
     ulong Seed,
     DateTime Epoch);
 
-/// <summary>What a server finds on its disk at start.</summary>
+/// <summary>The state that a server recovers from disk at startup.</summary>
 /// <param name="FirstIndex">Oldest entry in the log; ignored when the log holds nothing above the snapshot.</param>
 /// <param name="LastIndex">Newest entry in the log, or the snapshot's index when the log is empty.</param>
 /// <param name="Terms">Terms of the entries in the log.</param>
-/// <param name="Latest">Newest configuration in log or snapshot.</param>
-/// <param name="Committed">The configuration before it.</param>
+/// <param name="Latest">The newest configuration in the log or snapshot.</param>
+/// <param name="Committed">The configuration before the newest.</param>
 internal sealed record RecoveredState(
     HardState HardState,
     ulong SnapshotIndex,

@@ -1,12 +1,14 @@
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
-/// The log as the core sees it: its ends, the term of every entry, the newest configuration, and hard state, each once as
-/// of now and once as of the last completed write. Entries pass through it to the writer; only those in use stay in memory.
+/// The core's view of the log: its bounds, the term of every entry, the newest configuration and the hard state. Each is tracked both as
+/// current and as of the last completed write. Entries pass through to the writer; only entries still in use stay in memory.
 /// </summary>
 internal sealed class RaftLog
 {
-    /// <summary>Bytes that the slowest disk worth leading with writes in a second: a large write may take its time.</summary>
+    /// <summary>
+    /// The minimum disk throughput expected of a leader, in bytes per second. Gives large writes more time before they count as stalled.
+    /// </summary>
     private const long DiskSpeedMin = 16 << 20;
 
     private readonly RaftOutput _output;
@@ -43,7 +45,7 @@ internal sealed class RaftLog
 
     public ulong LastTerm => LastIndex == SnapshotIndex ? SnapshotTerm : _view.Terms.TermAt(LastIndex);
 
-    /// <summary>Everything up to here is on the disk and will not be replaced by a write under way.</summary>
+    /// <summary>All entries up to this index are on disk and will not be replaced by an in-flight write.</summary>
     public ulong DurableIndex { get; private set; }
 
     public ulong SnapshotIndex { get; private set; }
@@ -54,24 +56,24 @@ internal sealed class RaftLog
 
     public HardState HardState => _hardState;
 
-    /// <summary>Changes with every failed write.</summary>
+    /// <summary>Incremented on every failed write.</summary>
     public int Generation { get; private set; }
 
-    /// <summary>The write that makes everything known now durable.</summary>
+    /// <summary>ID of the write that makes all current state durable.</summary>
     public long CurrentWrite => HasPending ? _lastWrite + 1 : _lastWrite;
 
-    /// <summary>The write that makes term and vote durable.</summary>
+    /// <summary>ID of the write that makes term and vote durable.</summary>
     public long HardStateWrite { get; private set; }
 
-    /// <summary>Newest write that is settled.</summary>
+    /// <summary>ID of the newest write that has completed or failed.</summary>
     public long SettledWrite { get; private set; }
 
-    /// <summary>When the oldest write that is not settled could have been; null when there is none.</summary>
+    /// <summary>When the oldest in-flight write was expected to complete; null if no write is in flight.</summary>
     public TimeSpan? OldestWriteDue => _inflight.TryPeek(out Inflight oldest) ? oldest.DueAt : null;
 
     private bool HasPending => _output.Entries.Count > 0 || _output.HardState is not null || _output.ResetLog;
 
-    /// <summary>False when the index is above the end or its term is no longer known.</summary>
+    /// <summary>Gets the term of an entry. Returns false if the index is past the end of the log or has been compacted.</summary>
     public bool TryTermAt(ulong index, out ulong term)
     {
         term = 0;
@@ -81,10 +83,10 @@ internal sealed class RaftLog
         return true;
     }
 
-    /// <summary>An entry that is still in memory, or null.</summary>
+    /// <summary>Returns an entry that is still in memory, or null.</summary>
     public LogEntry? Cached(ulong index) => _cache[index];
 
-    /// <summary>Adds the next entry, and the configuration it brings.</summary>
+    /// <summary>Appends the next entry, with the configuration it contains, if any.</summary>
     public void Append(LogEntry entry, ConfigurationPoint? configuration)
     {
         _cache.Append(entry);
@@ -93,7 +95,7 @@ internal sealed class RaftLog
         _view = new View(_view.Terms.With(entry.Index, entry.Term), entry.Index, configuration ?? _view.Latest);
     }
 
-    /// <summary>Forgets the entries from <paramref name="index"/> on; entries to replace them must follow at once.</summary>
+    /// <summary>Deletes the entries from <paramref name="index"/> onward. The replacement entries must be appended immediately.</summary>
     public void TruncateFrom(ulong index, ConfigurationPoint committed)
     {
         _cache.DropFrom(index);
@@ -115,7 +117,7 @@ internal sealed class RaftLog
         if (_hardStateLost) SetHardState(_hardState);
     }
 
-    /// <summary>Numbers what has come together in the output as the next write.</summary>
+    /// <summary>Assigns the next write ID to the changes accumulated in the output.</summary>
     public void TakeWrite(TimeSpan now)
     {
         if (!HasPending || _output.WriteId != 0) return;
@@ -130,7 +132,7 @@ internal sealed class RaftLog
         _pendingBytes = 0;
     }
 
-    /// <summary>Everything up to the write <paramref name="id"/> is durable.</summary>
+    /// <summary>Marks all writes up to <paramref name="id"/> as durable.</summary>
     public void Complete(long id)
     {
         bool any = false;
@@ -153,8 +155,8 @@ internal sealed class RaftLog
     }
 
     /// <summary>
-    /// A write failed, and with it everything handed out after it: the log is what the last completed write left. Term and
-    /// vote stay, for they only grow, and go out with the next write.
+    /// Rolls the log back to the last completed write after a write, and all writes issued after it, failed. Term and vote are preserved,
+    /// because they only move forward, and are included in the next write.
     /// </summary>
     public void Rewind()
     {
@@ -174,7 +176,7 @@ internal sealed class RaftLog
         HardStateWrite = _hardStateLost ? _lastWrite + 1 : _lastWrite;
     }
 
-    /// <summary>A durable snapshot takes the place of the whole log.</summary>
+    /// <summary>Replaces the whole log with a durable snapshot.</summary>
     public void ResetTo(ulong index, ulong term, ConfigurationPoint configuration)
     {
         SnapshotIndex = index;
@@ -194,7 +196,7 @@ internal sealed class RaftLog
         }
     }
 
-    /// <summary>A snapshot exists; entries below <paramref name="firstKept"/> leave the log.</summary>
+    /// <summary>Records a new snapshot and removes the entries below <paramref name="firstKept"/>.</summary>
     public void Compact(ulong snapshotIndex, ulong snapshotTerm, ulong firstKept)
     {
         SnapshotIndex = snapshotIndex;
@@ -206,10 +208,12 @@ internal sealed class RaftLog
         _durable = _durable with { Terms = _durable.Terms.CutBefore(firstKept) };
     }
 
-    /// <summary>Lets go of entries up to <paramref name="last"/>, except for as many of the newest as the bounds allow.</summary>
+    /// <summary>Evicts cached entries up to <paramref name="last"/>, retaining as many of the newest as the limits allow.</summary>
     public void Release(ulong last, int maxCount, long maxBytes) => _cache.Trim(last, maxCount, maxBytes);
 
-    /// <summary>First index of the entries around <paramref name="index"/> that have its term; may be one that is compacted.</summary>
+    /// <summary>
+    /// Returns the first index with the same term as the entry at <paramref name="index"/>. That entry may have been compacted.
+    /// </summary>
     public ulong SpanStart(ulong index) => _view.Terms.StartOf(index);
 
     private readonly record struct View(TermSpans Terms, ulong LastIndex, ConfigurationPoint Latest);

@@ -1,19 +1,19 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>A request between servers. Immutable; the sender keeps it to make sense of the answer.</summary>
+/// <summary>A Raft request. Immutable; the sender retains it to interpret the reply.</summary>
 /// <param name="Term">Term of the sender.</param>
 internal abstract record RaftRequest(ulong Term);
 
-/// <param name="Leader">Address text of the leader.</param>
+/// <param name="Leader">The leader's address.</param>
 /// <param name="PrevIndex">Index just before the first entry.</param>
-/// <param name="PrevTerm">Its term.</param>
+/// <param name="PrevTerm">Term of the entry at <c>PrevIndex</c>.</param>
 /// <param name="Entries">The entries, or null when the driver has to load <paramref name="Count"/> of them from the log.</param>
 /// <param name="Count">Number of entries after <paramref name="PrevIndex"/>.</param>
 /// <param name="LeaderCommit">The leader's commit index.</param>
-/// <param name="Heartbeat">A heartbeat carries nothing but term and leader, and is answered without any disk.</param>
-/// <param name="Round">Verify round the heartbeat confirms; known to the sender only, never on the wire.</param>
-/// <param name="SentAt">Sender's time; known to the sender only.</param>
-/// <param name="Size">About the bytes of the entries; known to the sender only.</param>
+/// <param name="Heartbeat">Whether this is a heartbeat, which carries only term and leader and is handled without disk I/O.</param>
+/// <param name="Round">The verification round that the heartbeat confirms. Not sent on the wire.</param>
+/// <param name="SentAt">The send time on the sender's clock. Not sent on the wire.</param>
+/// <param name="Size">Approximate size of the entries in bytes. Not sent on the wire.</param>
 internal sealed record AppendRequest(
     ulong Term,
     string Leader,
@@ -31,8 +31,8 @@ internal sealed record AppendRequest(
     public ulong LastIndex => PrevIndex + (ulong)Count;
 }
 
-/// <param name="Candidate">Address text of the candidate.</param>
-/// <param name="LeadershipTransfer">The vote is asked for on behalf of the present leader.</param>
+/// <param name="Candidate">The candidate's address.</param>
+/// <param name="LeadershipTransfer">True if the current leader requested this election to transfer leadership.</param>
 internal sealed record VoteRequest(
     ulong Term,
     string Candidate,
@@ -41,16 +41,16 @@ internal sealed record VoteRequest(
     bool LeadershipTransfer = false) : RaftRequest(Term);
 
 /// <summary>
-/// Asks whether a candidacy in <paramref name="Term"/> would find a vote; promises nothing and raises no term. Only servers of
-/// this implementation know it; a transport reports a peer that does not as one that grants.
+/// Checks whether the receiver would grant a vote in <paramref name="Term"/>, without binding it or changing any term. Only Consul.Fast
+/// servers support pre-vote; the transport reports a peer without support as granting.
 /// </summary>
 internal sealed record PreVoteRequest(ulong Term, string Candidate, ulong LastLogIndex, ulong LastLogTerm) : RaftRequest(Term);
 
-/// <summary>The leader hands over: the receiver stands for election at once. The term is known to the sender only.</summary>
+/// <summary>Transfers leadership: the receiver starts an election immediately. The term is not sent on the wire.</summary>
 internal sealed record TimeoutNowRequest(ulong Term) : RaftRequest(Term);
 
-/// <summary>Announces a snapshot; the driver streams the state behind it.</summary>
-/// <param name="SentAt">Sender's time; known to the sender only.</param>
+/// <summary>Announces a snapshot; the driver streams the state after the request.</summary>
+/// <param name="SentAt">The send time on the sender's clock. Not sent on the wire.</param>
 internal sealed record InstallSnapshotRequest(
     ulong Term,
     string Leader,
@@ -63,7 +63,9 @@ internal sealed record InstallSnapshotRequest(
 internal abstract record RaftResponse(ulong Term);
 
 /// <param name="LastLog">The responder's last index before it processed the request.</param>
-/// <param name="NoRetryBackoff">The refusal came from the previous-entry check: try again at once with earlier entries.</param>
+/// <param name="NoRetryBackoff">
+/// True if the previous-entry check failed, so the leader should retry immediately with earlier entries.
+/// </param>
 internal sealed record AppendResponse(ulong Term, ulong LastLog, bool Success, bool NoRetryBackoff = false) : RaftResponse(Term);
 
 internal sealed record VoteResponse(ulong Term, bool Granted) : RaftResponse(Term);
@@ -72,5 +74,5 @@ internal sealed record InstallSnapshotResponse(ulong Term, bool Success) : RaftR
 
 internal sealed record PreVoteResponse(ulong Term, bool Granted) : RaftResponse(Term);
 
-/// <summary>The receiver has understood; the term is 0, as it does not travel.</summary>
+/// <summary>Acknowledges a TimeoutNow request. The term is 0, because it is not sent on the wire.</summary>
 internal sealed record TimeoutNowResponse(ulong Term) : RaftResponse(Term);

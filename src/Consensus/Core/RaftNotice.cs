@@ -1,32 +1,32 @@
 namespace Consul.Fast.Consensus.Core;
 
-/// <summary>A remark for the log.</summary>
-/// <param name="Subject">Server or address concerned.</param>
-/// <param name="Number">Index or count that belongs to it.</param>
+/// <summary>An event for the driver to log.</summary>
+/// <param name="Subject">The server ID or address that the event concerns.</param>
+/// <param name="Number">An index or count, depending on the kind.</param>
 internal readonly record struct RaftNotice(RaftNoticeKind Kind, string Subject = "", ulong Number = 0);
 
 internal enum RaftNoticeKind
 {
-    /// <summary>A follower missed its leader, the subject.</summary>
+    /// <summary>A follower lost contact with its leader. The subject is the leader.</summary>
     HeartbeatTimeout,
 
-    /// <summary>A candidacy came to nothing.</summary>
+    /// <summary>An election timed out without a winner.</summary>
     ElectionTimeout,
 
-    /// <summary>Won with so many votes.</summary>
+    /// <summary>This server won an election. The number is the vote tally.</summary>
     ElectionWon,
 
-    /// <summary>A leader had no contact with a majority for its lease.</summary>
+    /// <summary>The leader could not reach a quorum within its lease.</summary>
     QuorumLost,
 
-    /// <summary>A leader hands over because its disk hangs.</summary>
+    /// <summary>The leader is transferring leadership because its disk has stalled.</summary>
     DiskHangs,
 
     PeerAdded,
 
-    /// <summary>The number is the last index it was to have.</summary>
+    /// <summary>A peer was removed. The number is the last index to replicate to it.</summary>
     PeerRemoved,
 
-    /// <summary>The state here was never part of the log of the leader, the subject.</summary>
+    /// <summary>The local state was never part of the leader's log. The subject is the leader.</summary>
     Estranged,
 }

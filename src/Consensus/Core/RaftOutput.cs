@@ -1,18 +1,18 @@
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
-/// The core's outputs, filled by its inputs and by <see cref="RaftCore.Flush"/>; the driver carries everything out and clears it.
-/// Nothing here waits for anything else here: what has to wait for a write is held back by the core.
+/// The core's outputs, filled by its inputs and by <see cref="RaftCore.Flush"/>. The driver executes and then clears them. The outputs do
+/// not depend on each other: the core defers anything that must wait for a write.
 /// </summary>
 internal sealed class RaftOutput
 {
-    /// <summary>Number of the write, growing by one; 0 when there is nothing to write.</summary>
+    /// <summary>The sequential ID of the write; 0 if there is nothing to write.</summary>
     public long WriteId { get; set; }
 
-    /// <summary>After a failed write the driver drops, unwritten, what it still holds of the same generation.</summary>
+    /// <summary>The write's generation. After a failed write, the driver drops all queued writes of the same generation.</summary>
     public int WriteGeneration { get; set; }
 
-    /// <summary>The log is emptied before this write: a snapshot replaces it.</summary>
+    /// <summary>Whether to empty the log before this write, because a snapshot replaces it.</summary>
     public bool ResetLog { get; set; }
 
     public HardState? HardState { get; set; }
@@ -24,31 +24,31 @@ internal sealed class RaftOutput
 
     public List<PeerReply> Replies { get; } = [];
 
-    /// <summary>Index of the first of <see cref="Committed"/>.</summary>
+    /// <summary>Index of the first entry in <see cref="Committed"/>.</summary>
     public ulong FirstCommitted { get; set; }
 
-    /// <summary>Consecutive entries to apply; null stands for one that must be read from the log.</summary>
+    /// <summary>Consecutive entries to apply. A null entry must be read from the log.</summary>
     public List<LogEntry?> Committed { get; } = [];
 
     /// <summary>
-    /// Of <see cref="Committed"/>, those up to here were committed by this server as leader, before any change in
-    /// <see cref="Roles"/>: its own proposals, even when it steps down right after.
+    /// Entries in <see cref="Committed"/> up to this index were committed by this server as leader, before any change in
+    /// <see cref="Roles"/>. They belong to its own proposals, even if it steps down immediately afterwards.
     /// </summary>
     public ulong LedUpTo { get; set; }
 
     /// <summary>Role changes in order.</summary>
     public List<RaftRole> Roles { get; } = [];
 
-    /// <summary>What happened, for the log.</summary>
+    /// <summary>Events to log.</summary>
     public List<RaftNotice> Notices { get; } = [];
 
-    /// <summary>A snapshot to receive and restore; ends with <see cref="RaftCore.OnSnapshotInstalled"/>.</summary>
+    /// <summary>A snapshot to receive and restore. The driver reports the result with <see cref="RaftCore.OnSnapshotInstalled"/>.</summary>
     public SnapshotInstall? Install { get; set; }
 
-    /// <summary>The snapshot being received is from a leader of the past: no need to wait for the rest of it.</summary>
+    /// <summary>Whether to cancel the snapshot being received, because it comes from a former leader.</summary>
     public bool CancelInstall { get; set; }
 
-    /// <summary>A peer needs a snapshot, and there is none: one should be taken soon.</summary>
+    /// <summary>Whether to take a snapshot soon, because a peer needs one and none exists.</summary>
     public bool WantSnapshot { get; set; }
 
     public bool IsEmpty =>
@@ -74,12 +74,12 @@ internal sealed class RaftOutput
 }
 
 /// <summary>
-/// A request to send. The driver answers each exactly once, by the matching <c>On…Response</c> or
-/// <see cref="RaftCore.OnRequestFailed"/>; only that a TimeoutNow has arrived, the core need not know.
+/// A request to send. The driver reports each result exactly once, through the matching <c>On…Response</c> or
+/// <see cref="RaftCore.OnRequestFailed"/>. A successful TimeoutNow need not be reported.
 /// </summary>
 internal readonly record struct PeerRequest(RaftServer Peer, RaftRequest Request);
 
-/// <param name="Token">What the driver gave with the request.</param>
+/// <param name="Token">The opaque token that the driver passed with the request.</param>
 internal readonly record struct PeerReply(object Token, RaftResponse Response);
 
 internal sealed record SnapshotInstall(InstallSnapshotRequest Request, object Token);

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
-/// The term of every log entry, kept as the few places where the term changes. Immutable, so that a durable and a newer
-/// picture of the log share it. It knows nothing of the log's ends: the caller asks only for indexes inside.
+/// The term of every log entry, stored as the indexes at which the term changes. Immutable, so the durable and the current view of the log
+/// can share it. It does not know the log's bounds, so callers must pass only indexes within the log.
 /// </summary>
 internal sealed class TermSpans
 {
@@ -20,7 +20,7 @@ internal sealed class TermSpans
     /// <summary>Number of terms in the log.</summary>
     public int Count => _starts.Length;
 
-    /// <summary>Term of the entry at <paramref name="index"/>; 0 before the first span.</summary>
+    /// <summary>Returns the term of the entry at <paramref name="index"/>, or 0 before the first span.</summary>
     public ulong TermAt(ulong index)
     {
         for (int i = _starts.Length - 1; i >= 0; i--)
@@ -31,7 +31,7 @@ internal sealed class TermSpans
         return 0;
     }
 
-    /// <summary>Where the span of the entry at <paramref name="index"/> begins; 0 before the first span.</summary>
+    /// <summary>Returns the first index of the span containing <paramref name="index"/>, or 0 before the first span.</summary>
     public ulong StartOf(ulong index)
     {
         for (int i = _starts.Length - 1; i >= 0; i--)
@@ -42,14 +42,14 @@ internal sealed class TermSpans
         return 0;
     }
 
-    /// <summary>Adds the entry after the last one; the same object when its term is not new.</summary>
+    /// <summary>Appends an entry. Returns the same instance if the term is unchanged.</summary>
     public TermSpans With(ulong index, ulong term)
     {
         if (_terms.Length > 0 && _terms[^1] == term) return this;
         return new TermSpans([.. _starts, index], [.. _terms, term]);
     }
 
-    /// <summary>Forgets the entries from <paramref name="index"/> on.</summary>
+    /// <summary>Removes the entries from <paramref name="index"/> onward.</summary>
     public TermSpans CutFrom(ulong index)
     {
         int keep = _starts.Length;
@@ -57,7 +57,7 @@ internal sealed class TermSpans
         return keep == _starts.Length ? this : new TermSpans(_starts[..keep], _terms[..keep]);
     }
 
-    /// <summary>Forgets the entries below <paramref name="index"/>.</summary>
+    /// <summary>Removes the entries below <paramref name="index"/>.</summary>
     public TermSpans CutBefore(ulong index)
     {
         int drop = 0;

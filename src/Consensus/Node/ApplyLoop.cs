@@ -6,19 +6,19 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// Feeds committed entries to the state machine, in batches, and finishes the proposals that wait for them. The only
-/// caller of the state machine; snapshots and restores take their turn here.
+/// Applies committed entries to the state machine in batches and completes their proposals. This is the only caller of the state machine;
+/// snapshots and restores are serialized through it too.
 /// </summary>
 internal sealed class ApplyLoop(
     IStateMachine machine, ILogStore log, StatusBoard board, RaftMetrics metrics, ILogger logger, Action<Exception> onFault)
     : SerialLoop
 {
-    /// <summary>Entries that become visible to readers together.</summary>
+    /// <summary>Maximum number of entries that become visible to readers together.</summary>
     private const int MaxBatch = 512;
 
     /// <summary>
-    /// Bytes of commands after which a batch ends: at a start all of them are read from the log, beside a state that may fill most of
-    /// the memory.
+    /// Maximum bytes of commands in a batch. At startup all commands are read from the log, while the state may already use most of the
+    /// memory.
     /// </summary>
     private const long MaxBatchBytes = 4 << 20;
 
@@ -38,7 +38,7 @@ internal sealed class ApplyLoop(
     private bool _wakeQueued;
     private bool _faulted;
 
-    /// <summary>Sets what the state machine holds after start-up or a restore.</summary>
+    /// <summary>Sets the state machine's log position after startup or a restore.</summary>
     public void SetPosition(ulong index, ulong term, ConfigurationPoint configuration)
     {
         _machineIndex = index;
@@ -47,7 +47,7 @@ internal sealed class ApplyLoop(
         board.PublishApplied(index);
     }
 
-    /// <summary>Takes entries to apply. Called by the Raft loop.</summary>
+    /// <summary>Queues entries to apply. Called by the Raft loop.</summary>
     public void Enqueue(ReadOnlySpan<CommittedEntry> entries)
     {
         bool wake;
@@ -61,8 +61,8 @@ internal sealed class ApplyLoop(
         if (wake) Post(_wake);
     }
 
-    /// <summary>Runs something between two batches, after everything enqueued before.</summary>
-    /// <param name="queue">Runs an action that blocks; null for one that does not.</param>
+    /// <summary>Runs an action between two batches, after everything queued earlier.</summary>
+    /// <param name="queue">The queue on which to run a blocking action; null for a non-blocking action.</param>
     public Task<T> RunAsync<T>(Func<ApplyLoop, T> action, WorkQueue? queue = null)
     {
         Turn<T> turn = new(action, queue);
@@ -70,22 +70,24 @@ internal sealed class ApplyLoop(
         return turn.Done.Task;
     }
 
-    /// <summary>The present state with its place in the log, for a snapshot. Called within <see cref="RunAsync"/>.</summary>
+    /// <summary>Captures the current state and its log position for a snapshot. Must be called within <see cref="RunAsync"/>.</summary>
     public MachineCapture Capture() =>
         new(_machineIndex == 0 ? null : machine.Capture(), _machineIndex, _machineTerm, _configuration);
 
-    /// <summary>The present state with everything needed to come back to it. Called within <see cref="RunAsync"/>.</summary>
+    /// <summary>
+    /// Captures the current state with everything needed to roll back to it. Must be called within <see cref="RunAsync"/>.
+    /// </summary>
     public EarlierState Remember() =>
         new(machine.Capture(), _machineIndex, _machineTerm, _configuration, board.Status.AppliedIndex);
 
-    /// <summary>Replaces the state; on failure the old one stays. Called within <see cref="RunAsync"/>.</summary>
+    /// <summary>Replaces the state. On failure the old state is preserved. Must be called within <see cref="RunAsync"/>.</summary>
     public void Restore(Stream state, SnapshotPlace place)
     {
         machine.Restore(state);
         SetPosition(place.Index, place.Term, place.Configuration);
     }
 
-    /// <summary>Goes back to a remembered state. Called within <see cref="RunAsync"/>.</summary>
+    /// <summary>Rolls back to a captured state. Must be called within <see cref="RunAsync"/>.</summary>
     public void Revert(EarlierState earlier)
     {
         machine.Revert(earlier.State);
@@ -101,12 +103,12 @@ internal sealed class ApplyLoop(
 
     protected override void EndRound()
     {
-        // Everything is applied item by item.
+        // Nothing to do: entries are applied as each item is processed.
     }
 
     protected override IThreadPoolWorkItem? TakeAfterwork() => _finished.Take();
 
-    /// <summary>The state machine broke its contract: applying any further would make this replica differ.</summary>
+    /// <summary>Stops applying after the state machine threw, because continuing would make this replica diverge.</summary>
     protected override void OnFault(Exception exception)
     {
         _faulted = true;
@@ -132,7 +134,7 @@ internal sealed class ApplyLoop(
         _applying.Clear();
     }
 
-    /// <returns>Where the next batch begins.</returns>
+    /// <returns>The position at which the next batch starts.</returns>
     private int ApplyBatch(int start, int end)
     {
         int commands = 0;
@@ -186,7 +188,9 @@ internal sealed class ApplyLoop(
     private static ProposalResult Join(ulong index, object? result) =>
         result is ChunkedResult whole ? new(index, whole.Value, null) : new(index, null, Chunking.Resubmit);
 
-    /// <summary>Reads the entry at a position of the batch, and those after it that are not in memory either.</summary>
+    /// <summary>
+    /// Reads the entry at a batch position from the log, together with the following entries that are also not in memory.
+    /// </summary>
     private LogEntry Read(int position, int end)
     {
         ulong index = _applying[position].Index;
@@ -238,18 +242,18 @@ internal sealed class ApplyLoop(
     }
 }
 
-/// <param name="Entry">Null when it has to be read from the log.</param>
-/// <param name="Waiter">The proposal to finish, if any.</param>
+/// <param name="Entry">Null if the entry must be read from the log.</param>
+/// <param name="Waiter">The proposal to complete, if any.</param>
 internal readonly record struct CommittedEntry(ulong Index, LogEntry? Entry, Proposal? Waiter);
 
-/// <summary>A state for a snapshot.</summary>
+/// <summary>State captured for a snapshot.</summary>
 /// <param name="State">Null when nothing was ever applied.</param>
-/// <param name="Index">Last command or barrier in it; other entries do not move it.</param>
+/// <param name="Index">Index of the last command or barrier in the state; other entry types do not advance it.</param>
 /// <param name="Configuration">The committed configuration at that point.</param>
 internal sealed record MachineCapture(IStateCapture? State, ulong Index, ulong Term, ConfigurationPoint Configuration);
 
-/// <summary>A state to come back to.</summary>
-/// <param name="MachineIndex">Last command or barrier in it.</param>
-/// <param name="AppliedIndex">Last entry of any kind.</param>
+/// <summary>State captured for a rollback.</summary>
+/// <param name="MachineIndex">Index of the last command or barrier in the state.</param>
+/// <param name="AppliedIndex">Index of the last applied entry of any type.</param>
 internal sealed record EarlierState(
     IStateCapture State, ulong MachineIndex, ulong MachineTerm, ConfigurationPoint Configuration, ulong AppliedIndex);

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// Wakes a loop at one deadline at a time, to the millisecond: the short time-outs of development are too fine for the shared
-/// timer wheel. Arming allocates nothing.
+/// Wakes a loop at a single deadline with millisecond precision, because dev mode timeouts are too short for the shared timer wheel. Arming
+/// does not allocate.
 /// </summary>
 internal sealed class DeadlineTimer : IDisposable
 {
@@ -20,12 +20,12 @@ internal sealed class DeadlineTimer : IDisposable
         _timer = RaftThread.CreateTimer(time, OnDue);
     }
 
-    /// <summary>Asks for a <see cref="DeadlineItem"/> at a deadline; an earlier one that is asked for already will do.</summary>
+    /// <summary>Schedules a <see cref="DeadlineItem"/> for a deadline, unless an earlier deadline is already armed.</summary>
     public void Arm(TimeSpan now, TimeSpan deadline)
     {
         if (_armed is { } armed && armed <= deadline) return;
         _armed = deadline;
-        // Never early: the loop would find nothing to do and ask again.
+        // Round up: if the timer fired early, the loop would have nothing to do and would rearm it.
         TimeSpan wait = deadline > now ? Millisecond * Math.Ceiling((deadline - now) / Millisecond) : TimeSpan.Zero;
         _timer.Change(wait, Timeout.InfiniteTimeSpan);
     }
@@ -41,7 +41,7 @@ internal sealed class DeadlineTimer : IDisposable
 
     private void OnDue()
     {
-        // The item may still be on its way since the deadline before.
+        // The item may still be queued from the previous deadline.
         if (Interlocked.Exchange(ref _posted, 1) == 0) _loop.PostInline(_item);
     }
 }

@@ -1,10 +1,10 @@
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// Collects finished proposals and completes them away from the loop that finished them, in groups: callers' continuations
-/// run on pool threads, several in a row on each, so that one thread switch serves many.
+/// Collects finished proposals and completes them in groups, outside the loop that finished them. Each group's continuations run
+/// sequentially on one pool thread, which amortizes the thread switch.
 /// </summary>
-/// <remarks>Belongs to one loop. Chains run through <see cref="LoopItem.Next"/>; nothing is allocated.</remarks>
+/// <remarks>Owned by one loop. Groups are linked through <see cref="LoopItem.Next"/>, so nothing is allocated.</remarks>
 internal sealed class FinishedProposals
 {
     private const int GroupSize = 16;
@@ -23,13 +23,13 @@ internal sealed class FinishedProposals
         _count++;
     }
 
-    /// <summary>Sends the group to the pool.</summary>
+    /// <summary>Queues the current group on the thread pool.</summary>
     public void Dispatch()
     {
         if (Take() is { } group) ThreadPool.UnsafeQueueUserWorkItem(group, preferLocal: false);
     }
 
-    /// <summary>The group that is not on its way yet, or null; executing it completes its proposals.</summary>
+    /// <summary>Takes the group that has not been dispatched yet, or null. Executing the group completes its proposals.</summary>
     public IThreadPoolWorkItem? Take()
     {
         Proposal? first = _first;

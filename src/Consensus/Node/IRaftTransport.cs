@@ -2,36 +2,33 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Carries requests to the other servers. Called by the Raft loop: it must not block.</summary>
-/// <remarks>
-/// Heartbeats and votes travel apart from entries and snapshots, so that they never wait behind a large message.
-/// </remarks>
+/// <summary>Sends requests to the other servers. Called by the Raft loop, so it must not block.</summary>
+/// <remarks>Heartbeats and votes are sent separately from entries and snapshots, so that they never wait behind a large message.</remarks>
 internal interface IRaftTransport
 {
-    /// <summary>Begins to deliver what arrives to <paramref name="inbox"/>.</summary>
+    /// <summary>Starts delivering incoming messages to <paramref name="inbox"/>.</summary>
     void Start(IRaftInbox inbox);
 
     /// <summary>
-    /// Sends a request; exactly one of <see cref="IRaftInbox.OnResponse"/> and <see cref="IRaftInbox.OnFailed"/> follows.
-    /// An AppendRequest without its entries is completed from the log before it is sent; where these are large, only the first of
-    /// them are sent, and the request that comes back says how many. A SnapshotRequest is followed by the state of that snapshot
-    /// from the snapshot store.
+    /// Sends a request, then calls exactly one of <see cref="IRaftInbox.OnResponse"/> and <see cref="IRaftInbox.OnFailed"/>. An
+    /// AppendRequest without entries is filled from the log before it is sent. If those entries are large, only a prefix is sent, and the
+    /// request passed to the inbox has the actual count. A snapshot request is followed by the snapshot's state from the snapshot store.
     /// </summary>
     void Send(PeerRequest request);
 }
 
-/// <summary>Where a transport delivers. Thread safe; never blocks.</summary>
+/// <summary>Receives messages from a transport. Thread safe; never blocks.</summary>
 internal interface IRaftInbox
 {
-    /// <summary>The present term, or one shortly before it.</summary>
+    /// <summary>The current term; may be slightly stale.</summary>
     ulong Term => 0;
 
-    /// <summary>Any request but a snapshot from another server; the answer goes to <paramref name="reply"/>, once.</summary>
+    /// <summary>Delivers any request except InstallSnapshot. The reply is passed to <paramref name="reply"/> exactly once.</summary>
     void OnRequest(RaftRequest request, IRaftReply reply);
 
     /// <summary>
-    /// A snapshot from the leader. The state may be read until the answer; what is left of it then, the transport skips.
-    /// Reading past a broken connection throws <see cref="IOException"/>.
+    /// Delivers a snapshot from the leader. The state may be read until the reply is sent; the transport then skips the remainder. Reading
+    /// from a broken connection throws <see cref="IOException"/>.
     /// </summary>
     void OnSnapshot(InstallSnapshotRequest request, Stream state, IRaftReply reply);
 
@@ -40,14 +37,14 @@ internal interface IRaftInbox
     void OnFailed(string peerId, RaftRequest request);
 }
 
-/// <summary>Takes the answer to one request. Called by the Raft loop: it must not block.</summary>
+/// <summary>Receives the reply to one request. Called by the Raft loop, so it must not block.</summary>
 internal interface IRaftReply
 {
-    /// <param name="error">Text that makes the call count as failed at the caller, or null.</param>
+    /// <param name="error">An error message that makes the RPC fail at the sender, or null.</param>
     void Reply(RaftResponse response, string? error = null);
 }
 
-/// <summary>Sends nothing: for a server that is alone in its cluster.</summary>
+/// <summary>A transport that sends nothing, for a single-server cluster.</summary>
 internal sealed class NoPeerTransport : IRaftTransport
 {
     private IRaftInbox? _inbox;

@@ -23,7 +23,7 @@ internal sealed class LeadershipNotifier(ILogger logger, Action<bool> raise) : S
 
     protected override void EndRound()
     {
-        // Nothing is collected over a round.
+        // Nothing to do: notifications are not batched.
     }
 
     protected override void OnFault(Exception exception) => Log.HandlerFailed(logger, exception);

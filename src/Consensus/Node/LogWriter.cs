@@ -6,8 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// The only writer of the log, on a thread of its own because a sync blocks. Everything queued while one sync runs becomes
-/// durable with the next single sync.
+/// The only writer of the log. Runs on a dedicated thread because fsync blocks. Everything queued during one fsync is made durable by the
+/// next (group commit).
 /// </summary>
 internal sealed class LogWriter
 {
@@ -35,7 +35,7 @@ internal sealed class LogWriter
         _thread = new Thread(Run) { IsBackground = true, Name = "raft-log-writer" };
     }
 
-    /// <summary>Whether what is written is dispatched by a leader; decides only under which name it is measured.</summary>
+    /// <summary>Whether this server is the leader. Only affects metrics.</summary>
     public bool Leads
     {
         set => _leads = value;
@@ -43,16 +43,16 @@ internal sealed class LogWriter
 
     public void Start() => _thread.Start();
 
-    /// <summary>Queues the write of an output.</summary>
+    /// <summary>Queues the log write in a core output.</summary>
     public void Enqueue(RaftOutput output)
     {
         lock (_lock)
         {
-            // Built on a write that failed, before the core knew.
+            // This write builds on a failed write that the core had not been notified of yet.
             if (output.WriteGeneration <= _failedGeneration) return;
             if (output.ResetLog)
             {
-                // The new log may begin below what was to be removed from the old one.
+                // The new log may start below the old log's pending truncation index.
                 _queued.Reset();
                 _truncateTo = 0;
             }
@@ -75,7 +75,7 @@ internal sealed class LogWriter
         }
     }
 
-    /// <summary>Writes what is queued and ends the thread.</summary>
+    /// <summary>Writes everything queued and stops the thread.</summary>
     public void Stop()
     {
         lock (_lock)
@@ -154,14 +154,14 @@ internal sealed class LogWriter
         _settled(new WriteSettled(batch.LastId, batch.Generation, null));
     }
 
-    /// <summary>Appends the batch in stretches of consecutive entries: a step back replaces the tail.</summary>
+    /// <summary>Appends the batch in runs of consecutive entries. A run that starts at an earlier index replaces the tail.</summary>
     private void AppendRuns(ReadOnlySpan<LogEntry> entries)
     {
         while (!entries.IsEmpty)
         {
             int length = 1;
             while (length < entries.Length && entries[length].Index == entries[length - 1].Index + 1) length++;
-            // Only a snapshot that replaced the log leaves a gap; a crash or a failed write may have undone the removal.
+            // Only a snapshot that replaced the log leaves a gap; a crash or a failed write may have undone that log reset.
             if (_log.LastIndex != 0 && entries[0].Index > _log.LastIndex + 1) _log.Reset();
             _log.Append(entries[..length]);
             entries = entries[length..];
@@ -196,7 +196,7 @@ internal sealed class LogWriter
 
         public bool IsEmpty => LastId == 0;
 
-        /// <summary>The log starts anew; entries queued before have no meaning any more.</summary>
+        /// <summary>Restarts the log, discarding the entries queued so far.</summary>
         public void Reset()
         {
             Entries.Clear();
@@ -213,10 +213,12 @@ internal sealed class LogWriter
     }
 }
 
-/// <summary>The end of a write.</summary>
-/// <param name="id">Newest write that it included.</param>
+/// <summary>The result of a write.</summary>
+/// <param name="id">ID of the newest write in the batch.</param>
 /// <param name="generation">Generation of the writes.</param>
-/// <param name="error">Null when durable; else why nothing of it, nor of later writes of the generation, was written.</param>
+/// <param name="error">
+/// Null if the batch is durable. Otherwise the reason why neither the batch nor later writes of its generation were written.
+/// </param>
 internal sealed class WriteSettled(long id, int generation, string? error) : LoopItem
 {
     public long Id => id;

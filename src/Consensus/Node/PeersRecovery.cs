@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// The operator's way out of a lost quorum: a <c>peers.json</c> beside the Raft data names the servers that are left. At the
-/// next start everything in the log is taken as committed and the cluster consists of those servers.
+/// Manual recovery from quorum loss. A <c>peers.json</c> file next to the Raft data lists the remaining servers. On the next start, the
+/// whole log is treated as committed and those servers become the configuration.
 /// </summary>
 internal static class PeersRecovery
 {
@@ -35,8 +35,8 @@ internal static class PeersRecovery
         """;
 
     /// <summary>
-    /// The servers that <c>peers.json</c> names, null when there is nothing to recover. The first start in a directory only
-    /// leaves a note behind; a <c>peers.json</c> that is there before it belongs to an old format and is removed unread.
+    /// Returns the servers listed in <c>peers.json</c>, or null if there is nothing to recover. The first start in a directory only writes
+    /// <c>peers.info</c>; a <c>peers.json</c> that predates it has a legacy format and is deleted without being read.
     /// </summary>
     /// <exception cref="InvalidDataException">The file does not hold a valid configuration.</exception>
     public static ClusterConfiguration? Read(string directory)
@@ -63,7 +63,7 @@ internal static class PeersRecovery
         DiskSync.SyncDirectory(directory);
     }
 
-    /// <summary>Turns the recovered state into a snapshot at the end of the log, with the new servers.</summary>
+    /// <summary>Writes the recovered state as a snapshot at the end of the log, with the new configuration.</summary>
     /// <exception cref="InvalidDataException">There is no state to recover.</exception>
     public static async Task<RecoveredState> RunAsync(
         RecoveredState state, ClusterConfiguration configuration, ILogStore log, ISnapshotStore snapshots, IStateMachine machine,
@@ -132,7 +132,7 @@ internal static class PeersRecovery
     private static string Text(JsonElement peer, string name) =>
         Field(peer, name)?.GetString() ?? "";
 
-    /// <summary>As Consul reads it: the case of names does not matter, the last of several counts, and null is ignored.</summary>
+    /// <summary>Looks up a field as Consul does: names are case-insensitive, the last duplicate wins, and null is ignored.</summary>
     private static JsonElement? Field(JsonElement peer, string name)
     {
         JsonElement? found = null;

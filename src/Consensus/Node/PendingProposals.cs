@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Proposals whose entries are appended and not committed, in log order. Belongs to the Raft loop.</summary>
+/// <summary>Proposals whose entries are appended but not committed, in log order. Owned by the Raft loop.</summary>
 internal sealed class PendingProposals(FinishedProposals finished)
 {
     private readonly Queue<Proposal> _waiting = new();
@@ -18,7 +18,7 @@ internal sealed class PendingProposals(FinishedProposals finished)
         _waiting.Enqueue(proposal);
     }
 
-    /// <summary>The proposal of a committed entry, or null.</summary>
+    /// <summary>Removes and returns the proposal for a committed entry, or null if there is none.</summary>
     public Proposal? TakeCommitted(ulong index) =>
         _waiting.TryPeek(out Proposal? first) && first.Index == index ? _waiting.Dequeue() : null;
 

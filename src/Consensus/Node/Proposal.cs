@@ -5,10 +5,10 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// A proposal from its call to its answer; pooled. It is in one place at a time: the Raft loop's queue, the wait for its
-/// commit, the apply loop, a chain of finished ones.
+/// A pooled proposal, from submission to result. It is in one place at a time: the Raft loop's queue, the pending proposals, the apply
+/// loop, or a group of finished proposals.
 /// </summary>
-/// <remarks>It returns to the pool when both the node has finished with it and the caller has taken the result.</remarks>
+/// <remarks>It returns to the pool once the node has finished with it and the caller has consumed the result.</remarks>
 internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<ProposalResult>, IThreadPoolWorkItem
 {
     private ManualResetValueTaskSourceCore<ProposalResult> _source;
@@ -28,10 +28,10 @@ internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<P
     /// <inheritdoc cref="ProposedEntry.Change"/>
     public ConfigurationChange? Change => _entry.Change;
 
-    /// <summary>Index of its (last) entry once it is appended.</summary>
+    /// <summary>Index of the proposal's entry (the last entry if chunked), once appended.</summary>
     public ulong Index { get; set; }
 
-    /// <summary>When that was, by <see cref="Stopwatch.GetTimestamp"/>.</summary>
+    /// <summary>The <see cref="Stopwatch.GetTimestamp"/> value at the time of the append.</summary>
     public long Appended { get; set; }
 
     public ValueTask<ProposalResult> Start(in ProposedEntry entry)
@@ -49,10 +49,10 @@ internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<P
         return new ValueTask<ProposalResult>(this, version);
     }
 
-    /// <summary>Keeps the result until <see cref="Complete"/>.</summary>
+    /// <summary>Stores the result until <see cref="Complete"/>.</summary>
     public void SetResult(ProposalResult result) => _result = result;
 
-    /// <summary>Hands the result to the caller, whose continuation runs here and now.</summary>
+    /// <summary>Delivers the result to the caller, whose continuation runs synchronously.</summary>
     public void Complete()
     {
         pool.Gate.Leave(Data.Length);
@@ -60,7 +60,7 @@ internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<P
         Release();
     }
 
-    /// <summary>Completes this one and those chained to it; answers to one connection leave together.</summary>
+    /// <summary>Completes this proposal and those linked to it. Replies to the same connection are sent together.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         using WorkBatch batch = WorkBatch.Begin();
@@ -94,7 +94,7 @@ internal sealed class Proposal(ProposalPool pool) : LoopItem, IValueTaskSource<P
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _source.OnCompleted(continuation, state, token, flags);
 
-    /// <summary>The caller waits no longer; the entry goes its way.</summary>
+    /// <summary>Cancels the caller's wait. The entry may still be committed.</summary>
     private void Abandon(CancellationToken token)
     {
         if (Interlocked.Exchange(ref _settled, 1) != 0) return;

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Bounds the proposals under way, by number and by bytes. Those above the bound wait in order. Thread safe.</summary>
+/// <summary>Limits in-flight proposals by count and by bytes. Proposals over the limit wait in FIFO order. Thread safe.</summary>
 internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout, TimeProvider time)
 {
     private readonly Lock _lock = new();
@@ -13,13 +13,14 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
     {
         get
         {
-            // Under load the count decides alone. Zero needs the lock, because Leave passes through it before admitting a waiter.
+            // Under load, a nonzero count is sufficient. Zero needs the lock, because the count briefly drops to zero in Leave before a
+            // waiter is admitted.
             if (Volatile.Read(ref _count) > 0) return false;
             lock (_lock) return _count == 0;
         }
     }
 
-    /// <summary>Enters when there is room; allocates nothing.</summary>
+    /// <summary>Enters if there is capacity. Does not allocate.</summary>
     public bool TryEnter(int bytes)
     {
         lock (_lock)
@@ -30,7 +31,7 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
         }
     }
 
-    /// <summary>Waits for room; false after the time-out.</summary>
+    /// <summary>Waits for capacity. Returns false on timeout.</summary>
     public async ValueTask<bool> EnterAsync(int bytes, CancellationToken cancellation)
     {
         Waiter waiter = new(bytes);
@@ -101,7 +102,7 @@ internal sealed class ProposalGate(int maxCount, long maxBytes, TimeSpan timeout
             return true;
         }
 
-        /// <summary>False when it has been admitted in the meantime.</summary>
+        /// <summary>Abandons the wait. Returns false if the waiter was already admitted.</summary>
         public bool TryAbandon() => Interlocked.Exchange(ref _settled, 1) == 0;
     }
 }

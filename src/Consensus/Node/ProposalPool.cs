@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Proposals for re-use, and the gate they pass. Thread safe.</summary>
+/// <summary>A pool of reusable proposals, and the gate that limits them. Thread safe.</summary>
 internal sealed class ProposalPool(ProposalGate gate)
 {
     private const int MaxKept = 1024;

@@ -6,7 +6,7 @@ internal readonly record struct ProposedEntry(EntryType Type, CancellationToken 
 {
     public ReadOnlyMemory<byte> Data { get; init; }
 
-    /// <summary>The pieces of a command that is too large for one entry, else null.</summary>
+    /// <summary>The chunks of a command that is too large for one entry, otherwise null.</summary>
     public Chunk[]? Chunks { get; init; }
 
     /// <summary>A membership change, else null.</summary>

@@ -5,7 +5,7 @@ namespace Consul.Fast.Consensus.Node;
 /// <summary>Creates, commits and discards a snapshot on a work queue, because these steps sync files and directories.</summary>
 internal sealed class QueuedSnapshotSink(ISnapshotSink sink, WorkQueue queue) : ISnapshotSink
 {
-    /// <summary>Blocks on the disk.</summary>
+    /// <summary>Writes to this stream block on disk I/O.</summary>
     public Stream Stream => sink.Stream;
 
     public static Task<ISnapshotSink> CreateAsync(ISnapshotStore store, SnapshotPlace place, WorkQueue queue) =>

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Proposals, verification and the orderly end.</summary>
+/// <summary>Proposals, leadership verification and graceful shutdown.</summary>
 internal sealed partial class RaftLoop
 {
     private StopItem? _stop;
@@ -17,7 +17,7 @@ internal sealed partial class RaftLoop
         else if (_restoring || !TryAppend(proposal)) _parked.Enqueue(proposal);
     }
 
-    /// <summary>False when it has to wait.</summary>
+    /// <summary>Appends or rejects a proposal. Returns false if the proposal must wait.</summary>
     private bool TryAppend(Proposal proposal)
     {
         TimeSpan now = _clock();
@@ -49,7 +49,7 @@ internal sealed partial class RaftLoop
         !_restoring && _parked.Count > 0 && _core.Role == RaftRole.Leader &&
         (_parked.Peek().Change is null || _core.CanChangeConfiguration);
 
-    /// <summary>Appends what had to wait: membership changes for the one before them, everything for a restore.</summary>
+    /// <summary>Appends parked proposals. Membership changes wait for the previous change, and all proposals wait for a restore.</summary>
     private void RetryParked()
     {
         if (_restoring) return;
@@ -62,7 +62,10 @@ internal sealed partial class RaftLoop
         }
     }
 
-    /// <summary>One question for all that came together: a heartbeat for the first alone would not count for the others.</summary>
+    /// <summary>
+    /// Starts one verification round for all requests that arrived together. A heartbeat sent for the first request alone would not be
+    /// valid for the others.
+    /// </summary>
     private void VerifyArrived(TimeSpan now)
     {
         if (_unverified.Count == 0) return;
@@ -90,7 +93,9 @@ internal sealed partial class RaftLoop
         else _transfer = item;
     }
 
-    /// <summary>An attempt has succeeded when this server no longer leads, whichever does now.</summary>
+    /// <summary>
+    /// Completes a finished transfer. It succeeded if this server is no longer the leader, regardless of which server is.
+    /// </summary>
     private void CompleteTransfer()
     {
         if (_transfer is not { } item || _core.IsTransferring) return;
@@ -127,7 +132,7 @@ internal sealed partial class RaftLoop
         AbandonRestore(error);
     }
 
-    /// <summary>Answers what arrives after the end.</summary>
+    /// <summary>Rejects an item that arrives after shutdown.</summary>
     private void Refuse(LoopItem item)
     {
         switch (item)

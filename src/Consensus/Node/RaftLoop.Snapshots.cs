@@ -2,7 +2,7 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Snapshots taken here, received from a leader, and restored by a user.</summary>
+/// <summary>Snapshots taken locally, received from a leader, or restored by a user.</summary>
 internal sealed partial class RaftLoop
 {
     private BeginRestoreItem? _restore;
@@ -52,7 +52,9 @@ internal sealed partial class RaftLoop
         _pending.FailAbove(_core.CommitIndex, RaftErrors.SnapshotRestored);
     }
 
-    /// <summary>The place is known once no write is under way: nothing can take an index above it any more.</summary>
+    /// <summary>
+    /// Assigns the snapshot's log position once no write is in flight, because no entry can take a higher index after that.
+    /// </summary>
     private void ContinueRestore()
     {
         if (_restore is not { } item || _core.HasWriteUnderWay) return;
@@ -61,14 +63,14 @@ internal sealed partial class RaftLoop
         item.Complete(new RestorePlace(new SnapshotPlace(index, _core.Term, _core.Latest), null));
     }
 
-    /// <summary>The place is good only as long as this server leads in the term in which it was given.</summary>
+    /// <summary>A restore position is valid only while this server is the leader in the term in which it was assigned.</summary>
     private bool IsPlaceGood(SnapshotPlace place) => _core.Role == RaftRole.Leader && _core.Term == place.Term;
 
     private void EndRestore(EndRestoreItem item)
     {
         if (item.Restored && !IsPlaceGood(item.Place))
         {
-            // The caller takes the old state back and then comes again.
+            // The caller rolls back to the old state and then ends the restore again.
             item.Complete(false);
             return;
         }
@@ -78,7 +80,7 @@ internal sealed partial class RaftLoop
         item.Complete(true);
     }
 
-    /// <summary>Leadership, or the node, ends before a place was given.</summary>
+    /// <summary>Fails a restore that has no position yet, on leadership loss or shutdown.</summary>
     private void AbandonRestore(string error)
     {
         if (_restore is not { } item) return;

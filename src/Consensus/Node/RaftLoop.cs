@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>What the Raft loop hands its work to.</summary>
+/// <summary>The components that the Raft loop delegates to.</summary>
 internal sealed record RaftLoopParts(
     LogWriter Writer,
     ApplyLoop Apply,
@@ -16,7 +16,7 @@ internal sealed record RaftLoopParts(
     RaftMetrics Metrics,
     ILogger Logger);
 
-/// <summary>Owns the core: everything that changes it comes through this loop, and its output leaves from here.</summary>
+/// <summary>The loop that owns the core. All inputs to the core and all of its outputs pass through this loop.</summary>
 internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 {
     private readonly RaftLoopParts _parts;
@@ -46,7 +46,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         _timer = new DeadlineTimer(this, parts.Time);
     }
 
-    /// <summary>Takes a snapshot soon. Set once, before anything is posted.</summary>
+    /// <summary>Requests a snapshot soon. Set once, before anything is posted.</summary>
     public Action? WantSnapshot { get; set; }
 
     /// <summary>Called when the loop has stopped.</summary>
@@ -133,7 +133,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     {
         TimeSpan now = _clock();
         VerifyArrived(now);
-        // What one flush releases can make room for more: a committed configuration lets the next change begin.
+        // One flush can unblock more work: a committed configuration allows the next change to start.
         do
         {
             RetryParked();
@@ -152,7 +152,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
 
     protected override IThreadPoolWorkItem? TakeAfterwork()
     {
-        // This thread may be the log writer or a caller: continuations of others must not run on it.
+        // This may be the log writer's thread or a caller's thread, so other callers' continuations must not run on it.
         _finished.Dispatch();
         return null;
     }
@@ -235,7 +235,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         if (leads == _leads) return;
         _leads = leads;
         if (!leads) FailEverything(role == RaftRole.Shutdown ? RaftErrors.Shutdown : RaftErrors.LeadershipLost);
-        // Listeners may look at the status, so it is published first.
+        // Listeners may read the status, so publish it first.
         _parts.Board.Publish(_core);
         _parts.Notifier.Notify(leads);
     }
@@ -309,7 +309,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
                 _core.OnPreVoteResponse(now, item.PeerId, request, response);
                 break;
             case (TimeoutNowRequest, TimeoutNowResponse):
-                // What comes of it shows in the next leader's requests, or does not before the time is over.
+                // The outcome shows up as requests from the next leader, or as a transfer timeout.
                 break;
             case (InstallSnapshotRequest request, InstallSnapshotResponse response):
                 _core.OnSnapshotResponse(now, item.PeerId, request, response);
@@ -336,5 +336,5 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
         "[" + string.Join(", ", configuration.Servers.Select(s => $"{{Suffrage:{s.Suffrage} ID:{s.Id} Address:{s.Address}}}")) + "]";
 }
 
-/// <summary>Begins to take part.</summary>
+/// <summary>Starts the Raft core.</summary>
 internal sealed class StartItem : LoopItem;

@@ -3,10 +3,10 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>The clock has passed a deadline of the core.</summary>
+/// <summary>Signals that one of the core's deadlines has passed.</summary>
 internal sealed class DeadlineItem : LoopItem;
 
-/// <summary>A call that waits for the loop's answer.</summary>
+/// <summary>An item whose sender waits for a result from the loop.</summary>
 internal abstract class CallItem<T> : LoopItem
 {
     private readonly TaskCompletionSource<T> _done = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -16,13 +16,13 @@ internal abstract class CallItem<T> : LoopItem
     public void Complete(T result) => _done.TrySetResult(result);
 }
 
-/// <summary>Bootstraps a new server; null when done, otherwise the error text.</summary>
+/// <summary>Bootstraps a new server. The result is null on success, otherwise the error message.</summary>
 internal sealed class BootstrapItem(ClusterConfiguration configuration) : CallItem<string?>
 {
     public ClusterConfiguration Configuration => configuration;
 }
 
-/// <summary>Confirms leadership; null when confirmed, otherwise the error text.</summary>
+/// <summary>Verifies leadership. The result is null on success, otherwise the error message.</summary>
 internal sealed class VerifyItem : LoopItem, IThreadPoolWorkItem
 {
     private readonly TaskCompletionSource<string?> _done = new();
@@ -34,7 +34,7 @@ internal sealed class VerifyItem : LoopItem, IThreadPoolWorkItem
     public Task<string?> Task => _done.Task;
 
     /// <summary>
-    /// The callers go on one after the other, where the first of them came from: to wake a thread costs more than a read does.
+    /// Completes the items sequentially on the thread that the first caller came from, because waking a thread costs more than a read.
     /// </summary>
     public static void Complete(string? error, params ReadOnlySpan<VerifyItem> items)
     {
@@ -52,36 +52,36 @@ internal sealed class VerifyItem : LoopItem, IThreadPoolWorkItem
     }
 }
 
-/// <summary>Hands leadership over; null when it is gone, otherwise the error text.</summary>
-/// <param name="serverId">The new leader, or null for the voter that is most up to date.</param>
+/// <summary>Transfers leadership. The result is null once this server is no longer the leader, otherwise the error message.</summary>
+/// <param name="serverId">The new leader, or null for the most up-to-date voter.</param>
 internal sealed class TransferItem(string? serverId) : CallItem<string?>
 {
     public string? ServerId => serverId;
 }
 
-/// <summary>Goes on without the other voters; null when this server stands for election, otherwise the error text.</summary>
+/// <summary>Makes this server the only voter. The result is null if it started an election, otherwise the error message.</summary>
 internal sealed class GoOnAloneItem : CallItem<string?>;
 
-/// <summary>Prepares a restore: quiets the log and answers where the snapshot goes.</summary>
-/// <param name="atLeast">Index of the user's snapshot: the new one is above it.</param>
+/// <summary>Prepares a restore: waits for log writes to finish and returns the snapshot's log position.</summary>
+/// <param name="atLeast">Index of the user's snapshot. The new index is higher.</param>
 internal sealed class BeginRestoreItem(ulong atLeast) : CallItem<RestorePlace>
 {
     public ulong AtLeast => atLeast;
 }
 
-/// <param name="Place">Null when it cannot be restored now.</param>
-/// <param name="Error">Why not.</param>
+/// <param name="Place">Null if the snapshot cannot be restored now.</param>
+/// <param name="Error">The reason the snapshot cannot be restored.</param>
 internal sealed record RestorePlace(SnapshotPlace? Place, string? Error);
 
-/// <summary>Asks whether a restore may still go on: false when leadership was lost.</summary>
+/// <summary>Checks whether a restore may continue. The result is false if leadership was lost.</summary>
 internal sealed class ConfirmRestoreItem(SnapshotPlace place) : CallItem<bool>
 {
     public SnapshotPlace Place => place;
 }
 
 /// <summary>
-/// Ends a restore. One that succeeded is answered false when leadership was lost meanwhile; it ends once more, as one that
-/// failed, when the old state is back.
+/// Ends a restore. For a successful restore, the result is false if leadership was lost in the meantime. The caller must then roll back the
+/// state and end the restore again as failed.
 /// </summary>
 internal sealed class EndRestoreItem(SnapshotPlace place, bool restored) : CallItem<bool>
 {
@@ -90,29 +90,29 @@ internal sealed class EndRestoreItem(SnapshotPlace place, bool restored) : CallI
     public bool Restored => restored;
 }
 
-/// <summary>A leader's snapshot; the core's token for it.</summary>
+/// <summary>A snapshot from the leader. Also serves as the core's reply token.</summary>
 internal sealed class SnapshotItem(InstallSnapshotRequest request, Stream state, IRaftReply reply) : LoopItem, IRaftReply
 {
     public InstallSnapshotRequest Request => request;
 
     public Stream State => state;
 
-    /// <summary>What went wrong here, for the answer.</summary>
+    /// <summary>The local install error to include in the reply.</summary>
     public string? Error { get; set; }
 
     public void Reply(RaftResponse response, string? error = null) => reply.Reply(response, error ?? Error);
 }
 
-/// <summary>The end of an install.</summary>
+/// <summary>Signals that a snapshot install has finished.</summary>
 internal sealed class SnapshotInstalledItem(SnapshotInstall install, string? error) : LoopItem
 {
     public SnapshotInstall Install => install;
 
-    /// <summary>Null when it is stored and restored.</summary>
+    /// <summary>Null if the snapshot was stored and restored.</summary>
     public string? Error => error;
 }
 
-/// <summary>A local snapshot is durable.</summary>
+/// <summary>Signals that a local snapshot is durable.</summary>
 internal sealed class SnapshotTakenItem(SnapshotMeta snapshot, ulong trailingLogs) : LoopItem
 {
     public SnapshotMeta Snapshot => snapshot;
@@ -120,7 +120,7 @@ internal sealed class SnapshotTakenItem(SnapshotMeta snapshot, ulong trailingLog
     public ulong TrailingLogs => trailingLogs;
 }
 
-/// <summary>A request of another server.</summary>
+/// <summary>A request from another server.</summary>
 internal sealed class RequestItem(RaftRequest request, IRaftReply reply) : LoopItem
 {
     public RaftRequest Request => request;
@@ -128,7 +128,7 @@ internal sealed class RequestItem(RaftRequest request, IRaftReply reply) : LoopI
     public IRaftReply ReplyTo => reply;
 }
 
-/// <summary>The answer of another server, null when there is none.</summary>
+/// <summary>A reply from another server. The response is null if the RPC failed.</summary>
 internal sealed class ResponseItem(string peerId, RaftRequest request, RaftResponse? response) : LoopItem
 {
     public string PeerId => peerId;
@@ -138,7 +138,7 @@ internal sealed class ResponseItem(string peerId, RaftRequest request, RaftRespo
     public RaftResponse? Response => response;
 }
 
-/// <summary>Stops the loop once nothing is under way, or at once.</summary>
+/// <summary>Stops the loop, either once nothing is in flight or immediately.</summary>
 internal sealed class StopItem(bool atOnce) : CallItem<bool>
 {
     public bool AtOnce => atOnce;

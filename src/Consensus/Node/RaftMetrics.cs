@@ -3,49 +3,49 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>What a Raft node measures, under the names that operators know. Thread safe.</summary>
+/// <summary>The metrics of a Raft node, under Consul's metric names. Thread safe.</summary>
 internal sealed class RaftMetrics(IMetrics metrics)
 {
     private readonly IMetricSeries _lastContact = metrics.Series(MetricKind.Sample, "raft.leader.lastContact");
 
-    /// <summary>Commands that were proposed here.</summary>
+    /// <summary>Commands proposed on this server.</summary>
     public IMetricSeries Apply { get; } = metrics.Series(MetricKind.Counter, "raft.apply");
 
-    /// <summary>Barriers that were proposed here.</summary>
+    /// <summary>Barriers proposed on this server.</summary>
     public IMetricSeries Barrier { get; } = metrics.Series(MetricKind.Counter, "raft.barrier");
 
-    /// <summary>Confirmations of leadership.</summary>
+    /// <summary>Leadership verifications.</summary>
     public IMetricSeries VerifyLeader { get; } = metrics.Series(MetricKind.Counter, "raft.verify_leader");
 
-    /// <summary>From the append of an entry on the leader to its commit.</summary>
+    /// <summary>Time from appending an entry on the leader to its commit.</summary>
     public IMetricSeries CommitTime { get; } = metrics.Series(MetricKind.Sample, "raft.commitTime");
 
-    /// <summary>Entries that were committed together.</summary>
+    /// <summary>Number of entries committed together.</summary>
     public IMetricSeries CommitNumLogs { get; } = metrics.Series(MetricKind.Gauge, "raft.commitNumLogs");
 
-    /// <summary>The leader's write of a batch, with its sync.</summary>
+    /// <summary>Time for the leader to write and fsync a batch.</summary>
     public IMetricSeries DispatchLog { get; } = metrics.Series(MetricKind.Sample, "raft.leader.dispatchLog");
 
-    /// <summary>Entries in that batch.</summary>
+    /// <summary>Number of entries in a batch written by the leader.</summary>
     public IMetricSeries DispatchNumLogs { get; } = metrics.Series(MetricKind.Gauge, "raft.leader.dispatchNumLogs");
 
-    /// <summary>One command in the state machine: its share of the batch that it was applied with.</summary>
+    /// <summary>Time to apply one command to the state machine, averaged over its batch.</summary>
     public IMetricSeries FsmApply { get; } = metrics.Series(MetricKind.Sample, "raft.fsm.apply");
 
-    /// <summary>A whole snapshot.</summary>
+    /// <summary>Total time to take a snapshot.</summary>
     public IMetricSeries TakeSnapshot { get; } = metrics.Series(MetricKind.Sample, "raft.snapshot.takeSnapshot");
 
-    /// <summary>Its write to the disk, which is that of the state.</summary>
+    /// <summary>Time to write a snapshot to disk, which is also the time to persist the FSM state.</summary>
     public IMetricSeries PersistSnapshot { get; } = new Twins(
         metrics.Series(MetricKind.Sample, "raft.snapshot.persist"), metrics.Series(MetricKind.Sample, "fsm.persist"));
 
-    /// <summary>A leader's snapshot, from its announcement to the restored state.</summary>
+    /// <summary>Time to install a leader's snapshot, from the request to the restored state.</summary>
     public IMetricSeries InstallSnapshot { get; } = metrics.Series(MetricKind.Sample, "raft.rpc.installSnapshot");
 
-    /// <summary>Times that the leader was missed.</summary>
+    /// <summary>Number of heartbeat timeouts.</summary>
     public IMetricSeries HeartbeatTimeout { get; } = metrics.Series(MetricKind.Counter, "raft.transition.heartbeat_timeout");
 
-    /// <summary>Counts the step into a role.</summary>
+    /// <summary>Counts a transition to a role.</summary>
     public void EnterRole(RaftRole role)
     {
         switch (role)
@@ -63,7 +63,7 @@ internal sealed class RaftMetrics(IMetrics metrics)
     }
 
     /// <summary>Samples the time since the leader's last contact with each voter.</summary>
-    /// <param name="now">On the clock of the core.</param>
+    /// <param name="now">The current time on the core's clock.</param>
     public void SampleContacts(RaftCore core, TimeSpan now)
     {
         for (int i = 0; i < core.Peers.Count; i++)
@@ -72,7 +72,7 @@ internal sealed class RaftMetrics(IMetrics metrics)
         }
     }
 
-    /// <summary>One measurement that is known under two names.</summary>
+    /// <summary>Records one measurement under two metric names.</summary>
     private sealed class Twins(IMetricSeries first, IMetricSeries second) : IMetricSeries
     {
         public void Record(double value)

@@ -10,8 +10,8 @@ namespace Consul.Fast.Consensus.Node;
 /// A Raft server: the pure core driven by one loop, a thread that writes the log, and a loop that feeds the state machine.
 /// </summary>
 /// <remarks>
-/// Continuations of proposals run on pool threads, several in a row on each: a caller must never block on another proposal.
-/// The node does not dispose the stores it is given.
+/// Proposal continuations run on pool threads, several in sequence on each thread, so a caller must never block on another proposal. The
+/// node does not dispose the stores passed to it.
 /// </remarks>
 public sealed class RaftNode : IConsensus, IAsyncDisposable
 {
@@ -39,7 +39,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     private UserRestore? _restore;
     private bool _disposed;
 
-    /// <summary>A node that reaches no other server. It does nothing before <see cref="StartAsync"/>.</summary>
+    /// <summary>Creates a node with no transport to other servers. It does nothing until <see cref="StartAsync"/>.</summary>
     public RaftNode(
         RaftOptions options,
         ILogStore log,
@@ -52,7 +52,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     {
     }
 
-    /// <summary>A node of a cluster. The transport is not disposed with it.</summary>
+    /// <summary>Creates a cluster node. The node does not dispose the transport.</summary>
     public RaftNode(
         RaftOptions options,
         ILogStore log,
@@ -108,7 +108,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     public (ClusterConfiguration Configuration, ulong Index) Configuration =>
         (_board.Configuration.Configuration, _board.Configuration.Index);
 
-    /// <summary>When snapshots are taken; can be replaced while running.</summary>
+    /// <summary>The snapshot policy. May be replaced at runtime.</summary>
     public SnapshotPolicy SnapshotPolicy
     {
         get => _snapshotter?.Policy ?? _options.Snapshots;
@@ -118,10 +118,10 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         }
     }
 
-    /// <summary>Recovers the state from the stores and begins to take part. A server that is the only voter leads a moment later.</summary>
-    /// <param name="bootstrap">The first configuration, for a server without any state; ignored by others.</param>
-    /// <exception cref="InvalidDataException">The data on the disk is damaged; the message names the part.</exception>
-    /// <exception cref="IOException">The first configuration could not be written.</exception>
+    /// <summary>Recovers the state from the stores and starts Raft. A sole voter becomes the leader shortly afterwards.</summary>
+    /// <param name="bootstrap">The initial configuration. Ignored if the server already has state.</param>
+    /// <exception cref="InvalidDataException">The data on disk is corrupt; the message names the affected part.</exception>
+    /// <exception cref="IOException">The initial configuration could not be written.</exception>
     public async Task StartAsync(ClusterConfiguration? bootstrap = null)
     {
         RecoveredState state = await _files.RunAsync(RecoverAsync).Unwrap().ConfigureAwait(false);
@@ -145,7 +145,7 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         if (await BootstrapAsync(bootstrap).ConfigureAwait(false) is { } error) throw new IOException(error);
     }
 
-    /// <summary>Gives a new cluster its first servers; each of them may be given the same.</summary>
+    /// <summary>Bootstraps a new cluster with its initial servers. Every server may be bootstrapped with the same configuration.</summary>
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> BootstrapAsync(ClusterConfiguration configuration)
     {
@@ -157,9 +157,9 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
     }
 
     /// <summary>
-    /// Makes this server the only one of its cluster, after the majority was lost for good. Everything in its log counts as committed.
+    /// Makes this server the only member of its cluster, after quorum is permanently lost. Its whole log is treated as committed.
     /// </summary>
-    /// <returns>Null when it is about to lead, otherwise the error text.</returns>
+    /// <returns>Null if this server is about to become the leader, otherwise the error message.</returns>
     public ValueTask<string?> GoOnAloneAsync()
     {
         GoOnAloneItem item = new();
@@ -218,7 +218,9 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         return _restore is { } restore ? RestoreAsync(restore, meta, state, cancellation) : new(RaftErrors.NotLeader);
     }
 
-    /// <summary>Waits for what is under way, makes it durable, and stops; later calls get <see cref="RaftErrors.Shutdown"/>.</summary>
+    /// <summary>
+    /// Waits for in-flight operations to become durable, then stops. Later calls fail with <see cref="RaftErrors.Shutdown"/>.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (_disposed) return;
@@ -234,12 +236,12 @@ public sealed class RaftNode : IConsensus, IAsyncDisposable
         _loop.Dispose();
     }
 
-    /// <summary>A restore counts when an entry after it is committed: then a quorum has taken the snapshot over.</summary>
+    /// <summary>Restores a snapshot and waits for a later entry to commit, which proves that a quorum has installed the snapshot.</summary>
     private async ValueTask<string?> RestoreAsync(
         UserRestore restore, SnapshotMeta meta, Stream state, CancellationToken cancellation)
     {
         if (await restore.RunAsync(meta, state, cancellation).ConfigureAwait(false) is { } error) return error;
-        // Not cancelled with the caller: the entry belongs to the restore.
+        // The entry is part of the restore, so it is not cancelled with the caller.
         Task<ProposalResult> entry = EnqueueAsync(new(EntryType.Noop, CancellationToken.None)).AsTask();
         return (await entry.WaitAsync(cancellation).ConfigureAwait(false)).Error;
     }

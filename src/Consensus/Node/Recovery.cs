@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Rebuilds what the core and the state machine knew from the disk. Runs once, before any loop.</summary>
+/// <summary>Recovers the core's and the state machine's state from disk. Runs once, before any loop starts.</summary>
 internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMachine machine, ILogger logger)
 {
     private const ulong ScanBlock = 256;
@@ -36,8 +36,8 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
     }
 
     /// <summary>
-    /// False for a log that differs from the snapshot: the server went down between storing a leader's snapshot and removing
-    /// the log it replaces.
+    /// Resets the log and returns false if it conflicts with the snapshot. This happens if the server crashed between storing a leader's
+    /// snapshot and removing the log that the snapshot replaces.
     /// </summary>
     private bool Follows(SnapshotMeta? snapshot)
     {
@@ -47,7 +47,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
         return false;
     }
 
-    /// <summary>Restores the newest snapshot that can be read; null when there is none at all.</summary>
+    /// <summary>Restores the newest readable snapshot. Returns null if there are no snapshots.</summary>
     private SnapshotMeta? RestoreNewest()
     {
         List<string> damages = [.. snapshots.FindDamage()];
@@ -67,7 +67,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
             }
         }
 
-        // Without any snapshot the log may hold everything; beside a damaged one it is unknown what is missing.
+        // With no snapshot, the log may be complete. With a corrupt snapshot, an unknown amount of data is missing.
         return damages.Count == 0
             ? null
             : throw new InvalidDataException($"failed to load any existing snapshots: {string.Join("; ", damages)}");

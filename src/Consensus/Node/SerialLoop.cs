@@ -3,22 +3,22 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Something posted to a <see cref="SerialLoop"/>; in one queue at a time.</summary>
+/// <summary>An item posted to a <see cref="SerialLoop"/>. It can be in only one queue at a time.</summary>
 internal abstract class LoopItem
 {
     internal LoopItem? Next;
 
-    /// <summary>The queue that processes this item because it blocks; null for an ordinary item.</summary>
+    /// <summary>The queue on which to process this item if it blocks; null for a non-blocking item.</summary>
     internal virtual WorkQueue? BlockingQueue => null;
 }
 
 /// <summary>
-/// An owner of state: items posted from any thread are processed one after the other, by at most one thread, without a
-/// thread of its own. Posting takes no lock and allocates nothing.
+/// Serializes access to state without a dedicated thread: items posted from any thread are processed in order, by at most one thread at a
+/// time. Posting is lock-free and does not allocate.
 /// </summary>
 internal abstract class SerialLoop : IThreadPoolWorkItem
 {
-    /// <summary>Rounds a borrowed thread works before it calls <see cref="Dispatch"/>.</summary>
+    /// <summary>Number of rounds that a borrowed thread runs before it calls <see cref="Dispatch"/>.</summary>
     private const int MaxRounds = 3;
 
     private readonly WorkItem _runIfFree;
@@ -40,8 +40,8 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// Posts an item and processes it on this thread unless another one is at work: saves a thread switch. What is posted within a
-    /// <see cref="WorkBatch"/> makes one round at its end, unless another thread comes first.
+    /// Posts an item and processes it on this thread, saving a thread switch, unless another thread is running the loop. Items posted
+    /// within a <see cref="WorkBatch"/> are processed in one round at the end of the batch, unless another thread takes them first.
     /// </summary>
     public void PostInline(LoopItem item)
     {
@@ -50,7 +50,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         batch.Defer(_runIfFree);
     }
 
-    /// <summary>Queues this loop on the thread that runs it when no caller lends one.</summary>
+    /// <summary>Schedules this loop on its default thread, for when it cannot run on a caller's thread.</summary>
     protected virtual void Dispatch() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
 
     protected abstract void Process(LoopItem item);
@@ -58,10 +58,10 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
     /// <summary>Called after all items that had arrived are processed.</summary>
     protected abstract void EndRound();
 
-    /// <summary>An exception left <see cref="Process"/> or <see cref="EndRound"/>: a programming fault.</summary>
+    /// <summary>Called when <see cref="Process"/> or <see cref="EndRound"/> throws, which indicates a bug.</summary>
     protected abstract void OnFault(Exception exception);
 
-    /// <summary>Work of the finished round that needs no ownership any more, or null. It may block without harm.</summary>
+    /// <summary>Returns work from the finished round that can run after ownership is released, or null. The work may block.</summary>
     protected virtual IThreadPoolWorkItem? TakeAfterwork() => null;
 
     private void Push(LoopItem item)
@@ -71,7 +71,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         while (Interlocked.CompareExchange(ref _head, item, head) != head);
     }
 
-    /// <summary>True when there are items and this thread became their owner.</summary>
+    /// <summary>Returns true if there are items and this thread acquired ownership of the loop.</summary>
     private bool TryOwn() => Volatile.Read(ref _head) is not null && !Interlocked.Exchange(ref _isOwned, true);
 
     private void RunIfFree()
@@ -85,7 +85,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         {
             if (!RunRound()) return;
             IThreadPoolWorkItem? afterwork = TakeAfterwork();
-            // A full fence: either this thread sees a new item, or the one that posts it sees no owner.
+            // A full fence: either this thread sees a new item, or the posting thread sees no owner.
             Interlocked.Exchange(ref _isOwned, false);
             if (!TryOwn())
             {
@@ -100,7 +100,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         }
     }
 
-    /// <returns>False if a work queue has taken over the ownership.</returns>
+    /// <returns>False if ownership passed to a work queue.</returns>
     private bool RunRound()
     {
         try
@@ -146,7 +146,7 @@ internal abstract class SerialLoop : IThreadPoolWorkItem
         Dispatch();
     });
 
-    /// <summary>Turns the chain, newest first, into arrival order.</summary>
+    /// <summary>Reverses the newest-first list into arrival order.</summary>
     private static LoopItem? InOrder(LoopItem? newest)
     {
         LoopItem? ordered = null;

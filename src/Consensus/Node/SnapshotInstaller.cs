@@ -5,8 +5,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Takes over a leader's snapshot, away from the Raft loop: it goes on answering while the state streams in.</summary>
-/// <param name="finished">Gets each install when it has ended.</param>
+/// <summary>
+/// Installs a leader's snapshot outside the Raft loop, so that the loop keeps handling requests while the state streams in.
+/// </summary>
+/// <param name="finished">Called when an install finishes.</param>
 internal sealed class SnapshotInstaller(
     ApplyLoop apply, ISnapshotStore store, StateTurn turns, RaftMetrics metrics, ILogger logger, Action<SnapshotInstalledItem> finished)
     : IAsyncDisposable
@@ -16,7 +18,7 @@ internal sealed class SnapshotInstaller(
     private CancellationTokenSource? _current;
     private Task _running = Task.CompletedTask;
 
-    /// <summary>Begins; the core offers the next one only after the end of this one.</summary>
+    /// <summary>Starts an install. The core starts the next install only after this one has finished.</summary>
     public void Begin(SnapshotInstall install)
     {
         lock (_lock)
@@ -27,7 +29,7 @@ internal sealed class SnapshotInstaller(
         }
     }
 
-    /// <summary>Ends the install under way without waiting for the rest of its state.</summary>
+    /// <summary>Cancels the running install without waiting for the rest of the stream.</summary>
     public void Cancel()
     {
         lock (_lock) _current?.Cancel();
@@ -54,7 +56,7 @@ internal sealed class SnapshotInstaller(
         }
         catch (Exception e)
         {
-            // Whatever it was, the old state is back, and the leader may try again.
+            // After any error the old state has been restored, and the leader may retry.
             error = FileErrorText.Of(e);
             Log.InstallFailed(logger, error);
         }

@@ -38,7 +38,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         Policy = options.Snapshots;
     }
 
-    /// <summary>Can be replaced at any time; takes effect at the next look at the log.</summary>
+    /// <summary>May be replaced at any time; takes effect at the next check of the log.</summary>
     public SnapshotPolicy Policy
     {
         get => Volatile.Read(ref field);
@@ -47,7 +47,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
 
     public void Start() => _timers.Schedule(this, _wanted ? TimeSpan.Zero : _random.Spread(Policy.Interval));
 
-    /// <summary>Takes a snapshot soon, whatever the thresholds say. Called by the Raft loop.</summary>
+    /// <summary>Takes a snapshot soon, regardless of the thresholds. Called by the Raft loop.</summary>
     public void Want()
     {
         _wanted = true;
@@ -90,7 +90,7 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         await _stop.CancelAsync().ConfigureAwait(false);
         _timers.Cancel(this);
         await _check.ConfigureAwait(false);
-        // The last one that is being taken ends before the stores do.
+        // Wait for a running snapshot to finish before the stores are closed.
         using IDisposable last = await _turn.EnterAsync(CancellationToken.None).ConfigureAwait(false);
         _stop.Dispose();
     }
@@ -115,12 +115,12 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The node stops.
+            // The node is shutting down.
             return;
         }
         catch (Exception e)
         {
-            // The next look at the log tries again.
+            // The next check retries.
             Log.SnapshotFailed(_logger, e.Message);
         }
 

@@ -4,25 +4,25 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// Replaces the state by a snapshot from elsewhere. It is restored while it is being stored, so that a snapshot that the state
-/// machine refuses never becomes one of ours; until the end the old state can be taken back.
+/// Replaces the state with an external snapshot. The snapshot is restored while it is being stored, so a snapshot that the state machine
+/// rejects never enters the local store. The replacement can be rolled back until it is complete.
 /// </summary>
-/// <remarks>The caller has the <see cref="StateTurn"/>, and the core holds back what is committed.</remarks>
+/// <remarks>The caller must hold the <see cref="StateTurn"/>, and the core must be holding back committed entries.</remarks>
 internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, SnapshotPlace place)
 {
     private readonly WorkQueue _files = new("raft-restore");
     private EarlierState? _before;
     private SnapshotMeta? _stored;
 
-    /// <summary>Bytes of the state stream.</summary>
+    /// <summary>Size of the state stream in bytes.</summary>
     public long Size => _stored?.Size ?? 0;
 
-    /// <summary>The new state is restored and stored.</summary>
+    /// <summary>True once the new state is restored and stored.</summary>
     public bool IsDone => _stored is not null;
 
-    /// <summary>Restores and stores; after an exception everything is as before.</summary>
-    /// <param name="mayStore">Asked before the snapshot becomes one of ours.</param>
-    /// <returns>False when it was not to be stored: the old state is back.</returns>
+    /// <summary>Restores and stores the snapshot. On an exception, all changes are rolled back.</summary>
+    /// <param name="mayStore">Called to confirm before the snapshot is committed to the store.</param>
+    /// <returns>False if <c>mayStore</c> declined, in which case the old state has been restored.</returns>
     public async Task<bool> RunAsync(Stream state, Func<ValueTask<bool>>? mayStore, CancellationToken cancellation)
     {
         try
@@ -50,7 +50,7 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
         return false;
     }
 
-    /// <summary>Takes the old state back and the snapshot away.</summary>
+    /// <summary>Rolls back to the old state and deletes the stored snapshot.</summary>
     public async Task UndoAsync()
     {
         if (_before is { } before)
@@ -64,8 +64,8 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     }
 
     /// <summary>
-    /// Makes the snapshot the newest. Those that are ahead of it belong to another past; the last of them goes only when
-    /// this one is there.
+    /// Commits the snapshot as the newest. Snapshots that are ahead of it belong to a diverged history and are deleted, the last of them
+    /// only after the commit.
     /// </summary>
     private async Task CommitAsync(ISnapshotSink sink)
     {
@@ -94,5 +94,5 @@ internal sealed class StateReplacement(ApplyLoop apply, ISnapshotStore store, Sn
     }
 }
 
-/// <summary>A snapshot's place in the log.</summary>
+/// <summary>A snapshot's position in the log.</summary>
 internal sealed record SnapshotPlace(ulong Index, ulong Term, ConfigurationPoint Configuration);

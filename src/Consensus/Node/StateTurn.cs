@@ -1,14 +1,13 @@
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// Lets one at a time look at the whole state or replace it: a snapshot being taken, one being received, a user's restore.
-/// Thread safe.
+/// An async lock for operations on the whole state: taking a snapshot, installing a snapshot, and a user restore. Thread safe.
 /// </summary>
 internal sealed class StateTurn : IDisposable
 {
     private readonly SemaphoreSlim _one = new(1);
 
-    /// <summary>Waits for the turn; it ends with the disposal of what is returned.</summary>
+    /// <summary>Acquires the lock. Dispose the result to release it.</summary>
     public async ValueTask<IDisposable> EnterAsync(CancellationToken cancellation)
     {
         await _one.WaitAsync(cancellation).ConfigureAwait(false);

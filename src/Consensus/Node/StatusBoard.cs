@@ -2,7 +2,7 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Publishes the status of the node for other threads, each time by one reference write. Readers take no lock.</summary>
+/// <summary>Publishes the node's status to other threads with a single reference write. Readers take no lock.</summary>
 internal sealed class StatusBoard
 {
     private readonly Lock _lock = new();
@@ -12,18 +12,22 @@ internal sealed class StatusBoard
     private ConfigurationPoint _configuration = ConfigurationPoint.None;
     private CommitWitness? _witness;
 
-    /// <summary>The witness that is waited for while newer ones arrive: what is applied may be behind for a while.</summary>
+    /// <summary>
+    /// The witness that the applied index has to reach next. Retained while newer witnesses arrive, because applying may lag.
+    /// </summary>
     private CommitWitness? _awaited;
 
-    /// <param name="started">Timestamp at which the time of the core was zero.</param>
-    /// <param name="frequency">Timestamps in a second.</param>
+    /// <param name="started">The timestamp at which the core's clock was zero.</param>
+    /// <param name="frequency">Timestamp ticks per second.</param>
     public StatusBoard(long started, long frequency) => (_started, _frequency) = (started, frequency);
 
     public RaftStatus Status => Volatile.Read(ref _status);
 
     public ConfigurationPoint Configuration => Volatile.Read(ref _configuration);
 
-    /// <summary>Leads as the only voter: no other server can take leadership, so it needs no confirmation.</summary>
+    /// <summary>
+    /// True if this server is the leader and the only voter. No other server can become the leader, so leadership needs no verification.
+    /// </summary>
     public bool LeadsAlone { get; private set; }
 
     /// <summary>Called by the Raft loop.</summary>
@@ -33,7 +37,7 @@ internal sealed class StatusBoard
         LeadsAlone = core.Role == RaftRole.Leader && core.IsSoleVoter;
         long? contact = core.Role != RaftRole.Leader && Heard(core) is { } heard ? TimestampOf(heard) : null;
         RaftStatus present = Status;
-        // An entry more is not worth an object: it becomes known with its commit.
+        // Don't allocate a new status just for an appended entry; it is published with its commit.
         if (present.Role == core.Role && present.Term == core.Term && present.CommitIndex == core.CommitIndex &&
             present.LastSnapshotIndex == core.SnapshotIndex && present.LastLogIndex <= core.LastIndex &&
             present.LeaderAddress == core.Leader && present.LastContact == contact && _witness == core.Witness) return;
@@ -66,7 +70,9 @@ internal sealed class StatusBoard
         lock (_lock) Volatile.Write(ref _status, _status with { AppliedIndex = index, CompleteAt = CompleteAt(index) });
     }
 
-    /// <summary>Until when the state with everything up to an index is known to be complete. Under the lock.</summary>
+    /// <summary>
+    /// Returns the latest time at which the state, applied up to this index, is known to have been complete. Requires the lock.
+    /// </summary>
     private long? CompleteAt(ulong applied)
     {
         if (_witness is not { } newest || _awaited is not { } awaited || applied < awaited.Index) return _status.CompleteAt;
@@ -77,7 +83,7 @@ internal sealed class StatusBoard
 
     private long TimestampOf(TimeSpan time) => _started + (long)(time.TotalSeconds * _frequency);
 
-    /// <summary>A server that has led was up to date until then.</summary>
+    /// <summary>Returns the time of the last leader contact. A former leader was up to date until it stepped down.</summary>
     private static TimeSpan? Heard(RaftCore core) =>
         core.LastContact is { } contact && !(core.LastLed > contact) ? contact : core.LastLed;
 

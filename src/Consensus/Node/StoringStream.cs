@@ -1,7 +1,7 @@
 namespace Consul.Fast.Consensus.Node;
 
-/// <summary>Reads a stream in blocks and stores what was read into another one.</summary>
-/// <param name="cancellation">Ends a read that waits for the source.</param>
+/// <summary>Reads a stream in blocks and copies everything it reads to a second stream.</summary>
+/// <param name="cancellation">Cancels a read that is waiting for the source.</param>
 internal sealed class StoringStream(Stream source, Stream copy, CancellationToken cancellation) : Stream
 {
     private readonly byte[] _block = new byte[64 * 1024];
@@ -36,7 +36,7 @@ internal sealed class StoringStream(Stream source, Stream copy, CancellationToke
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
-    /// <summary>Stores what the reader left unread.</summary>
+    /// <summary>Copies the data that the reader did not consume.</summary>
     public void StoreRest()
     {
         while (Fill())
@@ -46,7 +46,7 @@ internal sealed class StoringStream(Stream source, Stream copy, CancellationToke
 
     public override void Flush()
     {
-        // Nothing is buffered on the way to the copy.
+        // Writes to the copy are not buffered.
     }
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();
@@ -68,7 +68,7 @@ internal sealed class StoringStream(Stream source, Stream copy, CancellationToke
     {
         try
         {
-            // The reader of the state is synchronous; only an asynchronous read can be called off.
+            // The state is read synchronously, but only an asynchronous read can be cancelled.
             return cancellation.CanBeCanceled
                 ? source.ReadAsync(_block, cancellation).AsTask().GetAwaiter().GetResult()
                 : source.Read(_block);

@@ -4,8 +4,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Consensus.Node;
 
 /// <summary>
-/// Replaces the state of a cluster by a user's snapshot, on its leader; the followers get it as a snapshot because their logs end
-/// below it. A server that loses leadership before the end goes back to the state of its log.
+/// Replaces the cluster's state with a user snapshot, on the leader. Followers receive it through InstallSnapshot, because their logs end
+/// below its index. If the leader loses leadership during the restore, it rolls the restore back.
 /// </summary>
 internal sealed class UserRestore(RaftLoop loop, ApplyLoop apply, ISnapshotStore store, StateTurn turns, ILogger logger)
 {
@@ -42,7 +42,7 @@ internal sealed class UserRestore(RaftLoop loop, ApplyLoop apply, ISnapshotStore
         }
         finally
         {
-            // Also after a fault: nothing is applied before the old state is back.
+            // Also runs after an exception. No entries are applied until the old state has been restored.
             if (!replacement.IsDone || error is not null) await EndAsync(place, restored: false).ConfigureAwait(false);
         }
 

@@ -7,18 +7,17 @@ using Consul.Fast.Consensus.Wire;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// The answers of one connection, in the order of the requests, whatever the order of completion. Those that are complete leave in
-/// one write.
+/// Sends the replies on one connection in request order, regardless of completion order. Replies that are ready are sent in one write.
 /// </summary>
 /// <remarks>
-/// One loop reserves places (<see cref="ReserveAsync"/>), any thread answers, and one loop writes (<see cref="WriteAsync"/>).
+/// One loop reserves slots (<see cref="ReserveAsync"/>), any thread replies, and one loop writes (<see cref="WriteAsync"/>).
 /// </remarks>
 internal sealed class AnswerQueue
 {
-    /// <summary>Requests whose answers are outstanding; as many as a peer's pipeline has.</summary>
+    /// <summary>Maximum number of requests awaiting a reply; matches a peer's pipeline depth.</summary>
     private const int RequestsMax = 128;
 
-    /// <summary>Bytes of requests whose answers are outstanding; one larger request alone is let through.</summary>
+    /// <summary>Maximum bytes of requests awaiting a reply. A larger request is admitted if it is the only one.</summary>
     private const long BytesMax = 64 << 20;
 
     private readonly Lock _gate = new();
@@ -30,7 +29,9 @@ internal sealed class AnswerQueue
     private bool _ended;
     private bool _broken;
 
-    /// <summary>A place for the next request; waits while too much is outstanding. Null when the connection is over.</summary>
+    /// <summary>
+    /// Reserves a reply slot for the next request, waiting while the limits are exceeded. Returns null if the connection is closed.
+    /// </summary>
     /// <param name="bytes">Length of the request.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<ReplySlot?> ReserveAsync(long bytes)
@@ -47,7 +48,7 @@ internal sealed class AnswerQueue
         }
     }
 
-    /// <summary>Thread safe; never blocks for long.</summary>
+    /// <summary>Sets the reply in a slot. Thread safe; never blocks for long.</summary>
     public void Answer(ReplySlot slot, RaftResponse? response, string? error)
     {
         bool isNext;
@@ -60,14 +61,14 @@ internal sealed class AnswerQueue
         if (isNext) _answered.Set();
     }
 
-    /// <summary>No request follows: the writing loop ends after the last answer.</summary>
+    /// <summary>Signals that no more requests will arrive. The write loop exits after the last reply.</summary>
     public void End()
     {
         lock (_gate) _ended = true;
         _answered.Set();
     }
 
-    /// <summary>The connection is gone: both loops end at once.</summary>
+    /// <summary>Signals that the connection is broken. Both loops exit immediately.</summary>
     public void Break()
     {
         lock (_gate) _broken = true;
@@ -75,7 +76,7 @@ internal sealed class AnswerQueue
         _room.Set();
     }
 
-    /// <summary>Writes answers until the last one, or until the connection breaks, which is thrown.</summary>
+    /// <summary>Writes replies until the last one is sent. Throws if the connection breaks.</summary>
     public async Task WriteAsync(PipeWriter output)
     {
         while (true)

@@ -10,13 +10,13 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// Entries on their way to one peer: requests leave without waiting for the answers to those before them, on a connection
-/// that carries nothing else. Any fault ends the connection and fails everything outstanding; the next request opens a new one.
+/// Pipelines AppendEntries requests to one peer on a dedicated connection, without waiting for earlier replies. Any error closes the
+/// connection and fails all outstanding requests; the next request reconnects.
 /// </summary>
 internal sealed class AppendPipeline(
     string peerId, RaftTransportSettings settings, PeerDialer dialer, IRaftInbox inbox, PeerReports reports) : IThreadPoolWorkItem
 {
-    /// <summary>Bytes that may gather before they are sent although more requests wait.</summary>
+    /// <summary>Number of buffered bytes that forces a flush even if more requests are queued.</summary>
     private const int GatherMax = 64 * 1024;
 
     private const string AddressChanged = "address changed";
@@ -31,7 +31,7 @@ internal sealed class AppendPipeline(
     private bool _running;
     private bool _closing;
 
-    /// <summary>Takes a request over. Does not block.</summary>
+    /// <summary>Queues a request. Does not block.</summary>
     public void Enqueue(AppendRequest request, DialAddress address)
     {
         lock (_gate)
@@ -50,7 +50,7 @@ internal sealed class AppendPipeline(
         RaftThread.Post(this);
     }
 
-    /// <summary>Ends a connection to any other address.</summary>
+    /// <summary>Closes the connection unless it is connected to this address.</summary>
     public void Leave(string address)
     {
         PeerConnection? connection;
@@ -58,7 +58,7 @@ internal sealed class AppendPipeline(
         if (connection?.Address != address) connection?.Abort(new CloseReason(CloseKind.Local, AddressChanged));
     }
 
-    /// <summary>Ends the connection when it has been without use since <paramref name="ticks"/>.</summary>
+    /// <summary>Closes the connection if it has been idle since <paramref name="ticks"/>.</summary>
     public void CloseIfIdle(long ticks)
     {
         lock (_gate)
@@ -79,7 +79,7 @@ internal sealed class AppendPipeline(
         bool again;
         lock (_gate)
         {
-            // An orderly end has nothing outstanding; what came meanwhile begins anew.
+            // A clean close leaves nothing in flight; requests queued in the meantime start a new connection.
             again = error is null && _queued.Count > 0;
             failed = _inflight.TakeAll();
             if (error is not null) failed.AddRange(_queued);
@@ -92,7 +92,7 @@ internal sealed class AppendPipeline(
         if (again) RaftThread.Post(this);
     }
 
-    /// <summary>Null when it was closed because idle, otherwise the error.</summary>
+    /// <summary>Connects and sends requests. Returns null if the connection was closed as idle, otherwise the error.</summary>
     private async Task<string?> DialAndServeAsync()
     {
         PeerConnection? connection = null;
@@ -145,7 +145,7 @@ internal sealed class AppendPipeline(
         return unused ? null : connection.ReasonText;
     }
 
-    /// <summary>True when it was closed because idle, false when the connection is broken.</summary>
+    /// <summary>Writes requests. Returns true if the connection is to be closed as idle, or false if it is broken.</summary>
     private async Task<bool> WriteRequestsAsync(PeerConnection connection, EntryLoader loader)
     {
         while (!connection.IsBroken)
@@ -193,7 +193,7 @@ internal sealed class AppendPipeline(
 
         long bytes = 0;
         for (int i = 0; i < entries.Count; i++) bytes += entries[i].Data.Length;
-        // What is answered is what was sent.
+        // Record the number of entries actually sent, because the reply covers only those.
         _inflight.Begin(entries.Count == request.Count ? request : request with { Count = entries.Count }, bytes);
         PipeWriter output = connection.Output;
         RequestEncoder.WriteAppendHead(output, entries.Count);
@@ -215,7 +215,7 @@ internal sealed class AppendPipeline(
     private Task<(IReadOnlyList<LogEntry>? Entries, string Error)> LoadFromDiskAsync(EntryLoader loader, AppendRequest request) =>
         _logReads.RunAsync(() => Load(loader, request));
 
-    /// <summary>Piece by piece: each has a time limit of its own, and no more than one lies in the buffers.</summary>
+    /// <summary>Writes a large entry in pieces. Each piece has its own timeout, and at most one piece is buffered.</summary>
     private async ValueTask WriteLargeAsync(PeerConnection connection, LogEntry entry)
     {
         PipeWriter output = connection.Output;

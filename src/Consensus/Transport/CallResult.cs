@@ -2,9 +2,9 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>The result of a request: an answer, or an error text.</summary>
-/// <param name="Response">The answer, null when there is none or it came with an error.</param>
-/// <param name="Error">Why there is no answer; empty when there is one.</param>
+/// <summary>The result of an RPC: a reply or an error message.</summary>
+/// <param name="Response">The reply; null if there was none or it carried an error.</param>
+/// <param name="Error">The error message; empty on success.</param>
 internal readonly record struct CallResult(RaftResponse? Response, string Error)
 {
     public static CallResult Failed(string error) => new(null, error);

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>The address to dial for a peer, until it changes.</summary>
+/// <summary>A peer's current dial address.</summary>
 /// <param name="text"><c>ip:port</c>.</param>
 internal sealed class DialAddress(string text)
 {
@@ -8,7 +8,7 @@ internal sealed class DialAddress(string text)
 
     public string Text => text;
 
-    /// <summary>Completes when the peer has another address, so that a dial to this one can stop.</summary>
+    /// <summary>Completes when the peer's address changes, so that a dial to the old address can be cancelled.</summary>
     public Task Left => _left.Task;
 
     public void Leave() => _left.TrySetResult();

@@ -2,32 +2,32 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>Fetches entries that Raft has no longer in memory, for the requests of one connection.</summary>
+/// <summary>Loads entries that are no longer in memory from the log, for the requests on one connection.</summary>
 internal sealed class EntryLoader(ILogStore log)
 {
     /// <summary>
-    /// Bytes of entries that are read for one request; one alone may be larger. Raft does not know how large they are, and as many
-    /// as it asks for could be more than fits into memory, here or at the peer.
+    /// Maximum bytes of entries read for one request; a single entry may be larger. The core does not know the entries' sizes, so the
+    /// requested entries might not fit in memory on this server or on the peer.
     /// </summary>
     private const long BytesMax = 64 << 20;
 
-    /// <summary>Last entry of a request that was cut short, until Raft goes on behind it; 0 for none.</summary>
+    /// <summary>The last index of a request that was shortened, until the core resumes from there; 0 for none.</summary>
     private ulong _cutAt;
 
     /// <summary>
-    /// The entries of a request, or only the first of them when they are large; null with the reason when they are not what they
-    /// were when it was made.
+    /// Returns a request's entries, or only a prefix if they are large. Returns null and an error if the log has changed since the request
+    /// was created.
     /// </summary>
     public IReadOnlyList<LogEntry>? Load(AppendRequest request, out string error)
     {
         error = "";
-        // Entries behind a truncation are refused until Raft has handled it, so they need not be sent.
+        // After a shortened request, the peer rejects later entries until the core has handled the shortfall, so don't send them.
         if (_cutAt != 0 && request.PrevIndex > _cutAt) return [];
         _cutAt = 0;
         if (request.Entries is { } entries) return entries;
         var loaded = new LogEntry[request.Count];
         if (Read(request.PrevIndex + 1, loaded, out error) is not { } count) return null;
-        // A later leader may have replaced part of what was read; its term is in the log before its first entry is.
+        // A later leader may have replaced some of these entries. Its term is always written to the log before its first entry.
         if (log.HardState.Term != request.Term)
         {
             error = "leadership was lost";
@@ -39,7 +39,7 @@ internal sealed class EntryLoader(ILogStore log)
         return loaded[..count];
     }
 
-    /// <summary>Fills an array as far as the limit allows; null when an entry is missing.</summary>
+    /// <summary>Fills the array up to the size limit and returns the count, or null if an entry is missing.</summary>
     private int? Read(ulong first, LogEntry[] entries, out string error)
     {
         error = "";

@@ -8,7 +8,7 @@ internal sealed class IdleConnections
     private readonly Lock _gate = new();
     private readonly List<PeerConnection> _idle = [];
 
-    /// <summary>The one used last, or null.</summary>
+    /// <summary>Takes the most recently used connection to this address, or returns null.</summary>
     public PeerConnection? Take(string address)
     {
         lock (_gate)
@@ -25,7 +25,7 @@ internal sealed class IdleConnections
         return null;
     }
 
-    /// <summary>False when there are enough: the caller closes it.</summary>
+    /// <summary>Adds an idle connection. Returns false if the pool is full, in which case the caller closes the connection.</summary>
     public bool TryKeep(PeerConnection connection)
     {
         lock (_gate)
@@ -37,7 +37,7 @@ internal sealed class IdleConnections
         }
     }
 
-    /// <summary>Takes out, for closing, what fits a condition.</summary>
+    /// <summary>Removes the connections that match a predicate and returns them for the caller to close.</summary>
     public List<PeerConnection> RemoveAll(Func<PeerConnection, bool> fits)
     {
         lock (_gate)

@@ -6,12 +6,12 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// Requests of one exchange each: heartbeats, votes, pre-votes, hand-overs. Each has a connection for itself while it runs,
-/// so none waits for another one or for data. Thread safe.
+/// Sends single round-trip RPCs: heartbeats, votes, pre-votes and TimeoutNow. Each RPC has exclusive use of a connection, so it never waits
+/// behind another RPC or behind log data. Thread safe.
 /// </summary>
 internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpan timeout)
 {
-    /// <summary>How long a peer that does not know pre-votes is not asked again.</summary>
+    /// <summary>How long to remember that a peer does not support pre-vote.</summary>
     private static readonly TimeSpan ForgetAfter = TimeSpan.FromMinutes(5);
 
     private volatile PreVoteKnowledge _preVotes;
@@ -24,17 +24,17 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
         NotKnown,
     }
 
-    /// <summary>Sends a request and waits for its answer. Never throws for what the network does.</summary>
+    /// <summary>Sends a request and waits for the reply. Never throws on network errors.</summary>
     public ValueTask<CallResult> RunAsync(RaftRequest request, DialAddress address) => request is PreVoteRequest question
         ? AskAsync(question, address)
         : CallAsync(output => RequestEncoder.Write(output, request), RaftWire.TypeOf(request), address);
 
-    /// <summary>The peer may have become another program.</summary>
+    /// <summary>Forgets whether the peer supports pre-vote, because it may now run a different binary.</summary>
     public void Forget() => _preVotes = PreVoteKnowledge.Unknown;
 
     /// <summary>
-    /// A reachable peer without pre-votes counts as granting one: in the real vote every server refuses a candidate that is behind,
-    /// but a candidate that reaches no peer should not raise the term.
+    /// Sends a pre-vote. A reachable peer without pre-vote support counts as granting: every server rejects a lagging candidate in the real
+    /// vote, but a candidate that cannot reach any peer should not increment its term.
     /// </summary>
     private async ValueTask<CallResult> AskAsync(PreVoteRequest question, DialAddress address)
     {
@@ -59,7 +59,9 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
 
     private static CallResult Granted => new(new PreVoteResponse(0, Granted: true), "");
 
-    /// <summary>Finds out whether the peer supports pre-votes: it does not when it closes a connection that just worked for Raft.</summary>
+    /// <summary>
+    /// Detects pre-vote support. A peer lacks it if it responds to a probe and then closes the connection on the pre-vote.
+    /// </summary>
     private async ValueTask<CallResult> AskFirstAsync(PreVoteRequest question, DialAddress address)
     {
         (PeerConnection? connection, string error) = await dialer.DialAsync(address).ConfigureAwait(false);
@@ -85,8 +87,8 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
     }
 
     /// <summary>
-    /// A connection that was idle may be one to a process that is gone; then a new one is tried. Not for a hand-over, which must
-    /// not come twice: a peer that leads already would stand down for it.
+    /// Sends an RPC. An idle connection may be stale, in which case the RPC is retried on a new connection. TimeoutNow is never retried,
+    /// because a duplicate would make a peer that is already the leader step down.
     /// </summary>
     private async ValueTask<CallResult> CallAsync(Action<PipeWriter> write, RaftRpc rpc, DialAddress address)
     {
@@ -124,7 +126,7 @@ internal sealed class PeerCalls(PeerDialer dialer, IdleConnections idle, TimeSpa
         }
     }
 
-    /// <summary>A connection whose exchange is complete waits for the next one; any other is of no use.</summary>
+    /// <summary>Returns the connection to the idle pool after a complete round trip, and closes it otherwise.</summary>
     private async ValueTask LeaveAsync(PeerConnection connection, PeerAnswer answer)
     {
         bool good = answer.Kind == AnswerKind.Answered && !connection.IsBroken && !dialer.IsStopping;

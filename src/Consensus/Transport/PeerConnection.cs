@@ -8,8 +8,8 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>A connection on which this server asks. One loop writes and one reads; deadlines may be set from both.</summary>
-/// <param name="address">What was dialled.</param>
+/// <summary>An outgoing Raft connection. One loop writes and one reads; both may set deadlines.</summary>
+/// <param name="address">The dialed address.</param>
 internal sealed class PeerConnection(TcpConnection connection, string address, TimerWheel timers) : TimerEntry, IAsyncDisposable
 {
     private static readonly CloseReason TimedOut = new(CloseKind.Timeout, "i/o timeout");
@@ -27,21 +27,21 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
 
     public bool IsBroken => connection.CloseReason is not null;
 
-    /// <summary>When it came to rest; for the owner of the idle ones.</summary>
+    /// <summary>When the connection became idle. Used by the owner of the idle connection.</summary>
     public long IdleSince { get; set; }
 
-    /// <summary>Why the connection ended, in the words of the log.</summary>
+    /// <summary>The reason the connection closed, as text for the log.</summary>
     public string ReasonText => connection.CloseReason?.Text ?? "connection closed";
 
     public bool HasTimedOut => connection.CloseReason?.Kind == CloseKind.Timeout;
 
-    /// <summary>The connection is aborted unless what was begun ends in time; null ends the wait.</summary>
+    /// <summary>Sets a deadline for the current operation, after which the connection is aborted. Null clears the deadline.</summary>
     public void LimitWrite(TimeSpan? limit) => Limit(ref _writeBy, limit);
 
     /// <inheritdoc cref="LimitWrite"/>
     public void LimitAnswer(TimeSpan? limit) => Limit(ref _answerBy, limit);
 
-    /// <summary>The same, unless an answer is waited for already.</summary>
+    /// <summary>Sets the reply deadline, unless one is already set.</summary>
     public void BeginAnswer(TimeSpan limit)
     {
         lock (_gate)
@@ -52,13 +52,13 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
 
     public void Abort(CloseReason reason) => connection.Abort(reason);
 
-    /// <summary>Aborts for what reading or writing threw; an earlier reason stays.</summary>
+    /// <summary>Aborts the connection after a read or write exception. An earlier close reason is preserved.</summary>
     public void Abort(Exception exception) => connection.Abort(CloseReason.FromException(exception));
 
     /// <inheritdoc cref="RequestSender"/>
     public void Send(Action<PipeWriter> write) => _sender.Send(write);
 
-    /// <summary>Reads the answer to the oldest request that has none. Throws when the connection breaks.</summary>
+    /// <summary>Reads the reply to the oldest outstanding request. Throws if the connection breaks.</summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<PeerAnswer> ReadAnswerAsync(RaftRpc rpc)
     {
@@ -99,7 +99,9 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
         connection.Abort(TimedOut);
     }
 
-    /// <summary>The timer is only moved forward: a deadline that has been met is found out when it fires.</summary>
+    /// <summary>
+    /// Sets or clears a deadline. The timer is only ever moved earlier; a cleared or extended deadline is detected when the timer fires.
+    /// </summary>
     private void Limit(ref long deadline, TimeSpan? limit)
     {
         lock (_gate)
@@ -135,15 +137,15 @@ internal sealed class PeerConnection(TcpConnection connection, string address, T
 
 internal enum AnswerKind
 {
-    /// <summary>The connection is over and not a byte of the answer came.</summary>
+    /// <summary>The connection closed before any byte of the reply arrived.</summary>
     NoByte,
 
-    /// <summary>The bytes received are no answer.</summary>
+    /// <summary>The received bytes are not a valid reply.</summary>
     Undecodable,
     Answered,
 }
 
-/// <param name="Error">Text of the peer, empty for none.</param>
+/// <param name="Error">The peer's error message, empty for none.</param>
 internal readonly record struct PeerAnswer(AnswerKind Kind, RaftResponse? Response, string Error)
 {
     public static readonly PeerAnswer NoByte = new(AnswerKind.NoByte, null, "EOF");

@@ -5,7 +5,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>Opens connections to peers and knows all that are open, so that they can be ended together. Thread safe.</summary>
+/// <summary>Opens connections to peers and tracks them, so that they can all be closed together. Thread safe.</summary>
 internal sealed class PeerDialer : IDisposable
 {
     private readonly RaftTransportSettings _settings;
@@ -21,7 +21,7 @@ internal sealed class PeerDialer : IDisposable
 
     public bool IsStopping => _stop.IsCancellationRequested;
 
-    /// <summary>A new connection, or the error. Cancelled when the peer's address changes.</summary>
+    /// <summary>Returns a new connection or an error. Cancelled when the peer's address changes.</summary>
     public async ValueTask<(PeerConnection? Connection, string Error)> DialAsync(DialAddress address)
     {
         if (!IPEndPoint.TryParse(address.Text, out IPEndPoint? endPoint)) return (null, $"dial tcp: no port in address {address.Text}");
@@ -43,7 +43,7 @@ internal sealed class PeerDialer : IDisposable
         return (null, refusal);
     }
 
-    /// <summary>Sends the id of the own cluster first. Null when the peer accepts it.</summary>
+    /// <summary>Sends the local cluster ID as the first message. Returns null if the peer accepts it, otherwise the error.</summary>
     private async ValueTask<string?> GreetAsync(PeerConnection connection, string cluster)
     {
         connection.LimitAnswer(_settings.Timeout);
@@ -72,7 +72,7 @@ internal sealed class PeerDialer : IDisposable
         await connection.DisposeAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Ends every connection, those under way too; each user finds out and closes its own.</summary>
+    /// <summary>Aborts all connections, including those in use. Each user notices the abort and closes its own connection.</summary>
     public void Dispose()
     {
         _stopping.Cancel();

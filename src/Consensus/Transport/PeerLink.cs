@@ -5,8 +5,8 @@ using Consul.Fast.Consensus.Node;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// The way to one peer. Each kind of request has connections of its own, so that a heartbeat never waits behind entries and
-/// entries never behind a snapshot.
+/// The connections to one peer. Each kind of request has separate connections, so that heartbeats never wait behind entries and entries
+/// never wait behind a snapshot.
 /// </summary>
 internal sealed class PeerLink
 {
@@ -33,25 +33,25 @@ internal sealed class PeerLink
         _pipeline = new AppendPipeline(peerId, settings, dialer, inbox, _reports);
     }
 
-    /// <summary>Takes a request over. Called by the Raft loop; does nothing here that could take time.</summary>
+    /// <summary>Queues a request. Called by the Raft loop, so it does no slow work.</summary>
     public void Send(RaftServer server, RaftRequest request)
     {
         string address = _settings.AddressOf(_peerId) ?? server.Address;
         if (address != _address.Text) Move(address);
         if (request is AppendRequest { Heartbeat: false } append) _pipeline.Enqueue(append, _address);
-        // Reads wait for heartbeats, and to wake a thread costs more than to send one.
+        // Reads wait for heartbeats, and waking a thread costs more than sending the heartbeat.
         else if (request is AppendRequest) RaftThread.Schedule(new Call(this, request, _address));
         else RaftThread.Post(new Call(this, request, _address));
     }
 
-    /// <summary>Closes what has been without use since <paramref name="ticks"/>.</summary>
+    /// <summary>Closes the connections that have been idle since <paramref name="ticks"/>.</summary>
     public void CloseIdle(long ticks)
     {
         _pipeline.CloseIfIdle(ticks);
         Close(_idle.RemoveAll(connection => connection.IsBroken || connection.IdleSince <= ticks));
     }
 
-    /// <summary>Dials to the old address are cancelled; calls on open connections end by themselves.</summary>
+    /// <summary>Switches to a new address. Dials to the old address are cancelled; RPCs on open connections run to completion.</summary>
     private void Move(string address)
     {
         _address.Leave();
@@ -85,7 +85,7 @@ internal sealed class PeerLink
         }
         catch (Exception exception)
         {
-            // Raft needs a result for each of its requests, whatever happened.
+            // The core needs a result for every request, even after an unexpected exception.
             _reports.Fault(exception);
             result = CallResult.Failed(exception.Message);
         }

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>Log and measurements of the traffic with one peer, in the words that operators know. Thread safe.</summary>
+/// <summary>Logs and metrics for the traffic with one peer, using Consul's messages and metric names. Thread safe.</summary>
 internal sealed class PeerReports(string peerId, ILogger logger, IMetrics metrics)
 {
     private readonly IMetricSeries _appendTime = Series(metrics, MetricKind.Sample, "raft.replication.appendEntries.rpc", peerId);
@@ -25,7 +25,7 @@ internal sealed class PeerReports(string peerId, ILogger logger, IMetrics metric
 
     public void AppendFailed(string error) => Log.AppendFailed(logger, Peer, error);
 
-    /// <param name="begun">From <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <param name="begun">The start time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
     public void Answered(RaftRequest request, long begun)
     {
         if (request is AppendRequest) _heartbeatTime.RecordSince(begun);
