@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Tokens as the old system showed them, with their rules inside. Thread safe.</summary>
+/// <summary>Serves the legacy ACL RPCs, in which a token has its rules embedded. Thread safe.</summary>
 internal sealed class LegacyAclService(AclContext acl, ILogger logger)
 {
     private readonly IMetricSeries _applied = acl.Series("acl.apply");
@@ -34,7 +34,7 @@ internal sealed class LegacyAclService(AclContext acl, ILogger logger)
             ? RpcResult<string>.Fail("raft apply failed: " + error) : result.Value as string ?? "";
     }
 
-    /// <summary>Null, or why the change cannot be made.</summary>
+    /// <summary>Validates the change. Returns an error message, or null if it is valid.</summary>
     private string? Check(ClusterState state, string operation, LegacyAcl token)
     {
         if (token.Id.Length == 0) return "Missing ACL ID";
@@ -52,7 +52,7 @@ internal sealed class LegacyAclService(AclContext acl, ILogger logger)
         return null;
     }
 
-    /// <summary>Needs no permission: whoever asks knows the secret.</summary>
+    /// <summary>Reads a token by secret. Needs no permission, because the caller already knows the secret.</summary>
     private ValueTask<RpcResult<LegacyAcl?>> GetAsync(LegacyAclGetRequest request) => acl.Queries.RunAsync(
         request,
         request.Acl,

@@ -8,8 +8,8 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Tells clients what a token may do in the words of the old system. They ask so in the first moments after their start, until they
-/// have seen what their servers understand. Thread safe.
+/// Returns a token's permissions to clients in the legacy ACL format. Clients use this RPC just after startup, until they have detected
+/// which ACL mode their servers support. Thread safe.
 /// </summary>
 internal sealed class LegacyPolicyService(AclContext acl)
 {
@@ -30,7 +30,9 @@ internal sealed class LegacyPolicyService(AclContext acl)
         return request.ETag == tag ? response : response with { Parent = parent, Policy = policy with { Id = id } };
     }
 
-    /// <summary>Everything that grants the token something; its own rules only when nothing else does.</summary>
+    /// <summary>
+    /// Returns the rules of the token's policies, roles and identities. Falls back to the token's embedded rules if there are none.
+    /// </summary>
     private AccessRules[] RulesOf(ClusterState state, AclToken token)
     {
         string here = acl.Place.Datacenter;
@@ -51,7 +53,9 @@ internal sealed class LegacyPolicyService(AclContext acl)
     private static AccessRules Parse(string text, int syntax) =>
         AccessRules.TryParse(text, syntax, out AccessRules rules, out _) ? rules : AccessRules.None;
 
-    /// <summary>Exact rules first; all of them are taken for prefixes, which is the most that the old words can say.</summary>
+    /// <summary>
+    /// Merges rules into a legacy policy, exact-match rules first. All become prefix rules, the only kind that the legacy format supports.
+    /// </summary>
     private static LegacyPolicy Merge(AccessRules[] rules)
     {
         ILookup<AccessResource, Merged> merged = rules.SelectMany(static each => each.Named)

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Finds tokens in this server's own state, so that every change counts at once. What a secret stands for is worked out once and kept
-/// until a token, policy or role changes. Thread safe.
+/// Resolves tokens from this server's local state, so that every change takes effect immediately. Each resolved secret is cached until a
+/// token, policy or role changes. Thread safe.
 /// </summary>
 /// <param name="master">The agent master token, empty for none.</param>
 internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, Func<string> master, TimeProvider time, ILogger logger)
@@ -17,7 +17,9 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
 {
     private const string Anonymous = "anonymous";
 
-    /// <summary>Kept at once; beyond it all are forgotten, and those in use come back with their next request.</summary>
+    /// <summary>
+    /// Maximum number of cached tokens. A full cache is cleared, and tokens in use are cached again on their next request.
+    /// </summary>
     private const int KeptMax = 10_240;
 
     private readonly PolicyCompiler _rights = new(
@@ -42,7 +44,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
         {
             if (AccessErrors.IsReserved(secret)) return ResolvedToken.Reserved;
             found = Find(state, secret);
-            // Secrets that do not exist are without number.
+            // Don't cache unknown secrets: their number is unbounded.
             if (found.Token is null) return found;
             if (known.Tokens.Count >= KeptMax) known.Tokens.Clear();
             known.Tokens[secret] = found;
@@ -55,7 +57,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
     {
         if (state.AclTokenBySecret(secret, watches: null).Value is not { } token)
         {
-            // The leader of a new cluster has not written it yet.
+            // In a new cluster, the leader may not have created the anonymous token yet.
             return secret == Anonymous ? new ResolvedToken { Authorizer = _rights.Fallback } : ResolvedToken.NotFound;
         }
 
@@ -79,7 +81,7 @@ internal sealed class LocalTokenResolver(AgentConfig config, StateStore store, F
         return found;
     }
 
-    /// <summary>What was worked out for one version of tokens, policies and roles.</summary>
+    /// <summary>The resolved tokens cached for one version of the tokens, policies and roles.</summary>
     private sealed class Known(AclVersion version)
     {
         public AclVersion Version => version;

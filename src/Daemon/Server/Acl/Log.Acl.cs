@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Log messages about the objects of access control. Ids 5940 to 5959.</summary>
+/// <summary>Log messages about ACL objects. Event IDs 5940 to 5959.</summary>
 internal static partial class AclLog
 {
     [LoggerMessage(5940, LogLevel.Information, "ACL bootstrap completed")]

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Log messages about the rights of tokens, which are named by their accessors. Ids 5496 to 5499.</summary>
+/// <summary>Log messages about token resolution. Tokens are identified by accessor ID. Event IDs 5496 to 5499.</summary>
 internal static partial class TokenResolverLog
 {
     [LoggerMessage(5496, LogLevel.Warning, "policy not found for identity: policy={Policy} accessorID={Accessor}")]

@@ -7,8 +7,8 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Objects with a name beside their id, which no other of the kind may have in any case: policies and roles. Other datacenters copy
-/// them.
+/// ACL objects that have a name as well as an ID: policies and roles. Names are unique per kind, ignoring case. Secondary datacenters
+/// replicate these objects.
 /// </summary>
 /// <inheritdoc cref="AclObjects{T}"/>
 internal sealed class NamedAclObjects<T>(
@@ -19,10 +19,10 @@ internal sealed class NamedAclObjects<T>(
     Func<T, string> nameOf) : AclObjects<T>(acl, kind, find)
     where T : class, new()
 {
-    /// <summary>At the beginning of a sentence.</summary>
+    /// <summary>The kind, capitalized for use in error messages.</summary>
     private readonly string _title = char.ToUpperInvariant(kind[0]) + kind[1..];
 
-    /// <summary>Answers one object, by its id or else by its name.</summary>
+    /// <summary>Reads an object by ID, or by name if the ID is empty.</summary>
     public ValueTask<RpcResult<T?>> ReadAsync(QueryRequest request, string id, string name) =>
         id.Length > 0 ? ReadAsync(request, id) : Acl.Queries.RunAsync(
             request,
@@ -30,8 +30,8 @@ internal sealed class NamedAclObjects<T>(
             static (ClusterState state, (NamedAclObjects<T> Objects, string Name) a, WatchSet? watches) =>
                 a.Objects.ReadNamed(state, a.Name, watches));
 
-    /// <summary>Answers those of the ids that exist.</summary>
-    /// <param name="indexOf">Of all objects of the kind.</param>
+    /// <summary>Reads the objects with the given IDs, skipping IDs that do not exist.</summary>
+    /// <param name="indexOf">Returns the index that covers all objects of this kind.</param>
     public ValueTask<RpcResult<IReadOnlyList<T>>> ReadManyAsync(
         QueryRequest request, IReadOnlyList<string>? ids, Func<ClusterState, ulong> indexOf) => Acl.Queries.RunAsync(
         request,
@@ -52,9 +52,9 @@ internal sealed class NamedAclObjects<T>(
 
     private QueryOutcome<T?> ReadNamed(ClusterState state, string name, WatchSet? watches) => Outcome(findByName(state, name, watches));
 
-    /// <summary>Null, or why no object can be stored under this id and name.</summary>
-    /// <param name="id">Empty for a new one.</param>
-    /// <param name="isName">The name consists of what names may consist of.</param>
+    /// <summary>Validates an object's ID and name. Returns an error message, or null if the object can be stored.</summary>
+    /// <param name="id">Empty for a new object.</param>
+    /// <param name="isName">Whether the name contains only valid characters.</param>
     public string? Check(string id, string name, bool isName)
     {
         if (name.Length == 0) return $"Invalid {_title}: no Name is set";
@@ -63,7 +63,7 @@ internal sealed class NamedAclObjects<T>(
         bool isTaken = findByName(Acl.State, name, null).Value is not null;
         if (id.Length == 0) return isTaken ? $"Invalid {_title}: A {_title} with Name {GoText.Quote(name)} already exists" : null;
         if (Find(id) is not { } stored) return $"cannot find {Kind} {id}";
-        // A name that differs in its case alone is the object's own.
+        // Changing only the case of the name is not a rename.
         bool renames = !nameOf(stored).Equals(name, StringComparison.OrdinalIgnoreCase);
         return renames && isTaken ? $"Invalid {_title}: A {Kind} with name {GoText.Quote(name)} already exists" : null;
     }

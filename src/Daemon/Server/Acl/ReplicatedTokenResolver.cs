@@ -6,8 +6,8 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Finds tokens on a server outside the primary datacenter that copies them: in its own state, and at the primary until the first copies
-/// have come. Copies count whether or not this server could make more of them now.
+/// Resolves tokens on a server in a secondary datacenter with token replication. Uses the local state, or the primary datacenter until the
+/// first tokens have been replicated. Replicated tokens are used whether or not replication currently works.
 /// </summary>
 internal sealed class ReplicatedTokenResolver(StateStore store, LeaderFallbackResolver stored, RemoteTokenResolver remote) : ITokenResolver
 {
@@ -17,7 +17,9 @@ internal sealed class ReplicatedTokenResolver(StateStore store, LeaderFallbackRe
         store.Current.HasAclTokens ? stored.ResolveAsync(secret) : remote.ResolveAsync(secret);
 }
 
-/// <summary>The primary datacenter for tokens; for policies and roles the own copies, once there are some.</summary>
+/// <summary>
+/// Fetches tokens from the primary datacenter. Reads policies and roles from the local state once any have been replicated.
+/// </summary>
 internal sealed class SecondaryTokenSource(StateStore store, ITokenSource primary) : ITokenSource
 {
     public ValueTask<RpcResult<AclToken?>> TokenAsync(string secret) => primary.TokenAsync(secret);

@@ -6,17 +6,17 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Gives tokens of the old system an accessor, so that today's endpoints can show and change them.</summary>
+/// <summary>Upgrades legacy tokens by assigning an accessor ID, so that the current ACL endpoints can read and update them.</summary>
 internal sealed class TokenRenewal(AclContext acl, ILogger logger)
 {
     private const int BatchMax = 128;
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Between two looks when nothing changes.</summary>
+    /// <summary>Maximum interval between checks when nothing changes.</summary>
     private static readonly TimeSpan s_sleep = TimeSpan.FromMinutes(10);
 
-    /// <summary>Runs until it is cancelled.</summary>
+    /// <summary>Upgrades legacy tokens until cancelled.</summary>
     public async Task RunAsync(CancellationToken leading)
     {
         var watches = new WatchSet();
@@ -35,8 +35,11 @@ internal sealed class TokenRenewal(AclContext acl, ILogger logger)
         }
     }
 
-    /// <summary>Renews the next of them. Tokens that change meanwhile keep their change, and wait for another time.</summary>
-    /// <returns>Null, or why it failed.</returns>
+    /// <summary>
+    /// Upgrades the next batch of legacy tokens. A token that is modified concurrently keeps the modification and is upgraded in a later
+    /// batch.
+    /// </summary>
+    /// <returns>An error message, or null on success.</returns>
     public ValueTask<string?> RenewAsync() => acl.ApplyAsync(
         new AclTokenSetRequest { Tokens = [.. acl.State.AclTokensWithoutAccessor(null).Take(BatchMax).Select(Renew)], Cas = true },
         AclCommandCodec.Encode);

@@ -5,18 +5,18 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>The checks of a token before it is stored, in their order, and what it gets by them.</summary>
-/// <param name="newId">Makes an id that no token has.</param>
-/// <param name="now">When it is made.</param>
+/// <summary>Validates a token before it is stored, in a fixed order, and fills in its generated fields.</summary>
+/// <param name="newId">Generates an ID that no token uses.</param>
+/// <param name="now">The current time, used as a new token's creation time.</param>
 internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime now)
 {
     private static readonly long s_expiryMin = GoDuration.ToNanoseconds(TimeSpan.FromMinutes(1));
     private static readonly long s_expiryMax = GoDuration.ToNanoseconds(TimeSpan.FromHours(24));
 
-    /// <param name="token">As given, then as it is stored.</param>
-    /// <param name="isNew">It is new even if it brings its accessor.</param>
-    /// <param name="isLogin">It is made for a login.</param>
-    /// <returns>Null, or why it cannot be stored.</returns>
+    /// <param name="token">On input, the token from the request. On output, the token to store.</param>
+    /// <param name="isNew">Whether to create the token even if it already has an accessor ID.</param>
+    /// <param name="isLogin">Whether the token is created by a login.</param>
+    /// <returns>An error message, or null if the token can be stored.</returns>
     public string? Complete(ref AclToken token, bool isNew, bool isLogin)
     {
         if (token.AccessorId.Length > 0 && UuidText.Check(token.AccessorId) is { } malformed)
@@ -52,7 +52,7 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
         return null;
     }
 
-    /// <summary>A given id must be one that nobody has in either role.</summary>
+    /// <summary>Validates a caller-supplied ID, which must not be in use as either an accessor ID or a secret ID.</summary>
     private string? CheckId(string id, string name)
     {
         if (id.Length == 0) return null;
@@ -72,7 +72,7 @@ internal sealed class TokenRules(ClusterState state, Func<string> newId, GoTime 
             ? $"ExpirationTime cannot be less than {GoDuration.Format(s_expiryMin)} in the future (was {GoDuration.Format(left)})" : null;
     }
 
-    /// <summary>Who may use a token, where and until when stays as it was made.</summary>
+    /// <summary>Validates an update. The secret, locality, auth method and expiration time are immutable.</summary>
     private string? Update(ref AclToken token)
     {
         string accessor = token.AccessorId;

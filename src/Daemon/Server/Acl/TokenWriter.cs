@@ -3,15 +3,15 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Stores tokens that people ask for and those that logins make. Thread safe.</summary>
+/// <summary>Stores tokens created through the API or by a login. Thread safe.</summary>
 internal sealed class TokenWriter(AclContext acl)
 {
-    /// <param name="token">As given.</param>
-    /// <param name="isNew">It is new even if it brings its accessor.</param>
+    /// <param name="token">The token from the request.</param>
+    /// <param name="isNew">Whether to create the token even if it already has an accessor ID.</param>
     /// <param name="isLogin">
-    /// It is made for a login: its roles may be gone, but if it allows nothing at all it is not stored.
+    /// Whether the token is created by a login. Its roles may then be missing, but a token without any privileges is rejected.
     /// </param>
-    /// <returns>The token as it was stored.</returns>
+    /// <returns>The stored token.</returns>
     public async ValueTask<RpcResult<AclToken>> WriteAsync(AclToken token, bool isNew, bool isLogin = false)
     {
         if (!acl.Place.KeepsTokens) return RpcResult<AclToken>.Fail("Cannot upsert tokens within this datacenter");
@@ -22,7 +22,9 @@ internal sealed class TokenWriter(AclContext acl)
         return await StoreAsync(token, isLogin);
     }
 
-    /// <summary>Makes a local token for the agent of a node, whose name may have dots and capitals as host names do.</summary>
+    /// <summary>
+    /// Creates a local token for a node's agent. Like a host name, the node name may contain dots and upper-case letters.
+    /// </summary>
     public ValueTask<RpcResult<AclToken>> WriteForNodeAsync(string node, string description)
     {
         string datacenter = acl.Server.Datacenter;

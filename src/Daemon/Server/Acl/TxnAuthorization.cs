@@ -6,15 +6,15 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// What a caller may do and see in a transaction. Services and checks are judged by what they really belong to, which the request may
-/// name wrongly or not at all.
+/// Authorizes a transaction's operations and filters its results. Services and checks are authorized against their actual service or node,
+/// which the request may misstate or omit.
 /// </summary>
 internal readonly struct TxnAuthorization(Authorizer rights, ClusterState state, IReadOnlyList<TxnOp> ops)
 {
-    /// <returns>Null when the operation may run. Reads may always; what they find is filtered.</returns>
+    /// <returns>Null if the operation is allowed. Reads are always allowed, and their results are filtered.</returns>
     public string? Refuse(TxnOp op) => ReferenceEquals(rights, Authorizer.ManageAll) || MayRun(op) ? null : AccessErrors.PermissionDenied;
 
-    /// <summary>Leaves out what the caller may not read, of what was written too.</summary>
+    /// <summary>Filters out results that the caller may not read, including the results of writes.</summary>
     public static TxnResponse Shown(Authorizer rights, TxnResponse response)
     {
         if (response.Results is not { Count: > 0 } results || (rights.ReadsCatalog && rights.ReadsKeys)) return response;
@@ -70,7 +70,10 @@ internal readonly struct TxnAuthorization(Authorizer rights, ClusterState state,
     private bool MayWrite(string node, string? service) =>
         service is null ? rights.MayWrite(AccessResource.Node, node) : rights.MayWrite(AccessResource.Service, service);
 
-    /// <summary>The name of the check's service: stored, or written by this transaction. Without either the check will fail.</summary>
+    /// <summary>
+    /// Returns the name of the check's service, from this transaction or the state store. If neither has the service, the check operation
+    /// will fail.
+    /// </summary>
     private string NameOf(HealthCheck check)
     {
         foreach (TxnOp op in ops)

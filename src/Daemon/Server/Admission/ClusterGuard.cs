@@ -31,10 +31,10 @@ internal sealed class ClusterGuard(
         _loop = Task.Run(RunAsync);
     }
 
-    /// <summary>A server joined, changed or failed. Does not wait.</summary>
+    /// <summary>Handles a server joining, changing or failing. Does not block.</summary>
     public void OnServerEvent()
     {
-        // Synchronously, because the leader may remove a failed server from the configuration within milliseconds.
+        // Record synchronously, because the leader may remove a failed server from the configuration within milliseconds.
         history.Record(consensus.Configuration.Configuration);
         Wake();
     }

@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Admission;
 
 /// <summary>
-/// The IDs of the servers that this server has seen in its Raft configuration, persisted beside the log. Consul's servers announce
-/// no cluster ID, so this is the only evidence that one that returns with Raft state got it from this cluster. Thread safe.
+/// The IDs of the servers that this server has seen in its Raft configuration, persisted next to the log. Consul's servers announce no
+/// cluster ID, so this is the only evidence that a returning server's Raft state came from this cluster. Thread safe.
 /// </summary>
 internal sealed class MemberHistory
 {
-    /// <summary>Beyond this many servers, the one that was seen first is dropped.</summary>
+    /// <summary>Maximum number of IDs. When it is exceeded, the oldest ID is dropped.</summary>
     private const int Capacity = 1024;
 
     private readonly Lock _gate = new();
@@ -19,7 +19,7 @@ internal sealed class MemberHistory
     private volatile string[] _ids;
 
     /// <param name="path">Null to keep the history in memory.</param>
-    /// <param name="isLogEmpty">The file, if any, belongs to a log that no longer exists.</param>
+    /// <param name="isLogEmpty">Whether the Raft log is empty. If so, an existing history file is stale and is cleared.</param>
     public MemberHistory(string? path, bool isLogEmpty, ILogger logger)
     {
         _file = new LineFile(path, (file, ex) => AdmissionLog.HistoryNotSaved(logger, file, GoErrors.Reason(ex, file)));

@@ -26,7 +26,7 @@ internal sealed class ServerAdmission(
 
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
-    /// <returns>Null if the server may be added, otherwise why not.</returns>
+    /// <returns>Null if the server may be added, otherwise the reason for rejecting it.</returns>
     public async ValueTask<string?> AdmitAsync(ServerTags server, CancellationToken cancellation = default)
     {
         history.Record(Configuration);
@@ -37,7 +37,7 @@ internal sealed class ServerAdmission(
         }
         else
         {
-            // An established cluster remains one while it elects a leader or is briefly unreachable.
+            // An established cluster still counts as established while it elects a leader or is briefly unreachable.
             _rejected.AddOrUpdate(server.Name, rejection, (_, earlier) => earlier.IsEstablished ? earlier : rejection);
         }
 

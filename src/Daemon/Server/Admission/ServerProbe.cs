@@ -10,10 +10,10 @@ internal interface IServerProbe
 {
     ValueTask<RpcResult<RaftStats>> GetStatsAsync(ServerTags server, CancellationToken cancellation);
 
-    /// <summary>The address of the leader that the server knows, empty for none.</summary>
+    /// <summary>Returns the leader address known to the server, or an empty string if there is none.</summary>
     ValueTask<RpcResult<string>> GetLeaderAsync(ServerTags server, CancellationToken cancellation);
 
-    /// <summary>The addresses in the server's Raft configuration.</summary>
+    /// <summary>Returns the addresses in the server's Raft configuration.</summary>
     ValueTask<RpcResult<IReadOnlyList<string>>> GetPeersAsync(ServerTags server, CancellationToken cancellation);
 }
 

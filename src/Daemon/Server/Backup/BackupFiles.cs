@@ -3,7 +3,8 @@ using System.Globalization;
 namespace Consul.Fast.Daemon.Server.Backup;
 
 /// <summary>
-/// The snapshots of one server in a directory that others may use too: <c>server-1-20261224T203000Z.snap</c>. Other files are left alone.
+/// Manages one server's snapshot files, such as <c>server-1-20261224T203000Z.snap</c>, in a directory that may be shared. Other files are
+/// ignored.
 /// </summary>
 internal sealed class BackupFiles(string directory, string node)
 {
@@ -16,10 +17,10 @@ internal sealed class BackupFiles(string directory, string node)
     public string PathAt(DateTime time) =>
         Path.Combine(directory, _prefix + time.ToString(TimeFormat, CultureInfo.InvariantCulture) + Extension);
 
-    /// <summary>Where a snapshot is written before it has proven good.</summary>
+    /// <summary>The path that a snapshot is written to until it has been verified.</summary>
     public string Temporary => Path.Combine(directory, "." + _prefix + "next" + Extension + Unfinished);
 
-    /// <summary>Newest first.</summary>
+    /// <summary>Lists this server's snapshots, newest first.</summary>
     public IReadOnlyList<(string Path, DateTime Time)> List()
     {
         if (!Directory.Exists(directory)) return [];
@@ -37,10 +38,10 @@ internal sealed class BackupFiles(string directory, string node)
         return [.. found.OrderByDescending(static each => each.Time)];
     }
 
-    /// <summary>Those that are too many or too old. The newest is never among them.</summary>
-    /// <param name="files">Newest first.</param>
-    /// <param name="retain">0 for all.</param>
-    /// <param name="retainTime">Zero for ever.</param>
+    /// <summary>Returns the snapshots that exceed the retention count or age. Never includes the newest snapshot.</summary>
+    /// <param name="files">The snapshots, newest first.</param>
+    /// <param name="retain">The number of snapshots to retain, or 0 for no limit.</param>
+    /// <param name="retainTime">The maximum age, or zero for no limit.</param>
     public static IEnumerable<string> Outdated(
         IReadOnlyList<(string Path, DateTime Time)> files, int retain, TimeSpan retainTime, DateTime now) => files
         .Skip(1).Where((each, index) => (retain > 0 && index + 1 >= retain) || (retainTime > TimeSpan.Zero && now - each.Time > retainTime))

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Backup;
 
-/// <summary>Messages about snapshots that are saved by schedule.</summary>
+/// <summary>Log messages about scheduled snapshots.</summary>
 internal static partial class BackupLog
 {
     [LoggerMessage(5310, LogLevel.Information, "scheduled snapshot saved and proven: path={Path} index={Index}")]

@@ -13,13 +13,13 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Backup;
 
 /// <summary>
-/// Saves snapshots at set times. Each server saves its own: whoever looks finds the whole series on every one of them, it has no gaps
-/// where the leader changed, and no lost host takes it along. One counts, and takes its name, once it has been restored into a state
-/// that nobody uses.
+/// Saves snapshots on a schedule. Each server saves its own, so every server has the complete series, leader changes leave no gaps, and
+/// losing a host does not lose the backups. A snapshot gets its final name only after it has been verified by restoring it into a scratch
+/// state store.
 /// </summary>
 internal sealed class SnapshotSchedule : IAsyncDisposable
 {
-    /// <summary>After a failure it is tried again this soon at the latest.</summary>
+    /// <summary>Maximum delay before a failed snapshot is retried.</summary>
     private static readonly TimeSpan s_retry = TimeSpan.FromMinutes(1);
 
     private readonly IServerContext _server;
@@ -33,8 +33,8 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private volatile SnapshotScheduleConfig _config;
     private volatile string _failure = "";
 
-    /// <param name="snapshots">The archives that this server makes itself.</param>
-    /// <param name="temporaryDirectory">Where an archive is unpacked while it is tried.</param>
+    /// <param name="snapshots">Creates snapshots from this server's local state.</param>
+    /// <param name="temporaryDirectory">The directory where a snapshot is unpacked for verification.</param>
     public SnapshotSchedule(
         IServerContext server, AgentConfig config, ISnapshots snapshots, string temporaryDirectory, ILogger logger)
     {
@@ -46,7 +46,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         _running = RunAsync();
     }
 
-    /// <summary>Why the last one was not saved; empty when it was, or none is wanted.</summary>
+    /// <summary>The error from the last attempt. Empty if it succeeded or scheduled snapshots are disabled.</summary>
     public string Failure => _config.Path.Length == 0 ? "" : _failure;
 
     public void Reload(AgentConfig config)
@@ -93,23 +93,25 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            // The server stops.
+            // The server is stopping.
         }
     }
 
-    /// <summary>A restart neither skips a snapshot nor adds one.</summary>
+    /// <summary>
+    /// Returns the time until the next snapshot is due. Based on the newest file, so a restart neither skips nor adds a snapshot.
+    /// </summary>
     private TimeSpan UntilNext(BackupFiles files, SnapshotScheduleConfig config)
     {
         try
         {
             if (files.List() is not [(_, DateTime last), ..]) return TimeSpan.Zero;
             TimeSpan left = last + config.Interval - _server.Time.GetUtcNow().UtcDateTime;
-            // A clock that was ahead once must not stop the series.
+            // Cap the wait, so that a file with a future timestamp cannot stall the schedule.
             return left > config.Interval ? config.Interval : left;
         }
         catch (Exception fault) when (fault is IOException or UnauthorizedAccessException)
         {
-            // Saving meets the same fault, and reports it.
+            // The save will hit the same error and report it.
             return TimeSpan.Zero;
         }
     }
@@ -126,12 +128,12 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
 
     private async Task<bool> TrySaveAsync(BackupFiles files, SnapshotScheduleConfig config)
     {
-        // A server that has just started, or a cluster that elects, is given its time.
+        // Wait for a leader, in case the server has just started or an election is in progress.
         for (int i = 0; _server.Consensus.Status.LeaderAddress.Length == 0 && i < 30; i++)
             await Task.Delay(TimeSpan.FromSeconds(1), _server.Time, _stop.Token);
         long start = Stopwatch.GetTimestamp();
         string? fault = await SaveAsync(files);
-        // Nothing has been written since the start.
+        // Nothing has been written since startup.
         if (fault?.EndsWith(RaftErrors.NothingNew, StringComparison.Ordinal) == true) return false;
         _failure = fault is null ? "" : $"{config.Path}: {fault}";
         if (fault is not null)
@@ -147,10 +149,10 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         return true;
     }
 
-    /// <returns>Null, or what went wrong; then nothing is left behind.</returns>
+    /// <returns>An error message, or null on success. A failed save leaves no file behind.</returns>
     private async Task<string?> SaveAsync(BackupFiles files)
     {
-        // The state of a server that is cut off is old, and would push good ones out.
+        // A partitioned server has stale state, and its snapshots would push good ones out of retention.
         if (_server.Consensus.Status.LeaderAddress.Length == 0) return RpcErrors.NoLeader;
         RpcResult<Stream> saved = await _snapshots.SaveAsync(new DcSpecificRequest { AllowStale = true, Cancellation = _stop.Token });
         if (saved.Error is { } error) return error;
@@ -200,7 +202,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
     }
 
-    /// <summary>Restores what was written, as a server would.</summary>
+    /// <summary>Verifies the snapshot file by restoring it as a server would. Returns its index.</summary>
     private async Task<ulong> ProveAsync(string path)
     {
         using ReadSnapshot snapshot = await SavedState.OpenAsync(path, _temporaryDirectory, _stop.Token);

@@ -4,8 +4,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>
-/// The certificate authority during one time of leading: what signs, and which operation changes it, one at a time. What is still
-/// under way when leadership ends changes nothing that the next leader, or this one later, looks at. Thread safe.
+/// The CA's state for one leadership term: the active provider and root, and the operation that is changing them. Only one operation runs
+/// at a time. An operation still in flight when leadership is lost cannot affect the state of a later term. Thread safe.
 /// </summary>
 internal sealed class AuthorityTerm
 {
@@ -13,17 +13,17 @@ internal sealed class AuthorityTerm
     private AuthorityPhase _phase;
     private volatile ActiveAuthority? _active;
 
-    /// <summary>Null before there is anything that signs.</summary>
+    /// <summary>The active provider and root, or null until the CA can sign.</summary>
     public ActiveAuthority? Active
     {
         get => _active;
         set => _active = value;
     }
 
-    /// <summary>The roots of the primary datacenter as last seen; only in others.</summary>
+    /// <summary>The last seen roots of the primary datacenter. Only used in secondary datacenters.</summary>
     public IndexedCARoots PrimaryRoots { get; set; } = IndexedCARoots.None;
 
-    /// <summary>Runs an operation alone. When it fails everything is as if it had not begun.</summary>
+    /// <summary>Runs an operation exclusively. If it fails, the previous phase is restored.</summary>
     public async ValueTask<string?> RunAsync(AuthorityPhase phase, Func<ValueTask<string?>> operation)
     {
         if (TryEnter(phase, out AuthorityPhase before) is { } busy) return busy;
@@ -58,7 +58,7 @@ internal sealed class AuthorityTerm
     }
 }
 
-/// <summary>What the certificate authority is doing.</summary>
+/// <summary>The state of the CA.</summary>
 internal enum AuthorityPhase
 {
     Uninitialized,
@@ -68,6 +68,6 @@ internal enum AuthorityPhase
     Reconfiguring,
 }
 
-/// <summary>What signs now.</summary>
-/// <param name="Root">As it is shown to everybody, with the certificates that go along with each one signed.</param>
+/// <summary>The provider and root that currently sign certificates.</summary>
+/// <param name="Root">The published root, with the intermediates that are appended to each leaf certificate.</param>
 internal sealed record ActiveAuthority(BuiltInProvider Provider, CARoot Root);

@@ -8,8 +8,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>
-/// Consul's own provider of certificates. Its keys are in the replicated state, under an id that follows from what is configured:
-/// with other settings it finds the same keys, with another key it is another provider. Thread safe.
+/// Consul's built-in CA provider. Its keys are in the replicated state, under an ID derived from the configured private key and root
+/// certificate. Changing other settings keeps the same keys; changing the key creates a new provider. Thread safe.
 /// </summary>
 internal sealed class BuiltInProvider
 {
@@ -34,12 +34,14 @@ internal sealed class BuiltInProvider
 
     public ProviderSettings Settings { get; }
 
-    /// <summary>What signs in this datacenter, in PEM: the root, or a certificate of the primary's; empty before there is one.</summary>
+    /// <summary>
+    /// This datacenter's signing certificate in PEM: the root, or an intermediate signed by the primary. Empty until one exists.
+    /// </summary>
     public string SigningCertificate => _context.IsPrimary ? Stored?.RootCert ?? "" : Stored?.IntermediateCert ?? "";
 
     private CAConsulProviderState? Stored => _context.State.CaProviderState(Id);
 
-    /// <summary>Why there is no such provider; null when there is.</summary>
+    /// <summary>Returns an error message if the provider is not supported, otherwise null.</summary>
     public static string? Refuse(string provider) => provider switch
     {
         Name => null,
@@ -47,14 +49,14 @@ internal sealed class BuiltInProvider
         _ => $"unknown CA provider \"{provider}\"",
     };
 
-    /// <summary>Checks the settings and makes a place for the keys.</summary>
+    /// <summary>Validates the settings and creates the provider state entry that holds the keys.</summary>
     public static async ValueTask<RpcResult<BuiltInProvider>> ConfigureAsync(ConnectContext context, FreeMap? config, string clusterId)
     {
         RpcResult<ProviderSettings> settings = ProviderSettings.Read(config);
         if (settings.Error is { } fault) return RpcResult<BuiltInProvider>.Fail(fault);
         var provider = new BuiltInProvider(context, settings.Value, clusterId);
         if (provider.Stored is not null) return provider;
-        // Old servers used the texts themselves as the id, which showed the key.
+        // Older servers used the unhashed key and certificate as the ID, which exposed the key.
         string oldId = $"{settings.Value.PrivateKey},{settings.Value.RootCertificate}";
         CAConsulProviderState? old = context.State.CaProviderState(oldId);
         string? error = await provider.StoreAsync((old ?? new CAConsulProviderState()) with { Id = provider.Id });
@@ -62,7 +64,7 @@ internal sealed class BuiltInProvider
         return error is null ? provider : RpcResult<BuiltInProvider>.Fail(error);
     }
 
-    /// <summary>The root in PEM; made, and its key with it, when there is none.</summary>
+    /// <summary>Returns the root certificate in PEM, generating it and its key if necessary.</summary>
     public async ValueTask<RpcResult<string>> EnsureRootAsync()
     {
         if (Stored is not { } stored) return RpcResult<string>.Fail(NotInitialized);
@@ -82,7 +84,7 @@ internal sealed class BuiltInProvider
                 root += "\n";
             }
 
-            // Both belong together, or nothing that is signed could be verified.
+            // Check that the key matches the certificate; otherwise no signed certificate could be verified.
             _ = MeshAuthority.Read(root, key);
             return await StoreAsync(stored with { PrivateKey = key, RootCert = root }) is { } error ? RpcResult<string>.Fail(error) : root;
         }
@@ -92,17 +94,17 @@ internal sealed class BuiltInProvider
         }
     }
 
-    /// <summary>A certificate for a service or an agent, in PEM.</summary>
+    /// <summary>Signs a leaf certificate for a service or an agent, and returns it in PEM.</summary>
     public ValueTask<RpcResult<string>> SignAsync(SigningRequest request, SpiffeId id) => WithSignerAsync(
         (authority, serial) => authority.SignLeaf(request, id, serial, Settings.LeafLifetime, _context.Now));
 
-    /// <summary>A certificate for the authority of another datacenter.</summary>
+    /// <summary>Signs an intermediate certificate for a secondary datacenter's CA.</summary>
     public ValueTask<RpcResult<string>> SignIntermediateAsync(SigningRequest request)
     {
         var own = new SpiffeSigning(_clusterId);
         if (request.Names.Uris.Count > 1)
             return new(RpcResult<string>.Fail($"incoming CSR has unexpected number of URIs: {request.Names.Uris.Count}"));
-        // Some authorities cannot ask for a name, and nobody looks at that of an intermediate.
+        // The URI SAN is optional: some CAs cannot request one, and it is never verified on an intermediate.
         if (request.Names.Uris is [var uri])
         {
             if (!SpiffeId.TryParse(uri, out SpiffeId? id, out string? error)) return new(RpcResult<string>.Fail(error!));
@@ -114,7 +116,7 @@ internal sealed class BuiltInProvider
             authority.SignIntermediate(request, serial, Settings.IntermediateLifetime, _context.Now));
     }
 
-    /// <summary>Vouches for a root that takes the place of this one.</summary>
+    /// <summary>Cross-signs a new root that replaces this provider's root.</summary>
     public ValueTask<RpcResult<string>> CrossSignAsync(string rootPem) => WithSignerAsync((authority, serial) =>
     {
         using X509Certificate2 root = CertificateText.Read(rootPem);
@@ -122,7 +124,8 @@ internal sealed class BuiltInProvider
     });
 
     /// <summary>
-    /// A new key and the request to sign it. The key is stored with the certificate, so that what is there works until then.
+    /// Generates a private key and a CSR for an intermediate. The key is not stored until the certificate arrives, so the current key pair
+    /// keeps working until then.
     /// </summary>
     public (string Key, string Request) AskForIntermediate()
     {
@@ -131,7 +134,7 @@ internal sealed class BuiltInProvider
         return (key.Export(), SigningRequest.CreateForAuthority(name, new SpiffeSigning(_clusterId), key));
     }
 
-    /// <summary>Takes what the primary datacenter has signed.</summary>
+    /// <summary>Validates and stores an intermediate signed by the primary datacenter.</summary>
     public async ValueTask<string?> SetIntermediateAsync(string key, string certificatePem, string rootPem)
     {
         try
@@ -149,7 +152,7 @@ internal sealed class BuiltInProvider
             ? await StoreAsync(stored with { PrivateKey = key, IntermediateCert = certificatePem, RootCert = rootPem }) : NotInitialized;
     }
 
-    /// <summary>Forgets the keys.</summary>
+    /// <summary>Deletes the provider state, including its keys.</summary>
     public ValueTask<string?> DeleteAsync() => DeleteAsync(_context, Id);
 
     private static async ValueTask<string?> DeleteAsync(ConnectContext context, string id) => (await context.ApplyAsync(
@@ -199,7 +202,7 @@ internal sealed class BuiltInProvider
         }
     }
 
-    /// <summary>Reading the key takes longer than signing with it.</summary>
+    /// <summary>Returns the signer, which is cached because parsing the key takes longer than signing with it.</summary>
     private MeshAuthority SignerOf(CAConsulProviderState stored)
     {
         if (_signer is { } known && ReferenceEquals(known.Stored, stored)) return known.Authority;

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <content>The start in the primary datacenter, and changes of the configuration.</content>
+/// <content>CA initialization in the primary datacenter, and configuration changes.</content>
 internal sealed partial class CertificateAuthority
 {
     private const string Misconfigured = "error configuring provider: ";
@@ -53,7 +53,7 @@ internal sealed partial class CertificateAuthority
         string? oldId = term.Active?.Provider.Id;
         string? error = context.IsPrimary
             ? await RotateAsync(term, provider, asked) : await ReconfigureSecondaryAsync(term, provider, asked);
-        // Whichever of both is no longer used goes, never the keys that sign.
+        // Delete the provider state that ended up unused, but never the active provider's keys.
         string? unused = error is null ? oldId : provider.Id;
         if (unused is not null && unused != term.Active?.Provider.Id) await ForgetAsync(unused);
         return error;
@@ -65,7 +65,9 @@ internal sealed partial class CertificateAuthority
         if ((await context.ApplyAsync(request)).Error is { } error) ConnectLog.NotCleanedUp(logger, BuiltInProvider.Name, error);
     }
 
-    /// <summary>With the same root only the settings change. A new one takes over, and the old one vouches for it.</summary>
+    /// <summary>
+    /// Updates only the configuration if the root is unchanged. Otherwise rotates to the new root, cross-signed by the old root.
+    /// </summary>
     private async ValueTask<string?> RotateAsync(AuthorityTerm term, BuiltInProvider provider, CAConfiguration asked)
     {
         RpcResult<CARoot> made = await EnsureRootAsync(provider, asked);

@@ -7,15 +7,17 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <content>What the leader of another datacenter than the primary does: it follows the roots there and gets its own certificate.</content>
+/// <content>
+/// The CA in a secondary datacenter, whose leader replicates the primary's roots and obtains an intermediate certificate.
+/// </content>
 internal sealed partial class CertificateAuthority
 {
     private const string Refused = "the primary datacenter did not sign the intermediate certificate";
 
-    /// <summary>No more often, however fast the primary changes.</summary>
+    /// <summary>Minimum interval between root updates, however often the primary's roots change.</summary>
     private static readonly TimeSpan s_followStep = TimeSpan.FromSeconds(1);
 
-    /// <summary>Copies the roots whenever they change.</summary>
+    /// <summary>Replicates the primary's roots whenever they change.</summary>
     private async Task FollowPrimaryAsync(AuthorityTerm term, CancellationToken leading)
     {
         TimeSpan pause = s_pauseMin;
@@ -57,7 +59,7 @@ internal sealed partial class CertificateAuthority
             ? "initialization will be deferred: primary datacenter is unreachable" : "failed to get CA roots from primary DC: " + error);
     }
 
-    /// <summary>Makes the roots here those of the primary, and sees to it that there is a certificate under the active one.</summary>
+    /// <summary>Adopts the primary's roots, and ensures that this datacenter has an intermediate signed by the active root.</summary>
     private async ValueTask<string?> AdoptAsync(AuthorityTerm term, IndexedCARoots roots)
     {
         RpcResult<CAConfiguration> read = await EnsureConfigurationAsync();
@@ -76,8 +78,8 @@ internal sealed partial class CertificateAuthority
         await SignUnderPrimaryAsync(term, provider, asked, isRenewal: false) is { } error
             ? "Error updating secondary datacenter CA config: " + error : null;
 
-    /// <param name="change">A configuration to store along with the roots; null to keep the present one.</param>
-    /// <param name="isRenewal">A new certificate is needed even if there is one.</param>
+    /// <param name="change">A configuration to store along with the roots, or null to keep the current configuration.</param>
+    /// <param name="isRenewal">Whether to request a new intermediate even if a current one exists.</param>
     private async ValueTask<string?> SignUnderPrimaryAsync(
         AuthorityTerm term, BuiltInProvider provider, CAConfiguration? change, bool isRenewal)
     {
@@ -96,7 +98,7 @@ internal sealed partial class CertificateAuthority
         if (signed.Error is { } refused)
         {
             ConnectLog.IntermediateRefused(logger, refused);
-            // Services may trust the new root already; what cannot be signed is tried again.
+            // Store a new root even if signing failed, so that services can already trust it. Signing is retried.
             if (active?.Id == primaryRoot.Id) return Refused;
         }
 
@@ -121,7 +123,7 @@ internal sealed partial class CertificateAuthority
             : RootRecord.WithIntermediate(root, signed.Value);
     }
 
-    /// <summary>Gets a new certificate when half the life of the present one is over.</summary>
+    /// <summary>Renews the intermediate certificate when half of its lifetime has passed.</summary>
     private async Task RenewAsync(AuthorityTerm term, CancellationToken leading)
     {
         TimeSpan pause = s_upkeep;

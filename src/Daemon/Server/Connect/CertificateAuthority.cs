@@ -7,18 +7,18 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>
-/// The certificate authority of the mesh, which the leader runs. In the primary datacenter it has the root; in others a certificate
-/// of the primary's, by which it signs what their services need. Failures never hold up the leader: it tries again.
+/// The Connect CA, which runs on the leader. The primary datacenter signs with the root. A secondary datacenter signs its leaf certificates
+/// with an intermediate issued by the primary. Failures are retried and never block the leader.
 /// </summary>
 internal sealed partial class CertificateAuthority(ConnectContext context, ILogger logger) : ILeaderRoutine
 {
-    /// <summary>How often old roots are looked for, and how far the intermediate is through its life.</summary>
+    /// <summary>Interval for pruning old roots and for checking whether the intermediate needs renewal.</summary>
     private static readonly TimeSpan s_upkeep = TimeSpan.FromHours(1);
 
     private static readonly TimeSpan s_pauseMin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_pauseMax = TimeSpan.FromSeconds(256);
 
-    /// <summary>A leader that has just been elected is asked before it is ready.</summary>
+    /// <summary>How long a request waits for a newly elected leader to initialize the CA.</summary>
     private static readonly TimeSpan s_startPatience = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_startStep = TimeSpan.FromMilliseconds(50);
 
@@ -58,7 +58,9 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         _leading = null;
     }
 
-    /// <summary>What signs now; waits a moment for a leader that is still taking over. Null when there is nothing.</summary>
+    /// <summary>
+    /// Returns the active provider and root, or null if there is none. Waits briefly in case a new leader is still initializing.
+    /// </summary>
     public async ValueTask<ActiveAuthority?> ActiveAsync()
     {
         for (TimeSpan waited = TimeSpan.Zero; ; waited += s_startStep)
@@ -69,8 +71,8 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         }
     }
 
-    /// <summary>Takes another configuration; with another key comes another root, which the old one vouches for.</summary>
-    /// <returns>Null when it holds, otherwise why not.</returns>
+    /// <summary>Applies a new CA configuration. A new key rotates the root, and the old root cross-signs the new root.</summary>
+    /// <returns>An error message, or null on success.</returns>
     public async ValueTask<string?> SetConfigurationAsync(CARequest request)
     {
         if (_term is not { } term) return "internal error: CA provider is nil";
@@ -96,7 +98,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         while (!leading.IsCancellationRequested && term.Active is null && !await InitializeAsync(term));
     }
 
-    /// <summary>Forgets roots that certificates were signed under so long ago that none of them is valid any more.</summary>
+    /// <summary>Periodically prunes roots that were rotated out so long ago that all their leaf certificates have expired.</summary>
     private async Task PruneAsync(CancellationToken leading)
     {
         while (true)
@@ -119,7 +121,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         return (await context.ApplyAsync(new CARequest { Op = CARequest.SetRoots, Index = roots.Index, Roots = kept })).Error;
     }
 
-    /// <summary>The stored configuration, or at the first start the one of this agent.</summary>
+    /// <summary>Returns the stored CA configuration. On first start, stores this agent's configuration.</summary>
     private async ValueTask<RpcResult<CAConfiguration>> EnsureConfigurationAsync()
     {
         CAConfiguration? stored = context.State.CaConfiguration(watches: null);
@@ -144,7 +146,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
             ? RpcResult<CAConfiguration>.Fail(error) : context.State.CaConfiguration(watches: null) ?? next;
     }
 
-    /// <summary>Replaces roots and configuration together, as they were when they were read.</summary>
+    /// <summary>Atomically replaces the roots and the configuration, using check-and-set on their current indexes.</summary>
     private async ValueTask<string?> ReplaceAsync(CAConfiguration configuration, CARoot? newRoot)
     {
         var roots = context.State.CaRoots(watches: null);

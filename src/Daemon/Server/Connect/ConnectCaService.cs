@@ -11,7 +11,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <summary>The calls of the service <c>ConnectCA</c>. Thread safe.</summary>
+/// <summary>The <c>ConnectCA</c> RPC endpoint. Thread safe.</summary>
 internal sealed class ConnectCaService(ConnectContext context, BlockingQuery queries, CertificateAuthority authority)
 {
     private const string NotOfLeaf = "SPIFFE ID in CSR must be a service or agent ID";
@@ -25,7 +25,7 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         .Serve(ConnectCaMethods.Sign, SignAsync)
         .Serve(ConnectCaMethods.SignIntermediate, SignIntermediateAsync);
 
-    /// <summary>The roots as they are shown to everybody.</summary>
+    /// <summary>Returns the roots with their private fields removed.</summary>
     public static QueryOutcome<IndexedCARoots> RootsOf(ClusterState state, WatchSet? watches)
     {
         QueryResult<IReadOnlyList<CARoot>> found = state.CaRoots(watches);
@@ -36,13 +36,13 @@ internal sealed class ConnectCaService(ConnectContext context, BlockingQuery que
         return new(Math.Max(found.Index, configuration?.ModifyIndex ?? 0), new IndexedCARoots(active, domain, roots));
     }
 
-    /// <summary>Signs for a service or an agent whose right to it has been looked at.</summary>
+    /// <summary>Signs a leaf certificate for a service or an agent. The caller must already have authorized the request.</summary>
     public async ValueTask<RpcResult<IssuedCert>> SignAsync(SigningRequest request, SpiffeId id)
     {
         if (await authority.ActiveAsync() is not { } active)
             return RpcResult<IssuedCert>.Fail("CA is uninitialized and unable to sign certificates yet: provider is nil");
         string trustDomain = new SpiffeSigning(context.State.CaConfiguration(watches: null)?.ClusterId ?? "").Host;
-        // Agents ask for their first certificate before they can know the trust domain.
+        // Agents request their first certificate before they know the trust domain.
         if (id is SpiffeAgent agent) id = agent with { TrustDomain = trustDomain };
         else if (!id.IsOfDomain(trustDomain))
             return RpcResult<IssuedCert>.Fail($"SPIFFE ID in CSR from a different trust domain: {id.Host}, we are {trustDomain}");

@@ -7,11 +7,11 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <summary>What the parts of the mesh's certificate authority share. Thread safe.</summary>
-/// <param name="Others">Reaches the primary datacenter.</param>
+/// <summary>Dependencies shared by the components of the Connect CA. Thread safe.</summary>
+/// <param name="Others">Sends RPCs to the primary datacenter.</param>
 internal sealed record ConnectContext(IServerContext Server, CommandProposer Commands, DatacenterCaller Others, ConnectOptions Options)
 {
-    /// <summary>The root is here.</summary>
+    /// <summary>Whether this is the primary datacenter, which holds the root.</summary>
     public bool IsPrimary => Server.Acl.IsPrimary;
 
     public string PrimaryDatacenter => Server.Acl.Primary;
@@ -20,7 +20,7 @@ internal sealed record ConnectContext(IServerContext Server, CommandProposer Com
 
     public DateTimeOffset Now => Server.Time.GetUtcNow();
 
-    /// <summary>Writes a change of the authority; the value is what the state machine says to it.</summary>
+    /// <summary>Applies a CA operation through Raft and returns the FSM's result.</summary>
     public ValueTask<RpcResult<object?>> ApplyAsync(CARequest request) => ApplyAsync(request, CommandCodec.Encode);
 
     public async ValueTask<RpcResult<object?>> ApplyAsync<T>(T request, Action<T, IBufferWriter<byte>> encode)
@@ -30,12 +30,12 @@ internal sealed record ConnectContext(IServerContext Server, CommandProposer Com
     }
 }
 
-/// <summary>What the configuration says about the mesh's certificate authority.</summary>
+/// <summary>The agent's Connect CA settings.</summary>
 internal sealed record ConnectOptions
 {
-    /// <summary>What a cluster begins with.</summary>
+    /// <summary>The CA configuration for a new cluster.</summary>
     public CAConfiguration Initial { get; init; } = new();
 
-    /// <summary>The token by which the primary datacenter is asked to sign.</summary>
+    /// <summary>Returns the token used for signing requests to the primary datacenter.</summary>
     public Func<string> ReplicationToken { get; init; } = static () => "";
 }

@@ -5,12 +5,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <summary>Makes the configuration that a cluster begins with out of that of its first leader.</summary>
+/// <summary>Builds a cluster's initial CA configuration from the agent configuration of its first leader.</summary>
 internal static class InitialAuthority
 {
     private const string ClusterIdKey = "cluster_id";
 
-    /// <summary>Names in files, and those that the authority knows.</summary>
+    /// <summary>Maps keys in the agent configuration to CA configuration keys.</summary>
     private static readonly Dictionary<string, string> s_names = new(StringComparer.Ordinal)
     {
         ["private_key"] = "PrivateKey",
@@ -39,7 +39,7 @@ internal static class InitialAuthority
         };
     }
 
-    /// <summary>Null, or why a leader could not begin with it.</summary>
+    /// <summary>Returns an error message if a leader could not initialize the CA from this configuration, otherwise null.</summary>
     /// <exception cref="ConfigException">Connect is enabled and the cluster ID is invalid.</exception>
     public static string? Fault(ConnectConfig config)
     {
@@ -59,7 +59,7 @@ internal static class InitialAuthority
         }
     }
 
-    /// <summary>A wrong one would stay for ever.</summary>
+    /// <summary>Validates the cluster ID, because an invalid ID could never be changed once stored.</summary>
     private static string Check(object? id)
     {
         if (id is not string text) throw new ConfigException("cluster_id was supplied but was not a string");

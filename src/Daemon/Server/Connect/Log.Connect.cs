@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Connect;
 
-/// <summary>Log messages of the mesh's certificate authority. Ids 5960 to 5979.</summary>
+/// <summary>Log messages of the Connect CA. Event IDs 5960 to 5979.</summary>
 internal static partial class ConnectLog
 {
     [LoggerMessage(5960, LogLevel.Error, "Failed to initialize Connect CA: error=\"{Error}\"")]

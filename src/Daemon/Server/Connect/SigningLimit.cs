@@ -1,12 +1,12 @@
 namespace Consul.Fast.Daemon.Server.Connect;
 
 /// <summary>
-/// Bounds how many certificates are signed, so that a whole cluster which renews at once leaves the leader time for other things. By
-/// a rate, whose callers wait for their turn a moment, or by a number at the same time. Thread safe.
+/// Limits certificate signing, so that a cluster-wide renewal does not overload the leader. The limit is either a rate, for which callers
+/// wait briefly, or a number of concurrent signatures. Thread safe.
 /// </summary>
 internal sealed class SigningLimit(TimeProvider time)
 {
-    /// <summary>Whoever would wait longer is told to come again.</summary>
+    /// <summary>Maximum wait for a slot. A request that would wait longer is rejected as rate limited.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -14,9 +14,11 @@ internal sealed class SigningLimit(TimeProvider time)
     private TimeSpan _next;
     private int _running;
 
-    /// <summary>Waits for a turn. False when there will be none soon; otherwise <see cref="Leave"/> has to follow.</summary>
-    /// <param name="perSecond">Zero or less for <paramref name="atOnce"/> to count.</param>
-    /// <param name="atOnce">Zero or less for any number.</param>
+    /// <summary>
+    /// Waits for a slot. Returns false if none becomes available in time. After a true result, the caller must call <see cref="Leave"/>.
+    /// </summary>
+    /// <param name="perSecond">The rate limit. If zero or less, <paramref name="atOnce"/> applies instead.</param>
+    /// <param name="atOnce">The concurrency limit. Zero or less means unlimited.</param>
     public async ValueTask<bool> TryEnterAsync(double perSecond, int atOnce)
     {
         if (perSecond <= 0) return await TryEnterAsync(atOnce <= 0 ? int.MaxValue : atOnce);

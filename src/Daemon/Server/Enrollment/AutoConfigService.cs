@@ -16,7 +16,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Enrollment;
 
-/// <summary>The service <c>AutoConfig</c>: the leader gives a client agent all that it needs to take part. Thread safe.</summary>
+/// <summary>
+/// The <c>AutoConfig</c> RPC endpoint, through which the leader gives a client agent everything it needs to join the cluster. Thread safe.
+/// </summary>
 internal sealed class AutoConfigService(
     AgentConfig config, LeaderCaller leader, AclContext acl, ConnectCaService authority, IGossipPool lan, TlsContext tls)
 {
@@ -28,8 +30,8 @@ internal sealed class AutoConfigService(
         ? leader.CallInsecureAsync(InsecureMethods.Configure, request, AnswerAsync)
         : new(Fail($"invalid datacenter {GoText.Quote(request.Datacenter)} - agent auto configuration cannot target a remote datacenter"));
 
-    /// <summary>Reads a request for a certificate, which must name this agent and nobody else.</summary>
-    /// <exception cref="CertificateException">It does not, or it is no request.</exception>
+    /// <summary>Parses a CSR, which must identify this agent only.</summary>
+    /// <exception cref="CertificateException">The CSR is malformed or has another identity.</exception>
     public static (SigningRequest Request, SpiffeAgent Id) ReadCsr(string pem, string datacenter, string node)
     {
         SigningRequest asked = SigningRequest.Read(pem);
@@ -48,7 +50,7 @@ internal sealed class AutoConfigService(
         RpcResult<AutoConfigResponse> response = config.Connect.Enabled ? await CertifyAsync(request) : new AutoConfigResponse();
         if (response.Error is not null) return response;
         if (!config.Acl.Enabled) return response.Value with { Config = SettingsOf(request.Node, tokens: null) };
-        // The token comes last: a client that is refused tries again, and would leave one behind each time.
+        // Create the token last: a rejected client retries, and each attempt would leak a token.
         RpcResult<AclToken> token = await new TokenWriter(acl).WriteForNodeAsync(
             request.Node, $"Auto Config Token for Node {GoText.Quote(request.Node)}");
         return token.Error is { } unwritten

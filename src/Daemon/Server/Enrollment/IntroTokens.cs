@@ -10,8 +10,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Enrollment;
 
 /// <summary>
-/// Decides whether an intro token is good for a node. The identity provider is first asked when a client comes, so that a server starts
-/// without it. Thread safe.
+/// Validates an intro token for a node. The identity provider is not contacted until the first client request, so a server can start while
+/// the provider is unavailable. Thread safe.
 /// </summary>
 internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time)
 {
@@ -20,7 +20,7 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
     private readonly LoginMethods _methods = new(time);
     private readonly AclAuthMethod _method = new() { Name = "Auto Config Authorizer", Type = "jwt", Config = settings.Method };
 
-    /// <summary>Null, or why no token could be checked with these settings.</summary>
+    /// <summary>Validates the authorization settings. Returns an error message, or null if they are valid.</summary>
     public static string? Check(AutoConfigSettings settings)
     {
         const string Block = "auto_config.authorization.static";
@@ -36,7 +36,7 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
         return null;
     }
 
-    /// <summary>Null when the caller may be the node that it names, otherwise why not.</summary>
+    /// <summary>Returns null if the caller is authorized for the node that it names, otherwise an error message.</summary>
     public async ValueTask<string?> RefuseAsync(AutoConfigRequest request)
     {
         if (request.Node.Length == 0) return "Cannot generate auto config response without a node name";
@@ -57,7 +57,9 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
         return null;
     }
 
-    /// <summary>Names become part of the assertions' text, where a quote or a blank would let the caller write its own.</summary>
+    /// <summary>
+    /// Validates a name. Names are interpolated into claim assertions, where a quote or a space would let the caller inject an expression.
+    /// </summary>
     private static string? NameFault(string field, string name)
     {
         if (name.Length > NameMax) return $"Invalid request field. {field} is longer than {NameMax} characters";
@@ -65,7 +67,7 @@ internal sealed class IntroTokens(AutoConfigSettings settings, TimeProvider time
             ? null : $"Invalid request field. {field} = {GoText.Quote(name)}: only letters, digits, '-', '_' and '.' are allowed";
     }
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Compiles a claim assertion. On failure, returns null and sets the error message.</summary>
     private static Predicate<LoginIdentity>? Compile(string assertion, string node, string segment, LoginTerms terms, out string error)
     {
         var variables = SortedMap<string>.Create([new("node", node), new("segment", segment)]);

@@ -11,7 +11,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Federation;
 
-/// <summary>What datacenters tell each other of their mesh gateways. Thread safe.</summary>
+/// <summary>The <c>FederationState</c> RPC endpoint, through which datacenters share their mesh gateways. Thread safe.</summary>
 internal sealed class FederationService(IServerContext server, BlockingQuery queries, CommandProposer commands)
 {
     private readonly IMetricSeries _applied = Series(server, "apply");

@@ -13,11 +13,11 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Federation;
 
 /// <summary>
-/// Tells the primary datacenter of the own mesh gateways whenever they change, and copies from it what all others tell. The primary
-/// forgets datacenters that are gone. Used by the leader loop alone.
+/// Reports this datacenter's mesh gateways to the primary datacenter whenever they change, and replicates the other datacenters' federation
+/// states from the primary. The primary prunes the states of datacenters that no longer exist. Used only by the leader loop.
 /// </summary>
-/// <param name="isKnownToAll">Whether all servers of the datacenter know such states.</param>
-/// <param name="token">By which the primary datacenter is asked and told.</param>
+/// <param name="isKnownToAll">Whether all servers in the datacenter support federation states.</param>
+/// <param name="token">Returns the token for RPCs to the primary datacenter.</param>
 internal sealed class FederationStateSync(
     IServerContext server, BlockingQuery queries, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll,
     Func<string> token, ReplicationFailures failures, ILogger logger) : ILeaderRoutine
@@ -88,7 +88,7 @@ internal sealed class FederationStateSync(
         }
     }
 
-    /// <summary>What is told of the own gateways, and how they are; waits until either changes.</summary>
+    /// <summary>Returns this datacenter's stored federation state and its actual gateways. Blocks until either changes.</summary>
     private ValueTask<RpcResult<(FederationState? Told, FederationState Now)>> ReadAsync(ulong since, CancellationToken leading) =>
         queries.RunAsync(
             new DcSpecificRequest { MinQueryIndex = since, Cancellation = leading },

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Federation;
 
-/// <summary>Log messages about the mesh gateways of datacenters. Ids 5525 to 5529.</summary>
+/// <summary>Log messages about federation states. Event IDs 5525 to 5529.</summary>
 internal static partial class FederationLog
 {
     [LoggerMessage(5525, LogLevel.Information, "federation state anti-entropy synced: gateways={Gateways}")]

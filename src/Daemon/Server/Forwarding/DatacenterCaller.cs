@@ -7,16 +7,16 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
-/// Brings calls to a server of another datacenter, which answers them or passes them to its leader. A call goes to the next server
-/// when it certainly did not arrive, or when it is a read and its connection broke. Thread safe.
+/// Forwards RPCs to a server in another datacenter, which handles them or forwards them to its leader. An RPC is retried on the next server
+/// if it was definitely not delivered, or if it is a read whose connection broke. Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the other servers.</param>
-/// <param name="hold">For how long a call is repeated after its first failure.</param>
-/// <param name="isLocalToken">Whether a token is valid in this datacenter alone.</param>
+/// <param name="hold">How long an RPC is retried after its first failure.</param>
+/// <param name="isLocalToken">Whether a token is local to this datacenter.</param>
 internal sealed class DatacenterCaller(
     IDatacenterRoutes routes, RpcPool pool, TimeSpan hold, Func<string, bool> isLocalToken, TimeProvider time, ILogger logger)
 {
-    /// <summary>How long a query waits that names no time.</summary>
+    /// <summary>The wait time of a blocking query that does not specify one.</summary>
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
 
     private readonly LogPause _logPause = new(time);
@@ -25,14 +25,14 @@ internal sealed class DatacenterCaller(
 
     public Func<string, bool> IsLocalToken => isLocalToken;
 
-    /// <param name="datacenter">Another one than the own.</param>
+    /// <param name="datacenter">The target datacenter, which must not be the local datacenter.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, TRequest request, string datacenter)
     {
         QueryRequest? read = method.AsRead(request);
         CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
-        // The others take who comes with such a token for nobody in particular, and would refuse one that they do not know.
+        // Strip local tokens: the remote datacenter would reject an unknown token, but treats a request without a token as anonymous.
         var asked = (IDatacenterRequest)request!;
         if (isLocalToken(asked.Token)) request = (TRequest)asked.WithoutToken();
         long start = time.GetTimestamp();
@@ -41,7 +41,7 @@ internal sealed class DatacenterCaller(
         for (int tried = 1; ; tried++)
         {
             RouteChoice choice = routes.Next(datacenter);
-            // When the last server has just failed, its error says more than that nobody is left.
+            // If the last server has just failed, its error is more informative than the error that no servers are left.
             if (choice.Server is not { } server) return RpcResult<TReply>.Fail(error ?? choice.Error!);
             RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(server, method.Call, request, cancellation);
             if (response.IsSuccess) return response.Value;
@@ -52,7 +52,7 @@ internal sealed class DatacenterCaller(
             held ??= new HoldTimer(hold, time);
             if (held.Value.IsOver || !CanRepeat(response.Outcome, method.IsRepeatable(request), error))
                 return RpcResult<TReply>.Fail(error);
-            // A server that answers has lost its own way to the leader, which takes a moment to change.
+            // A server that replied has lost its route to the leader. Back off to give it time to recover.
             if (isReached) await held.Value.PauseAsync(cancellation);
             else if (tried >= choice.Servers) return RpcResult<TReply>.Fail(error);
             if (cancellation.IsCancellationRequested) return RpcResult<TReply>.Fail(error);
@@ -60,7 +60,9 @@ internal sealed class DatacenterCaller(
         }
     }
 
-    /// <summary>A query that is asked again waits for what is left of its time, since its caller counts from the beginning.</summary>
+    /// <summary>
+    /// Returns the remaining wait time for a retried blocking query, because the caller's timeout runs from the first attempt.
+    /// </summary>
     private TimeSpan LeftOf(TimeSpan wait, ref long start)
     {
         long now = time.GetTimestamp();
@@ -72,7 +74,7 @@ internal sealed class DatacenterCaller(
     private static bool CanRepeat(RpcOutcome outcome, bool isRepeatable, string error) =>
         outcome == RpcOutcome.NotSent || RpcErrors.NeverArrived(error) || (isRepeatable && RpcErrors.IsEofLike(error));
 
-    /// <summary>A server that has lost its own way to the leader may be the only one.</summary>
+    /// <summary>Returns whether the error means that the server has no route to its leader. Other servers may still have one.</summary>
     private static bool IsWithoutLeader(string error) =>
         error.Contains(RpcErrors.NoLeader, StringComparison.Ordinal) || RpcErrors.NeverArrived(error) || RpcErrors.IsEofLike(error);
 

@@ -6,10 +6,10 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
-/// Passes the archives of other datacenters through. The next server is tried only while none could be connected to: afterwards an
-/// archive may be on its way. Thread safe.
+/// Forwards snapshot saves and restores to other datacenters. Fails over to the next server only if dialing fails, because once connected,
+/// a snapshot may be in flight. Thread safe.
 /// </summary>
-/// <param name="isLocalToken">Whether a token is valid in this datacenter alone; such do not travel.</param>
+/// <param name="isLocalToken">Whether a token is local to this datacenter. Local tokens are not forwarded.</param>
 internal sealed class DatacenterSnapshots(IDatacenterRoutes routes, SnapshotCaller caller, Func<string, bool>? isLocalToken = null)
 {
     public async ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request)
@@ -31,7 +31,7 @@ internal sealed class DatacenterSnapshots(IDatacenterRoutes routes, SnapshotCall
         for (int tried = 1; ; tried++)
         {
             RouteChoice choice = routes.Next(request.Datacenter);
-            // Here a datacenter that cannot be reached is called as one that is not there.
+            // Snapshot operations report an unreachable datacenter with the same error as an unknown datacenter.
             if (choice.Server is not { } server) return (null, error ?? RpcErrors.NoPathToDatacenter);
             DialResult dialed = await caller.DialAsync(server, request.Cancellation);
             if (dialed.Connection is { } connection) return (connection, null);

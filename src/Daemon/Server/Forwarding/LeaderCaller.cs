@@ -5,17 +5,18 @@ using Consul.Fast.Daemon.Rpc.Methods;
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
-/// Sends calls to the current leader, and holds them while there is none. All rules about repeating are here. Thread safe.
+/// Forwards RPCs to the current leader, and holds them while there is no leader. Implements all the retry rules for these RPCs. Thread
+/// safe.
 /// </summary>
 /// <param name="pool">Connections to the other servers.</param>
-/// <param name="hold">For how long a call is held and repeated.</param>
-/// <param name="stopping">Cancelled when the server stops: held calls then fail at once.</param>
+/// <param name="hold">How long an RPC may wait for a leader and be retried.</param>
+/// <param name="stopping">Cancelled when the server stops, which immediately fails the RPCs waiting for a leader.</param>
 internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hold, TimeProvider time, CancellationToken stopping)
 {
     public LeaderRoute Route => route;
 
-    /// <summary>Runs a call here or at the leader.</summary>
-    /// <param name="answer">Runs it here.</param>
+    /// <summary>Handles an RPC locally or forwards it to the leader.</summary>
+    /// <param name="answer">The local handler.</param>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> answer)
@@ -42,7 +43,9 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         }
     }
 
-    /// <summary>The same for a write of an agent without a certificate, which servers take on no other kind of connection.</summary>
+    /// <summary>
+    /// Handles or forwards a write from an agent without a certificate. Servers accept such writes only on insecure RPC connections.
+    /// </summary>
     public async ValueTask<RpcResult<TReply>> CallInsecureAsync<TRequest, TReply>(
         RpcMethodCall<TRequest, RpcResult<TReply>> method, TRequest request, Func<TRequest, ValueTask<RpcResult<TReply>>> answer)
     {
@@ -54,16 +57,18 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         }
 
         if (step.Leader is not { } leader) return await answer(request);
-        // Such agents repeat their calls themselves.
+        // No retry here: these agents retry their RPCs themselves.
         RpcResponse<RpcResult<TReply>> response = await InsecureMethods.CallAsync(pool, leader, method, request, time, stopping);
         return response.IsSuccess ? response.Value : RpcResult<TReply>.Fail(response.Error!);
     }
 
-    /// <summary>A call that never left certainly changed nothing, so that it is as safe to repeat as one that found no leader.</summary>
+    /// <summary>
+    /// Returns whether the RPC may be retried. An RPC that was never sent had no effect, so it is as safe to retry as a "no leader" error.
+    /// </summary>
     private static bool CanRepeat(RpcOutcome outcome, bool isRepeatable, string error) =>
         outcome == RpcOutcome.NotSent || RpcErrors.CanRetry(isRepeatable, error);
 
-    /// <summary>False when the caller is gone, so that the call need not be repeated.</summary>
+    /// <summary>Backs off before a retry. Returns false if the RPC was cancelled or the server is stopping.</summary>
     private async ValueTask<bool> PauseAsync(HoldTimer held, CancellationToken cancellation)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, stopping);

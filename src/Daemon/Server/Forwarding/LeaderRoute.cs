@@ -5,34 +5,36 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
-/// Where a call that comes to this server has to run: here, at the leader, or nowhere for now. It looks at what Raft and the pool
-/// know in this moment, so each try asks anew. Thread safe.
+/// Decides whether an incoming RPC runs locally, is forwarded to the leader, or has to wait. The decision uses the current Raft and gossip
+/// state, so callers repeat it for each attempt. Thread safe.
 /// </summary>
-/// <param name="findServer">A server of the datacenter by the <c>ip:port</c> that Raft knows it by, or null.</param>
+/// <param name="findServer">Returns the local datacenter's server with the given Raft address (<c>ip:port</c>), or null.</param>
 internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<string, ServerTags?> findServer, ILogger logger)
 {
-    /// <summary>Many calls may be held for the same reason; it is logged once a second.</summary>
+    /// <summary>Rate limit for logging, because many RPCs may be waiting for the same reason.</summary>
     private static readonly TimeSpan LogPeriod = TimeSpan.FromSeconds(1);
 
     private volatile Found? _found;
     private long _loggedAt = long.MinValue;
 
-    /// <summary>Whether a call stays in this server's datacenter.</summary>
+    /// <summary>Returns whether an RPC targets this server's datacenter.</summary>
     public bool IsOwn(string datacenter) => datacenter.Length == 0 || datacenter == server.Datacenter;
 
     /// <inheritdoc cref="IServerContext.FenceReason"/>
     public string? FenceReason => server.FenceReason;
 
-    /// <summary>Whether a read may run here at once.</summary>
-    /// <param name="allowStale">Any server will do that was up to date once since it started.</param>
+    /// <summary>Returns whether a read can be served locally without waiting.</summary>
+    /// <param name="allowStale">Whether any server that has caught up at least once since startup may serve the read.</param>
     public bool ServesReadNow(bool allowStale) =>
         FenceReason is null && ((allowStale && gate.CanServeStale) || (gate.IsCurrent && !server.IsLeaving));
 
-    /// <summary>Whether a write may run here at once.</summary>
+    /// <summary>Whether a write can be handled locally without waiting.</summary>
     public bool ServesWriteNow => gate.IsLeader && !server.IsLeaving;
 
-    /// <summary>Where a call runs that <see cref="ServesReadNow"/> or <see cref="ServesWriteNow"/> did not keep here.</summary>
-    /// <param name="isRead">A leader that has just been elected lets reads wait until it has applied what came before.</param>
+    /// <summary>
+    /// Returns the next routing step for an RPC for which <see cref="ServesReadNow"/> or <see cref="ServesWriteNow"/> was false.
+    /// </summary>
+    /// <param name="isRead">Whether the RPC is a read. Reads wait until a new leader has applied all entries from earlier terms.</param>
     public RouteStep Next(bool isRead)
     {
         if (server.IsLeaving) return RouteStep.Refuse(RpcErrors.NoLeader);
@@ -46,7 +48,7 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
             return RouteStep.Wait(RpcErrors.LeaderNotTracked);
         }
 
-        // A server that has just stopped leading may still be named; to call itself would be a loop.
+        // A server that has just lost leadership may still be listed as the leader. Forwarding to itself would loop.
         return leader.ShortName == server.NodeName ? RouteStep.Wait(RpcErrors.NoLeader) : RouteStep.To(AddressOf(leader));
     }
 
@@ -69,10 +71,10 @@ internal sealed class LeaderRoute(IServerContext server, LeaderGate gate, Func<s
     private sealed record Found(ServerTags Tags, RpcServerAddress Address);
 }
 
-/// <summary>What to do with a call next: run it here, send it to the leader, try again later, or give it up.</summary>
-/// <param name="Leader">Where to send it, or null.</param>
-/// <param name="Error">Why it can neither run nor be sent, or null.</param>
-/// <param name="IsFinal">Waiting does not help.</param>
+/// <summary>The next routing step for an RPC: handle it locally, forward it to the leader, retry later, or fail.</summary>
+/// <param name="Leader">The leader to forward the RPC to, or null.</param>
+/// <param name="Error">Why the RPC can be neither handled nor forwarded, or null.</param>
+/// <param name="IsFinal">Whether the error is not retryable.</param>
 internal readonly record struct RouteStep(RpcServerAddress? Leader, string? Error, bool IsFinal)
 {
     public static RouteStep Here => default;

@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
-/// <summary>Log messages about calls that are forwarded to the leader or to another datacenter. Ids 5440 to 5449.</summary>
+/// <summary>Log messages about RPCs forwarded to the leader or to another datacenter. Event IDs 5440 to 5449.</summary>
 internal static partial class ForwardingLog
 {
     [LoggerMessage(5440, LogLevel.Warning, "Raft has a leader but other tracking of the node would indicate that the node is "

@@ -2,18 +2,18 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
-/// <summary>Routes the calls that a server gets, by the route in their declaration. Thread safe.</summary>
-/// <param name="local">What this server answers when a call stays here.</param>
-/// <param name="others">Takes the calls for other datacenters.</param>
-/// <param name="acl">Where the objects of access control live.</param>
-/// <param name="limiter">Bounds the calls when they are this agent's own; null for those of others.</param>
+/// <summary>Routes a server's incoming RPCs according to the route declared by each method. Thread safe.</summary>
+/// <param name="local">The handlers for RPCs that run on this server.</param>
+/// <param name="others">Forwards RPCs to other datacenters.</param>
+/// <param name="acl">Determines which datacenter stores an ACL object.</param>
+/// <param name="limiter">Rate limits this agent's own RPCs. Null when routing RPCs from other agents.</param>
 internal sealed class RoutedMethods(
     MethodTable local, LeaderCaller leader, DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter) : IMethodBinder
 {
     public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) =>
         new Routed<TRequest, TReply>(method, local.Bind(method), leader, others, acl, limiter).CallAsync;
 
-    /// <summary>A method that runs here at once costs little more than without a route.</summary>
+    /// <summary>Routes one method. Adds little overhead to an RPC that runs locally without waiting.</summary>
     private sealed class Routed<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ValueTask<RpcResult<TReply>>> answer, LeaderCaller leader,
         DatacenterCaller others, PrimaryRouting acl, RpcLimiter? limiter)

@@ -4,11 +4,11 @@ using Consul.Fast.Daemon.Rpc.Messages;
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
 /// <summary>
-/// Where archives are made and taken: at the leader, here when a stale one will do, or in another datacenter. Unlike calls, these
-/// are neither held nor repeated, and the leader's errors come as they are. Thread safe.
+/// Routes snapshot saves and restores to the leader, to this server if stale data is allowed, or to another datacenter. Unlike RPCs, they
+/// neither wait for a leader nor are retried, and the leader's errors are returned unchanged. Thread safe.
 /// </summary>
-/// <param name="others">Takes what is meant for other datacenters.</param>
-/// <param name="limiter">Bounds the operations when they are this agent's own; null for those of others.</param>
+/// <param name="others">Forwards operations to other datacenters.</param>
+/// <param name="limiter">Rate limits this agent's own operations. Null when routing operations from other agents.</param>
 internal sealed class RoutedSnapshots(
     LeaderRoute route, SnapshotCaller remote, ISnapshots local, DatacenterSnapshots others, RpcLimiter? limiter) : ISnapshots
 {
@@ -30,14 +30,14 @@ internal sealed class RoutedSnapshots(
         return leader is null ? local.RestoreAsync(request, archive) : remote.RestoreAsync(leader, request, archive);
     }
 
-    /// <summary>Gives no leader for what is done here.</summary>
+    /// <summary>Returns the leader to forward to, or an error. Both are null if the operation runs locally.</summary>
     private (RpcServerAddress? Leader, string? Error) Find(DcSpecificRequest request)
     {
-        // An operator can still save a fenced server's state on that server, but no other agent must get it as a backup.
+        // An operator can still save a fenced server's state on that server, but other agents must not receive it as a backup.
         if (route.FenceReason is { } fenced && limiter is null) return (null, fenced);
         if (request.AllowStale && route.ServesReadNow(allowStale: true)) return default;
         RouteStep step = route.Next(isRead: false);
-        // Without a leader even an old state is better than none: this is how to save what is left of a cluster.
+        // Without a leader, a stale snapshot is better than none: it is the way to back up a cluster that has lost quorum.
         if (request.AllowStale && step.Leader is null) return default;
         return (step.Leader, step.Error);
     }

@@ -4,19 +4,19 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Forwarding;
 
-/// <summary>Puts the routes of calls in front of what a server answers itself. Thread safe; disposed before the pool.</summary>
+/// <summary>Wraps a server's local RPC handlers with forwarding. Thread safe. Must be disposed before the connection pool.</summary>
 internal sealed class ServerRoutes : IAsyncDisposable
 {
     private readonly CancellationTokenSource _stopping = new();
     private readonly RpcLimiter _limiter;
     private readonly LeaderRoute _route;
 
-    /// <param name="servers">Finds the leader.</param>
-    /// <param name="others">Takes the calls for other datacenters.</param>
-    /// <param name="local">What the server answers itself.</param>
-    /// <param name="snapshots">The archives that it makes and takes itself.</param>
+    /// <param name="servers">Looks up the leader by address.</param>
+    /// <param name="others">Forwards RPCs to other datacenters.</param>
+    /// <param name="local">The local RPC handlers.</param>
+    /// <param name="snapshots">Saves and restores snapshots locally.</param>
     /// <param name="pool">Connections to the other servers.</param>
-    /// <param name="dialer">Opens connections for archives.</param>
+    /// <param name="dialer">Opens connections for snapshot transfers.</param>
     public ServerRoutes(
         AgentConfig config,
         IServerContext server,
@@ -44,19 +44,19 @@ internal sealed class ServerRoutes : IAsyncDisposable
 
     public LeaderCaller Leader { get; }
 
-    /// <summary>The services for this agent's own calls.</summary>
+    /// <summary>The services for this agent's own RPCs.</summary>
     public RpcServices Own { get; }
 
-    /// <summary>The services for calls that come over the network.</summary>
+    /// <summary>The services for RPCs received over the network.</summary>
     public RpcServices Others { get; }
 
     /// <inheritdoc cref="LeaderRoute.ServesReadNow"/>
     public bool ServesReadNow(bool allowStale) => _route.ServesReadNow(allowStale);
 
-    /// <summary>Applies what may change while running.</summary>
+    /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config) => _limiter.Reload(config.Limits.RpcRate, config.Limits.RpcMaxBurst);
 
-    /// <summary>Ends the calls that are held without a leader.</summary>
+    /// <summary>Fails the RPCs that are waiting for a leader.</summary>
     public async ValueTask DisposeAsync()
     {
         await _stopping.CancelAsync();

@@ -11,15 +11,15 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Intentions;
 
 /// <summary>
-/// What an asked change of an intention comes to: the source of a configuration entry that it writes or removes, nothing where there is
-/// nothing to do, or the error.
+/// The result of validating an intention request: a mutation that writes or deletes a source of a config entry, no mutation if the request
+/// is a no-op, or an error.
 /// </summary>
-/// <param name="Id">Of an intention that is identified by its id.</param>
+/// <param name="Id">The intention's ID, if it is addressed by ID.</param>
 internal readonly record struct IntentionChange(IntentionMutation? Mutation, string Id = "", string? Error = null)
 {
     private const string NoNamespaces = "Namespaces is a Consul Enterprise feature";
 
-    /// <param name="now">The time of the change. Servers that apply it later could not agree on one.</param>
+    /// <param name="now">The timestamp of the change. It is fixed here so that all servers apply the same value.</param>
     public static IntentionChange Of(ClusterState state, Authorizer rights, IntentionRequest request, GoTime now)
     {
         Intention asked = request.Intention ?? new Intention();
@@ -36,7 +36,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
         };
     }
 
-    /// <summary>The intention with an id, or what is wrong with the id.</summary>
+    /// <summary>Looks up an intention by ID. Returns an error if the ID is malformed.</summary>
     public static (Intention? Found, string? Fault) Find(ClusterState state, string id)
     {
         if (UuidText.Check(id) is not { } malformed) return (state.IntentionById(id, watches: null).Value, null);
@@ -82,7 +82,7 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
         if (!IntentionAuthorization.MayWrite(rights, asked)) return Refuse(AccessErrors.PermissionDenied);
         if (asked.Meta is { Count: > 0 } meta)
         {
-            // It belongs to the whole entry. Who read it with an intention may send it back with it.
+            // Meta belongs to the whole config entry. A client that read it with an intention may send it back unchanged.
             IConfigEntry? entry = state.ConfigEntry(ConfigEntryKinds.ServiceIntentions, asked.DestinationName, watches: null).Value;
             if (entry is null) return Refuse("Meta must not be specified");
             if (!SortedMap<string>.Same(entry.Meta, meta))
@@ -117,8 +117,8 @@ internal readonly record struct IntentionChange(IntentionMutation? Mutation, str
     private static IntentionMutation Named(Intention asked, SourceIntention? value) =>
         new(Id: "", new ServiceName(asked.DestinationName), new ServiceName(asked.SourceName), value);
 
-    /// <summary>The refusal of a namespace that is not the only one; null for that.</summary>
-    /// <param name="side">What error texts call it.</param>
+    /// <summary>Returns an error for any namespace but the default namespace, otherwise null.</summary>
+    /// <param name="side">The name of the field in the error message.</param>
     public static string? RefuseNamespace(string side, string name) => IsOwn(name) ? null
         : side is "source" or "destination" ? $"Invalid {side} namespace {GoText.Quote(name)}: {NoNamespaces}"
         : $"Invalid {side} {GoText.Quote(name)}: {NoNamespaces}";

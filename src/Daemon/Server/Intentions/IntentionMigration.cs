@@ -13,12 +13,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Intentions;
 
 /// <summary>
-/// Makes configuration entries of the intentions in the old table, once, when all servers of the datacenter know them as such. Other
-/// datacenters wait until they have copied the entries of the primary one. Intentions cannot be changed before. Used by the leader loop
-/// alone.
+/// Migrates the intentions in the legacy table to config entries, once all servers in the datacenter support them. Secondary datacenters
+/// wait until they have replicated the primary's entries. Intentions are read-only until the migration completes. Used only by the leader
+/// loop.
 /// </summary>
-/// <param name="isKnownToAll">Whether all servers know intentions as entries.</param>
-/// <param name="token">By which the primary datacenter is asked.</param>
+/// <param name="isKnownToAll">Whether all servers support intentions as config entries.</param>
+/// <param name="token">Returns the token for RPCs to the primary datacenter.</param>
 internal sealed class IntentionMigration(
     IServerContext server, CommandProposer commands, DatacenterCaller others, Func<bool> isKnownToAll, Func<string> token, ILogger logger)
     : ILeaderRoutine
@@ -34,7 +34,7 @@ internal sealed class IntentionMigration(
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
         if (!server.Acl.HasMesh || State.HasIntentionEntries(watches: null)) return null;
-        // A new cluster has none, and whoever founds it wants to make some at once.
+        // A new cluster has nothing to migrate. Finish synchronously, so that intentions can be created immediately.
         if (server.Acl.IsPrimary && isKnownToAll() && State.OldIntentions(watches: null).Value.Count == 0) return await FinishAsync();
         _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
         _work = RunAsync(_leading.Token);
@@ -73,7 +73,7 @@ internal sealed class IntentionMigration(
         foreach (ServiceIntentionsConfigEntry entry in IntentionList.EntriesOf(State.OldIntentions(watches: null).Value))
         {
             if (leading.IsCancellationRequested) return (false, null);
-            // Written by a leader that did not come to the end.
+            // Skip entries written by an earlier leader that did not finish the migration.
             if (State.ConfigEntry(ConfigEntryKinds.ServiceIntentions, entry.Name, watches: null).Value is not null) continue;
             var request = new ConfigEntryRequest { Op = ConfigEntryRequest.Upsert, Entry = entry };
             ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
@@ -107,7 +107,7 @@ internal sealed class IntentionMigration(
         return await FinishAsync() is { } unfinished ? (false, unfinished) : (true, null);
     }
 
-    /// <summary>Leaves the old table behind.</summary>
+    /// <summary>Deletes the legacy intentions, which completes the migration.</summary>
     private async ValueTask<string?> FinishAsync() =>
         ProposalError.Of(await commands.ProposeAsync(new IntentionRequest { Op = IntentionRequest.DeleteAll }, CommandCodec.Encode));
 }

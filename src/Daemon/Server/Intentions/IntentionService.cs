@@ -17,7 +17,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Intentions;
 
-/// <summary>Which services may call which. Thread safe.</summary>
+/// <summary>The <c>Intention</c> RPC endpoint. Thread safe.</summary>
 internal sealed class IntentionService(IServerContext server, BlockingQuery queries, CommandProposer commands)
 {
     private const string NotFound = "Intention not found";
@@ -97,7 +97,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
                 bool isNew = !a.Legacy && state.HasIntentionEntries(watches);
                 string origin = isNew ? IndexedIntentions.FromEntries : IndexedIntentions.FromTable;
                 IndexedIntentions visible = a.Acl.Apply(new IndexedIntentions(origin, found.Value), out bool isFiltered);
-                // Never nil, as Consul leaves it.
+                // As in Consul, the list is never nil.
                 visible = visible with { Intentions = [.. a.Filter.Keep(visible.Intentions!)] };
                 return new QueryOutcome<IndexedIntentions>(found.Index, visible) { FilteredByAcls = isFiltered };
             });
@@ -145,7 +145,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
             ?? IntentionChange.RefuseNamespace("destination", asked.DestinationNamespace);
         if (foreign is not null) return foreign;
         if (asked.SourceType != SourceIntention.Consul) return $"unsupported SourceType: {GoText.Quote(asked.SourceType)}";
-        // Who may find a service may know whether it can be called.
+        // Read permission on the destination service is enough to check whether connections to it are allowed.
         return rights.MayRead(AccessResource.Service, asked.DestinationName) ? null : AccessErrors.PermissionDenied;
     }
 }

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Intentions;
 
-/// <summary>Log messages about intentions. Ids 5520 to 5524.</summary>
+/// <summary>Log messages about intentions. Event IDs 5520 to 5524.</summary>
 internal static partial class IntentionLog
 {
     [LoggerMessage(5520, LogLevel.Information, "intention migration complete")]

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// The autopilot of the leader: checks the health of the servers, gives votes to new ones, removes dead ones. <see cref="State"/>
-/// and <see cref="RemoveServerAsync"/> are thread safe; the rest is called by the leader loop.
+/// Runs autopilot on the leader: checks server health, promotes new servers to voters and removes dead servers. <see cref="State"/> and
+/// <see cref="RemoveServerAsync"/> are thread safe; the other members are called by the leader loop.
 /// </summary>
 internal sealed class AutopilotLoop(
     IConsensus consensus,
@@ -23,7 +23,7 @@ internal sealed class AutopilotLoop(
     IMetrics metrics,
     ILogger logger) : IAutopilot, ILeaderRoutine
 {
-    /// <summary>A server that is alone and well does not change by itself: this is often enough.</summary>
+    /// <summary>Minimum update interval for a healthy single-server cluster, whose state does not change on its own.</summary>
     private static readonly TimeSpan s_quietUpdate = TimeSpan.FromMilliseconds(500);
 
     private readonly long _started = time.GetTimestamp();
@@ -33,12 +33,12 @@ internal sealed class AutopilotLoop(
 
     public AutopilotState State => Volatile.Read(ref _state);
 
-    /// <summary>A clock that does not jump when the system's is set.</summary>
+    /// <summary>A monotonic clock.</summary>
     private TimeSpan Clock => time.GetElapsedTime(_started);
 
     public ValueTask<string?> RemoveServerAsync(string serverId) => membership.RemoveServerAsync(serverId);
 
-    /// <summary>Sets the gauges to unknown, as on every server that does not lead.</summary>
+    /// <summary>Sets the gauges to NaN, their value on every server that is not the leader.</summary>
     public void ReportUnknown()
     {
         metrics.SetGauge("autopilot.healthy", double.NaN);
@@ -46,14 +46,14 @@ internal sealed class AutopilotLoop(
     }
 
     /// <inheritdoc/>
-    /// <remarks>Resets the state of an earlier leadership.</remarks>
+    /// <remarks>Resets the state left from an earlier term as leader.</remarks>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        // A leader has its settings from the start, even if the first round takes long.
+        // Store the autopilot configuration up front, in case the first update is slow.
         await policies.GetAsync();
         while (membership.PruneRequests.TryRead(out _))
         {
-            // Asked for when this server led before.
+            // Discard requests from an earlier term as leader.
         }
 
         _stop = CancellationTokenSource.CreateLinkedTokenSource(leadership);
@@ -107,7 +107,7 @@ internal sealed class AutopilotLoop(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Leadership has ended.
+            // Leadership was lost.
         }
     }
 
@@ -130,11 +130,11 @@ internal sealed class AutopilotLoop(
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // Leadership has ended.
+            // Leadership was lost.
         }
     }
 
-    /// <summary>An unexpected exception must not end the loop of a leader.</summary>
+    /// <summary>Runs an action and logs unexpected exceptions, so that they do not stop the loop.</summary>
     private async Task GuardAsync(Func<CancellationToken, Task> action, CancellationToken stop)
     {
         try
@@ -147,7 +147,7 @@ internal sealed class AutopilotLoop(
         }
     }
 
-    /// <summary>Looks at all servers once.</summary>
+    /// <summary>Polls all servers once and updates the autopilot state.</summary>
     private async Task UpdateAsync(CancellationToken stop)
     {
         (DateTimeOffset now, TimeSpan clock) = (time.GetUtcNow(), Clock);
@@ -176,8 +176,8 @@ internal sealed class AutopilotLoop(
     }
 }
 
-/// <param name="Update">Between two looks at the servers.</param>
-/// <param name="Reconcile">Between two rounds of promotions and removals.</param>
+/// <param name="Update">The interval between server health checks.</param>
+/// <param name="Reconcile">The interval between rounds of promotions and removals.</param>
 internal sealed record AutopilotIntervals(TimeSpan Update, TimeSpan Reconcile)
 {
     private static readonly AutopilotIntervals Usual = new(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(10));

@@ -9,11 +9,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;
 
-/// <summary>The autopilot's settings that the cluster has stored; the first leader stores its own. Thread safe.</summary>
-/// <param name="initial">Stored when there are none.</param>
+/// <summary>
+/// Provides the cluster's stored autopilot configuration, which the first leader initializes from its own settings. Thread safe.
+/// </summary>
+/// <param name="initial">The configuration to store if none exists.</param>
 internal sealed class AutopilotPolicies(StateStore store, CommandProposer commands, AutopilotConfiguration initial, ILogger logger)
 {
-    /// <summary>What the configuration of an agent says, as it is stored.</summary>
+    /// <summary>Converts an agent's autopilot settings to the stored format.</summary>
     public static AutopilotConfiguration Initial(AutopilotConfig config) => new()
     {
         CleanupDeadServers = config.CleanupDeadServers,
@@ -26,7 +28,9 @@ internal sealed class AutopilotPolicies(StateStore store, CommandProposer comman
         UpgradeVersionTag = config.UpgradeVersionTag,
     };
 
-    /// <summary>Null when there are none and they could not be stored; the log has the error.</summary>
+    /// <summary>
+    /// Returns the current policy. If none is stored and storing the initial configuration fails, logs the error and returns null.
+    /// </summary>
     public async ValueTask<AutopilotPolicy?> GetAsync()
     {
         if (store.Current.Autopilot is { } stored) return PolicyOf(stored);

@@ -9,24 +9,26 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// Gives the cluster its id. The first leader makes it; the replicated state hands it on to servers that join, each of which keeps
-/// it from then on. A restored snapshot does not change it.
+/// Assigns the cluster ID. The first leader generates it, and joining servers learn it from the replicated state and persist it. Restoring
+/// a snapshot does not change the ID.
 /// </summary>
-/// <param name="isComplete">Whether this server has seen everything that is committed: the beginning of a log may hold an older id.</param>
+/// <param name="isComplete">
+/// Whether this server has seen all committed entries. Earlier entries in the log may contain an outdated ID.
+/// </param>
 internal sealed class ClusterIdAssigner(
     StateStore store, CommandProposer commands, ClusterIdentity identity, Func<bool> isComplete, ILogger logger)
     : ILeaderRoutine, IAsyncDisposable
 {
-    /// <summary>Between two looks while the log still comes.</summary>
+    /// <summary>The poll interval while this server is catching up on the log.</summary>
     private static readonly TimeSpan s_joiningPause = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>Between two looks when nothing changes.</summary>
+    /// <summary>The poll interval when nothing changes.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMinutes(1);
 
     private readonly CancellationTokenSource _stop = new();
     private Task _learning = Task.CompletedTask;
 
-    /// <summary>Begins to look for the id in the state, where it comes with the log or with a snapshot.</summary>
+    /// <summary>Starts watching the state store for the ID, which arrives in a log entry or a snapshot.</summary>
     public void Start() => _learning = LearnAsync();
 
     public async ValueTask DisposeAsync()
@@ -36,11 +38,13 @@ internal sealed class ClusterIdAssigner(
         _stop.Dispose();
     }
 
-    /// <summary>The state of a snapshot from elsewhere, as the state of this cluster.</summary>
+    /// <summary>Wraps a snapshot's state, which may come from another cluster, so that it carries this cluster's ID.</summary>
     public Stream Adopt(Stream state) => identity.Id is { Length: > 0 } id ? new NamedState(state, id) : state;
 
     /// <inheritdoc/>
-    /// <remarks>Leaders that know no id, as Consul's, may have restored a snapshot with another one or with none.</remarks>
+    /// <remarks>
+    /// A leader without cluster ID support, such as a Consul server, may have restored a snapshot with a different ID or none.
+    /// </remarks>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
     {
         string stored = Stored(null);

@@ -1,13 +1,15 @@
 namespace Consul.Fast.Daemon.Server.Leader;
 
-/// <summary>Something that a server does only while it leads. Used by the leader loop alone, one call after another.</summary>
+/// <summary>
+/// A routine that runs only while the server is the leader. Used only by the leader loop, which calls its methods sequentially.
+/// </summary>
 internal interface ILeaderRoutine
 {
-    /// <summary>Begins; everything from before this server led has been applied.</summary>
+    /// <summary>Starts the routine. All log entries from earlier terms have been applied.</summary>
     /// <param name="leadership">Cancelled when leadership is lost.</param>
-    /// <returns>Null, or why it could not begin; this server hands leadership over then.</returns>
+    /// <returns>Null on success, or an error message, in which case this server transfers leadership.</returns>
     ValueTask<string?> StartAsync(CancellationToken leadership);
 
-    /// <summary>Ends; nothing of it is under way afterwards. Also called when it has not begun.</summary>
+    /// <summary>Stops the routine and waits for its work to finish. Also called if the routine was never started.</summary>
     ValueTask StopAsync();
 }

@@ -4,19 +4,19 @@ using Consul.Fast.Gossip.Membership;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// The servers of the Raft cluster, brought in step with the LAN pool by the leader. Called on the leader alone, one call
-/// after another, by what reconciles members.
+/// Keeps the Raft configuration in sync with the servers in the LAN pool. Called only on the leader, sequentially, by the member
+/// reconciler.
 /// </summary>
 internal interface IServerMembership
 {
     /// <summary>
-    /// A server of this datacenter is alive in the pool: it is in the configuration afterwards, under its present address.
-    /// Does nothing when it is there already, and reports it in the log when the pool has two servers in bootstrap mode.
+    /// Ensures that an alive server of this datacenter is in the Raft configuration with its current address. Does nothing if it already
+    /// is. If the pool has two servers in bootstrap mode, only logs the conflict.
     /// </summary>
-    /// <returns>Null when in order, otherwise the error text; the member is not to be registered then.</returns>
+    /// <returns>Null on success, or an error message, in which case the member must not be registered.</returns>
     ValueTask<string?> AddAsync(Member member, ServerTags server);
 
-    /// <summary>A server has left the pool or was forgotten by it: it is not in the configuration afterwards.</summary>
-    /// <returns>Null when in order, otherwise the error text; the node is not to be deregistered then.</returns>
+    /// <summary>Removes a server that has left or been reaped from the Raft configuration.</summary>
+    /// <returns>Null on success, or an error message, in which case the node must not be deregistered.</returns>
     ValueTask<string?> RemoveAsync(string name, ServerTags server);
 }

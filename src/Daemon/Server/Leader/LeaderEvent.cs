@@ -4,17 +4,17 @@ namespace Consul.Fast.Daemon.Server.Leader;
 
 internal enum LeaderEventKind
 {
-    /// <summary>Nothing but time has passed.</summary>
+    /// <summary>A timer tick.</summary>
     Tick,
     Gained,
     Retake,
     MemberChanged,
 }
 
-/// <param name="Done">Gets null or the fault of a <see cref="LeaderEventKind.Retake"/>.</param>
-/// <param name="Member">The subject of <see cref="LeaderEventKind.MemberChanged"/>.</param>
-/// <param name="IsReap">The pool has forgotten the member.</param>
-/// <param name="Leadership">Cancelled when what was <see cref="LeaderEventKind.Gained"/> is lost.</param>
+/// <param name="Done">Completed with the error of a <see cref="LeaderEventKind.Retake"/>, or null on success.</param>
+/// <param name="Member">The member that a <see cref="LeaderEventKind.MemberChanged"/> event refers to.</param>
+/// <param name="IsReap">Whether the member was reaped from the pool.</param>
+/// <param name="Leadership">For <see cref="LeaderEventKind.Gained"/>, cancelled when that leadership is lost.</param>
 internal readonly record struct LeaderEvent(
     LeaderEventKind Kind,
     TaskCompletionSource<string?>? Done = null,

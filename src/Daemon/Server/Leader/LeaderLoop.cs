@@ -8,11 +8,11 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// What a server does because it leads: once leadership is confirmed by a barrier it starts the timers and its other duties,
-/// allows consistent reads, and reconciles catalog and Raft servers with a member when it changes and with all of them every
-/// minute; all of it ends with leadership, whatever it waits for then. A server that cannot begin hands leadership over.
+/// Runs the leader's work. After a barrier confirms leadership, it starts the timers and leader routines, enables consistent reads, and
+/// reconciles the catalog and Raft configuration with each member that changes, and with all members every minute. Losing leadership
+/// cancels all of this work. A server that fails to establish leadership transfers it.
 /// </summary>
-/// <param name="duties">More duties, in the order in which they begin.</param>
+/// <param name="duties">Additional leader routines, in start order.</param>
 internal sealed class LeaderLoop(
     IConsensus consensus,
     SessionTimers sessions,
@@ -23,7 +23,9 @@ internal sealed class LeaderLoop(
     IMetrics? metrics = null,
     IReadOnlyList<ILeaderRoutine>? duties = null) : IAsyncDisposable
 {
-    /// <summary>Queued events of members; more are dropped, the reconciliation of all members makes up for them.</summary>
+    /// <summary>
+    /// Maximum number of queued member events. Further events are dropped, and the periodic full reconciliation covers them.
+    /// </summary>
     private const int MemberEventsMax = 256;
 
     private const int TransferAttempts = 3;
@@ -45,13 +47,13 @@ internal sealed class LeaderLoop(
     private volatile bool _ready;
     private int _memberEvents;
 
-    /// <summary>True while this server leads and has applied everything from before it led.</summary>
+    /// <summary>Whether this server is the leader and has applied all log entries from earlier terms.</summary>
     public bool ConsistentReadReady => _ready;
 
-    /// <summary>A clock that does not jump when the system's is set.</summary>
+    /// <summary>A monotonic clock.</summary>
     private TimeSpan Clock => time.GetElapsedTime(_started);
 
-    /// <summary>Raised when this server begins to lead, before it has taken over.</summary>
+    /// <summary>Raised when this server is elected, before it has established leadership.</summary>
     public event Action? Elected;
 
     public void Start()
@@ -70,10 +72,8 @@ internal sealed class LeaderLoop(
         _stop.Dispose();
     }
 
-    /// <summary>
-    /// Takes over once more after a restore replaced the state, so that timers and catalog match it.
-    /// </summary>
-    /// <returns>Null when done, otherwise why not.</returns>
+    /// <summary>Re-establishes leadership after a snapshot restore, so that the timers and the catalog match the restored state.</summary>
+    /// <returns>An error message, or null on success.</returns>
     public async ValueTask<string?> RetakeAsync(CancellationToken cancellation)
     {
         var done = new TaskCompletionSource<string?>(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -81,8 +81,8 @@ internal sealed class LeaderLoop(
         return await done.Task.WaitAsync(cancellation);
     }
 
-    /// <summary>Brings the catalog in step with one member soon, if this server leads. Does not wait.</summary>
-    /// <param name="isReap">The pool has forgotten the member.</param>
+    /// <summary>Queues a member for reconciliation with the catalog, if this server is the leader. Does not block.</summary>
+    /// <param name="isReap">Whether the member was reaped from the pool.</param>
     public void OnMemberChanged(Member member, bool isReap)
     {
         if (consensus.Status.Role != RaftRole.Leader) return;
@@ -110,7 +110,7 @@ internal sealed class LeaderLoop(
     {
         CancellationTokenSource? ended;
         lock (_gate) (ended, _leadership) = (_leadership, null);
-        // Outside: what waits for it goes on at once.
+        // Cancel outside the lock, because continuations run synchronously.
         ended?.Cancel();
         ended?.Dispose();
     }
@@ -128,7 +128,7 @@ internal sealed class LeaderLoop(
         }
         catch (OperationCanceledException)
         {
-            // The server stops.
+            // The server is stopping.
         }
         finally
         {
@@ -137,7 +137,7 @@ internal sealed class LeaderLoop(
         }
     }
 
-    /// <summary>Does the leader's work until leadership ends, and undoes it.</summary>
+    /// <summary>Runs the leader's work until leadership ends, then stops the leader routines.</summary>
     private async Task LeadAsync(CancellationToken leadership)
     {
         ServerLog.LeadershipAcquired(logger);
@@ -148,13 +148,15 @@ internal sealed class LeaderLoop(
         }
         catch (OperationCanceledException) when (leadership.IsCancellationRequested)
         {
-            // That is how it ends, wherever the work was.
+            // Losing leadership cancels the work; this is the normal exit.
         }
 
         if (!_stop.IsCancellationRequested) ServerLog.LeadershipLost(logger);
     }
 
-    /// <summary>False after an unexpected exception: leading without the duties would be worse than to try again.</summary>
+    /// <summary>
+    /// Returns false after an unexpected exception, so that the caller retries instead of leading without the leader routines.
+    /// </summary>
     private async Task<bool> TryWorkAsync(CancellationToken leadership)
     {
         try
@@ -173,7 +175,7 @@ internal sealed class LeaderLoop(
         }
     }
 
-    /// <summary>Returns when leadership was handed over, throws when it was lost.</summary>
+    /// <summary>Runs the main loop. Returns if leadership was transferred, and throws if it was lost.</summary>
     private async Task WorkAsync(CancellationToken leadership)
     {
         bool established = false;
@@ -214,7 +216,7 @@ internal sealed class LeaderLoop(
         }
     }
 
-    /// <summary>Waits until everything from before is applied, starts the duties if need be, and brings the catalog in step.</summary>
+    /// <summary>Waits for a barrier, establishes leadership if necessary, and reconciles all members with the catalog.</summary>
     private async Task<TakeOver> TakeOverAsync(bool established, CancellationToken leadership)
     {
         long start = Stopwatch.GetTimestamp();
@@ -317,7 +319,7 @@ internal sealed class LeaderLoop(
 
     private enum TakeOver
     {
-        /// <summary>The barrier did not come through; nothing has changed.</summary>
+        /// <summary>The barrier failed; nothing has changed.</summary>
         Waiting,
         Done,
         Failed,

@@ -12,12 +12,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// Keeps the catalog in step with the LAN pool: alive members are registered with a passing <c>serfHealth</c> check, failed ones
-/// turn critical, those that left or are unknown to the pool are deregistered. Servers are added to Raft first and removed from it
-/// first. Used by the leader loop alone.
+/// Reconciles the catalog with the LAN pool. Alive members are registered with a passing <c>serfHealth</c> check, failed members are marked
+/// critical, and members that left or are unknown to the pool are deregistered. For servers, the Raft configuration is changed before the
+/// catalog. Used only by the leader loop.
 /// </summary>
-/// <param name="raft">Keeps the servers of Raft in step as well; null for a server that stays alone.</param>
-/// <param name="servers">Finds out whether the id of a server that is gone is in use under another name.</param>
+/// <param name="raft">Keeps the Raft configuration in sync as well. Null for a standalone server.</param>
+/// <param name="servers">Used to detect that a departed server's ID is in use under another name.</param>
 internal sealed class MemberReconciler(
     IMembership membership,
     StateStore store,
@@ -35,8 +35,8 @@ internal sealed class MemberReconciler(
 
     private readonly IMetrics _metrics = metrics ?? NoMetrics.Instance;
 
-    /// <summary>Goes through all members, and through the nodes of the catalog that the pool no longer knows.</summary>
-    /// <param name="leadership">Ends it in between.</param>
+    /// <summary>Reconciles all members, and deregisters catalog nodes that are no longer in the pool.</summary>
+    /// <param name="leadership">Cancels the reconciliation between members.</param>
     public async Task ReconcileAsync(CancellationToken leadership = default)
     {
         var known = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
@@ -50,14 +50,14 @@ internal sealed class MemberReconciler(
         foreach (HealthCheck check in state.ChecksInState(CheckStatus.Any, null).Value)
         {
             leadership.ThrowIfCancellationRequested();
-            // Servers that only Raft still knows are the autopilot's.
+            // Autopilot removes servers that remain only in the Raft configuration.
             if (check.CheckId == SerfCheckId && !known.Contains(check.Node)) await DeregisterAsync(check.Node, null, "reaped");
         }
     }
 
-    /// <summary>Brings the catalog in step with one member.</summary>
-    /// <param name="isReap">The pool has forgotten the member.</param>
-    /// <param name="leadership">Ends it before it begins.</param>
+    /// <summary>Reconciles one member with the catalog.</summary>
+    /// <param name="isReap">Whether the member was reaped from the pool.</param>
+    /// <param name="leadership">Checked only before the reconciliation starts.</param>
     public async ValueTask ReconcileAsync(Member member, bool isReap, CancellationToken leadership = default)
     {
         leadership.ThrowIfCancellationRequested();
@@ -95,7 +95,7 @@ internal sealed class MemberReconciler(
             return;
         }
 
-        // The host was installed anew. Its name is kept for the old identity until that is known to be dead.
+        // The node has a new ID, as after a reinstall. The catalog reserves the name for the old ID until that node is marked critical.
         if (isOther && !HasStatus(state, member.Name, CheckStatus.Critical)) await RegisterDeadAsync(member.Name, node!.Id, node.Address);
         ServerLog.MemberJoined(logger, member.Name);
         await ProposeAsync(member.Name, new RegisterRequest
@@ -104,7 +104,7 @@ internal sealed class MemberReconciler(
             Node = member.Name,
             Id = id,
             Address = address,
-            // The agent may register itself meanwhile: its data of the node must not be overwritten with an older state.
+            // The agent may register concurrently, so avoid overwriting its node data with stale values.
             SkipNodeUpdate = node is null || (node.Address == address && node.Id == id),
             TaggedAddresses = node?.TaggedAddresses,
             NodeMeta = node?.Meta,
@@ -145,7 +145,7 @@ internal sealed class MemberReconciler(
     {
         if (node == membership.Local.Name)
         {
-            // It is the leader that leaves; the next one does it.
+            // The leader itself is leaving. The next leader deregisters it.
             ServerLog.SelfNotDeregistered(logger, node);
             return;
         }
@@ -162,7 +162,9 @@ internal sealed class MemberReconciler(
         ReportFailure(node, result);
     }
 
-    /// <summary>The server was given another name: Raft, which knows its id alone, must keep it.</summary>
+    /// <summary>
+    /// Returns whether the server was renamed. Raft identifies servers by ID, so a renamed server must stay in the configuration.
+    /// </summary>
     private bool LivesOn(ServerTags server) => servers?.ById(server.Id) is { } known && known.Name != server.Name;
 
     private async ValueTask ProposeAsync(string member, RegisterRequest request) =>

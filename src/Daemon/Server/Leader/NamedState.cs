@@ -7,8 +7,8 @@ using Consul.Fast.Storage.Snapshots;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// The state of a snapshot with the id of another cluster than its own: the last record of a fact counts. Servers that get their
-/// state from a restored snapshot would otherwise take themselves for members of the cluster that it was made in.
+/// Appends a cluster ID record to a snapshot's state, which overrides the snapshot's own ID because the last record wins. Otherwise,
+/// servers that get their state from a restored snapshot would adopt the ID of the cluster where it was taken.
 /// </summary>
 internal sealed class NamedState(Stream state, string cluster) : ForwardStream
 {
@@ -40,7 +40,7 @@ internal sealed class NamedState(Stream state, string cluster) : ForwardStream
     {
         var output = new ArrayBufferWriter<byte>();
         output.Write([(byte)CommandType.SystemMetadata]);
-        // The lowest index, so that no blocking query wakes for it.
+        // Use the lowest index, so that the record does not wake any blocking query.
         var entry = new SystemMetadataEntry(SystemMetadataEntry.ClusterId, cluster, CreateIndex: 1, ModifyIndex: 1);
         SystemMetadataEntryCodec.Write(new MsgPackWriter(output), entry);
         return output.WrittenSpan.ToArray();

@@ -6,12 +6,12 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Leader;
 
-/// <summary>The servers of the LAN pool, whatever their condition, with what the catalog adds. Thread safe.</summary>
+/// <summary>Lists the servers in the LAN pool, in any status, together with their catalog metadata. Thread safe.</summary>
 internal sealed class PoolServers(IMembership lan, StateStore store)
 {
     /// <summary>
-    /// Every server once. Of several members with one id, as after a change of the node's name, the one in the best condition
-    /// counts: the others are what it was before.
+    /// Returns one entry per server ID. If several members share an ID, as after a node rename, the member with the healthiest status wins,
+    /// because the others are its former names.
     /// </summary>
     public IReadOnlyList<PoolServer> Read()
     {
@@ -27,7 +27,7 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
         return [.. servers.Values];
     }
 
-    /// <summary>Name of another server that may elect itself, null for none.</summary>
+    /// <summary>Returns the name of another server in bootstrap mode, or null if there is none.</summary>
     public string? OtherBootstrapServer(string name)
     {
         foreach (Member member in lan.Members)
@@ -62,5 +62,5 @@ internal sealed class PoolServers(IMembership lan, StateStore store)
     };
 }
 
-/// <param name="Known">The same as the autopilot's rules take it.</param>
+/// <param name="Known">The server in the form that the autopilot rules use.</param>
 internal sealed record PoolServer(ServerTags Tags, MemberStatus Status, KnownServer Known);

@@ -9,10 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;
 
-/// <summary>The autopilot of a server, made of its parts.</summary>
+/// <summary>Creates and wires up a server's autopilot components.</summary>
 internal sealed class ServerAutopilot : IDisposable
 {
-    /// <param name="wan">Null where there is none.</param>
+    /// <param name="wan">The WAN pool, or null if there is none.</param>
     public ServerAutopilot(
         AgentConfig config,
         IConsensus consensus,

@@ -8,14 +8,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;
 
-/// <summary>Makes the pool treat a failed server as one that left. Null when done, otherwise the error text.</summary>
+/// <summary>Force-leaves a failed server from the pool. Returns an error message, or null on success.</summary>
 internal delegate Task<string?> ForceLeaveCall(string name);
 
 /// <summary>
-/// Every change that this leader makes to the servers of the Raft cluster, one after the other, each decided on what the one
-/// before has left. Thread safe.
+/// Makes all of this leader's changes to the Raft configuration. Changes are serialized, so each is based on the result of the previous
+/// change. Thread safe.
 /// </summary>
-/// <param name="admit">Returns null if a server may be added, otherwise why not.</param>
+/// <param name="admit">Returns null if a server may be added, otherwise the reason for rejecting it.</param>
 internal sealed class ServerMembership(
     IConsensus consensus, PoolServers pool, AutopilotPolicies policies, Func<ServerTags, ValueTask<string?>> admit,
     ForceLeaveCall forceLeave, ILogger logger, ILogger autopilotLogger) : IServerMembership, IDisposable
@@ -24,7 +24,7 @@ internal sealed class ServerMembership(
     private readonly Channel<bool> _pruneRequests =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
 
-    /// <summary>Something was added, so that dead servers may have become expendable.</summary>
+    /// <summary>Signals that a server was added, which may make it safe to remove dead servers.</summary>
     public ChannelReader<bool> PruneRequests => _pruneRequests.Reader;
 
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
@@ -66,7 +66,7 @@ internal sealed class ServerMembership(
 
     public ValueTask<string?> RemoveAsync(string name, ServerTags server) => RemoveServerAsync(server.Id);
 
-    /// <summary>Takes a server out of the configuration; one that is not in it is no fault.</summary>
+    /// <summary>Removes a server from the Raft configuration. It is not an error if the server is absent.</summary>
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> RemoveServerAsync(string id)
     {
@@ -81,8 +81,8 @@ internal sealed class ServerMembership(
         }
     }
 
-    /// <summary>Gives a vote to the servers that have earned it.</summary>
-    /// <param name="clock">The monotonic clock that the state was made with.</param>
+    /// <summary>Promotes eligible servers to voters.</summary>
+    /// <param name="clock">The current time on the monotonic clock that the state's timestamps use.</param>
     /// <returns>Null on success, otherwise the error.</returns>
     public async ValueTask<string?> PromoteAsync(AutopilotState state, TimeSpan clock)
     {
@@ -95,7 +95,7 @@ internal sealed class ServerMembership(
         {
             foreach (KnownServer server in due.Select(static s => s.Server))
             {
-                // It may have been removed or moved since that look; adding it now would bring it back.
+                // The server may have been removed or changed its address since the state was computed. Promoting it would add it back.
                 if (!Configuration.Servers.Any(s => s.Id == server.Id && s.Address == server.Address)) continue;
                 AutopilotLog.Promoting(autopilotLogger, server.Id, server.Address, server.Name);
                 if (await PutAsync(new ConfigurationChange(ConfigurationChangeKind.AddVoter, server.Id, server.Address)) is { } error)
@@ -130,7 +130,7 @@ internal sealed class ServerMembership(
             _turn.Release();
         }
 
-        // Outside the turn: a server that has left comes back here to be taken out of the configuration.
+        // Wait outside the lock: once a server has left, removing it from the configuration takes the same lock.
         await Task.WhenAll(leaving).WaitAsync(cancellation);
         return null;
     }

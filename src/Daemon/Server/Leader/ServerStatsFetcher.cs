@@ -6,15 +6,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;
 
-/// <summary>Asks one server how far it has come; ends soon after the cancellation.</summary>
+/// <summary>Fetches one server's Raft stats. Must return promptly when cancelled.</summary>
 internal delegate ValueTask<RpcResult<RaftStats>> ServerStatsCall(ServerTags server, CancellationToken cancellation);
 
-/// <summary>Asks servers for their Raft progress, all at once, so that the answers are of about the same moment.</summary>
+/// <summary>Fetches the Raft stats of servers concurrently, so that the results are from about the same time.</summary>
 internal sealed class ServerStatsFetcher(ServerStatsCall call, TimeProvider time, ILogger logger)
 {
     private const string TooLate = "context deadline exceeded";
 
-    /// <summary>What the servers tell, by id; those that do not answer within the limit are absent and named in the log.</summary>
+    /// <summary>Returns the stats by server ID. Servers that do not reply within the timeout are omitted and logged.</summary>
     public async Task<Dictionary<string, ServerProgress>> FetchAsync(
         IReadOnlyList<ServerTags> servers, TimeSpan limit, CancellationToken cancellation)
     {
@@ -36,7 +36,7 @@ internal sealed class ServerStatsFetcher(ServerStatsCall call, TimeProvider time
         RpcResult<RaftStats> answer = await call(server, deadline);
         if (answer.Error is not { } error)
         {
-            // A server without any contact with a leader answers "never"; as in Consul that counts as zero.
+            // A server that has had no contact with a leader reports "never". As in Consul, that is treated as zero.
             bool hasHeard = GoDuration.TryParse(answer.Value.LastContact, out long contactNs, out _);
             return new ServerProgress(hasHeard ? contactNs : 0, answer.Value.LastTerm, answer.Value.LastIndex);
         }

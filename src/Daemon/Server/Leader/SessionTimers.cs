@@ -12,13 +12,13 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// The leader's time limits of sessions: a session that is not renewed for twice its TTL is destroyed. In memory only; a new leader
-/// gives every session a fresh limit. Thread safe.
+/// The leader's session TTL timers. A session that is not renewed within twice its TTL is destroyed. The timers are in memory only, so a
+/// new leader resets them all. Thread safe.
 /// </summary>
 internal sealed class SessionTimers(
     StateStore store, CommandProposer commands, TimerWheel timers, ILogger logger, IMetrics? metrics = null) : ISessionTimers
 {
-    /// <summary>A TTL is a lower bound: clients that renew at the last moment get as much again for the way.</summary>
+    /// <summary>A TTL is a lower bound. Doubling it gives a grace period to clients that renew at the last moment.</summary>
     private const int TtlMultiplier = 2;
 
     private const int MaxAttempts = 6;
@@ -28,13 +28,13 @@ internal sealed class SessionTimers(
 
     public int Count => _sessions.Count;
 
-    /// <summary>Starts with all sessions of the state, as a new leader.</summary>
+    /// <summary>Starts a timer for every session in the state store. Called on gaining leadership.</summary>
     public void Start()
     {
         foreach (Session session in store.Current.Sessions(null).Value) Reset(session);
     }
 
-    /// <summary>Removes all timers: another server leads.</summary>
+    /// <summary>Cancels all timers. Called on losing leadership.</summary>
     public void Stop()
     {
         foreach (string id in _sessions.Keys) Clear(id);
@@ -58,7 +58,7 @@ internal sealed class SessionTimers(
         Session? session = store.Current.Session(timer.SessionId, null).Value;
         if (session is null)
         {
-            // Destroyed by other means, a failed check for example.
+            // The session was already destroyed, for example by a failed health check.
             Clear(timer.SessionId);
             return;
         }

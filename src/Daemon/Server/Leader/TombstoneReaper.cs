@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Leader;
 
 /// <summary>
-/// Removes the marks of deleted keys once no waiting reader can need them: they are kept for fifteen minutes, in steps of
-/// half a minute. Used by the leader loop alone.
+/// Reaps the tombstones of deleted keys once no blocking query can need them. Tombstones are retained for 15 minutes, with a granularity of
+/// 30 seconds. Used only by the leader loop.
 /// </summary>
 internal sealed class TombstoneReaper(
     StateStore store, CommandProposer commands, TimeProvider time, ILogger logger, IMetrics? metrics = null)
@@ -20,7 +20,7 @@ internal sealed class TombstoneReaper(
     private readonly Queue<(long Added, ulong Index)> _bins = new();
     private ulong _newestIndex;
 
-    /// <param name="lastIndex">Tombstones up to here may exist from before this server led.</param>
+    /// <param name="lastIndex">Tombstones up to this index may exist from before this server became the leader.</param>
     public void Start(ulong lastIndex)
     {
         _bins.Clear();
@@ -28,7 +28,7 @@ internal sealed class TombstoneReaper(
         Add(lastIndex);
     }
 
-    /// <summary>Called once per <see cref="Granularity"/>: notes what was deleted since, reaps what is old enough.</summary>
+    /// <summary>Records the latest tombstone index and reaps expired tombstones. Called once per <see cref="Granularity"/>.</summary>
     public async ValueTask RunAsync()
     {
         Add(store.Current.IndexOf("tombstones"));

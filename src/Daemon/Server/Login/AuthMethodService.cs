@@ -11,7 +11,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Login;
 
-/// <summary>Auth methods, as people read and change them. Thread safe.</summary>
+/// <summary>The RPCs that read and write auth methods. Thread safe.</summary>
 internal sealed class AuthMethodService(AclContext acl, LoginMethods methods)
 {
     private const string Invalid = "Invalid Auth Method: ";

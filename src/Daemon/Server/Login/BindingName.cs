@@ -6,8 +6,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Login;
 
 /// <summary>
-/// The name of a binding: a text with variables such as <c>${value.name}</c>, whose values are put in in lower case. A doubled dollar
-/// sign before a brace stands for itself.
+/// Interpolates a binding rule's <c>BindName</c> template. Variables such as <c>${value.name}</c> are replaced by their lower-cased values.
+/// <c>$${</c> is the escape for a literal <c>${</c>.
 /// </summary>
 internal static class BindingName
 {
@@ -18,7 +18,7 @@ internal static class BindingName
     /// <summary>The most characters that variables may add to a template.</summary>
     public const int MaxGrowth = 64 * 1024;
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Interpolates the template. On failure, returns null and sets the error message.</summary>
     public static string? Compute(string template, SortedMap<string> variables, out string error)
     {
         error = "";
@@ -56,7 +56,7 @@ internal static class BindingName
         return name.ToString();
     }
 
-    /// <summary>Whether something of that type can have the name.</summary>
+    /// <summary>Returns whether the name is valid for the bind type.</summary>
     public static bool IsValid(string type, string name) => type switch
     {
         Service or Node => AclNames.IsIdentityName(name),

@@ -12,7 +12,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Login;
 
-/// <summary>Binding rules, as people read and change them. Thread safe.</summary>
+/// <summary>The RPCs that read and write binding rules. Thread safe.</summary>
 internal sealed class BindingRuleService(AclContext acl)
 {
     private const string Invalid = "Invalid Binding Rule: ";
@@ -41,7 +41,7 @@ internal sealed class BindingRuleService(AclContext acl)
         return deleted.Error is { } error ? RpcResult<bool>.Fail(error) : deleted.Value is not null;
     }
 
-    /// <summary>Null, or why the rule cannot be stored.</summary>
+    /// <summary>Validates the rule and fills in missing fields. Returns an error message, or null if it can be stored.</summary>
     private string? Complete(ref AclBindingRule rule)
     {
         if (rule.Id.Length == 0)

@@ -5,10 +5,8 @@ using Consul.Fast.Daemon.Outbound;
 
 namespace Consul.Fast.Daemon.Server.Login;
 
-/// <summary>
-/// Asks identity providers over HTTP. Every request has a time limit, and a limit to what is read of its answer. Thread safe.
-/// </summary>
-/// <param name="authorities">Whom their certificates must come from; null for those that the system trusts.</param>
+/// <summary>An HTTP client for identity providers. Every request has a timeout and a limit on the response size. Thread safe.</summary>
+/// <param name="authorities">The CAs trusted for the provider's certificate, or null to use the system roots.</param>
 internal sealed class IdentityWeb(ProbeClient client, X509Certificate2Collection? authorities)
 {
     private const int BodyBytesMax = 4 << 20;
@@ -52,7 +50,7 @@ internal sealed class IdentityWeb(ProbeClient client, X509Certificate2Collection
         if (json.Length > 0) yield return new("Content-Type", "application/json");
     }
 
-    /// <summary>Null when it is too long.</summary>
+    /// <summary>Reads the response body. Returns null if it exceeds the size limit.</summary>
     private static async Task<byte[]?> ReadAsync(Stream body, CancellationToken end)
     {
         var read = new MemoryStream();
@@ -77,20 +75,20 @@ internal sealed class IdentityWeb(ProbeClient client, X509Certificate2Collection
     }
 }
 
-/// <summary>An answer, or why there is none.</summary>
+/// <summary>An HTTP response or a transport error.</summary>
 internal readonly record struct WebAnswer
 {
-    /// <summary>Null when there is an answer, whatever its status.</summary>
+    /// <summary>Null if a response was received, whatever its status code.</summary>
     public string? Error { get; init; }
 
     public int Code { get; init; }
 
-    /// <summary>Code and reason.</summary>
+    /// <summary>The status code and reason phrase.</summary>
     public string Status { get; init; }
 
     public byte[] Body { get; init; }
 
-    /// <summary>How long the response may be cached; null if it does not say.</summary>
+    /// <summary>How long the response may be cached, or null if it does not specify.</summary>
     public TimeSpan? GoodFor { get; init; }
 
     public string Text => Encoding.UTF8.GetString(Body);

@@ -5,15 +5,15 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Login;
 
-/// <summary>What a login may do: what all rules of its method give that select it.</summary>
-/// <remarks>Each is null when there is nothing of its kind.</remarks>
+/// <summary>The roles and identities granted to a login by all matching binding rules of its auth method.</summary>
+/// <remarks>Empty lists are represented as null.</remarks>
 internal sealed record LoginBindings(
     IReadOnlyList<AclLink>? Roles, IReadOnlyList<AclServiceIdentity>? Services, IReadOnlyList<AclNodeIdentity>? Nodes)
 {
     public bool AreNone => Roles is null && Services is null && Nodes is null;
 
-    /// <param name="datacenter">Where nodes are that rules name.</param>
-    /// <returns>Null with the text of the fault.</returns>
+    /// <param name="datacenter">The datacenter for node identities.</param>
+    /// <returns>The bindings, or null with the error message set.</returns>
     public static LoginBindings? Of(ClusterState state, AclAuthMethod method, LoginIdentity identity, string datacenter, out string error)
     {
         var roles = new List<AclLink>();
@@ -46,7 +46,9 @@ internal sealed record LoginBindings(
             roles.Count > 0 ? roles : null, services.Count > 0 ? services : null, nodes.Count > 0 ? nodes : null);
     }
 
-    /// <summary>A selector that does not fit the method, because that has changed, selects nobody.</summary>
+    /// <summary>
+    /// Returns whether the selector matches the identity. A selector that became invalid because the auth method changed never matches.
+    /// </summary>
     /// <param name="error">Empty unless the selector timed out.</param>
     private static bool Selects(string selector, LoginTerms terms, LoginIdentity identity, out string error)
     {

@@ -6,7 +6,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Login;
 
 /// <summary>
-/// The types of auth methods, and the methods in use: each is prepared once and kept with its keys until it changes. Thread safe.
+/// Creates validators for the supported auth method types. A method's validator, including its keys, is cached until the method changes.
+/// Thread safe.
 /// </summary>
 internal sealed class LoginMethods(TimeProvider time)
 {
@@ -17,11 +18,13 @@ internal sealed class LoginMethods(TimeProvider time)
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Prepared> _prepared = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Null for a type that there is, otherwise the error.</summary>
+    /// <summary>Returns an error message if the type is not supported, otherwise null.</summary>
     public static string? CheckType(string type) => type is JwtType or KubernetesType
         ? null : $"Invalid Auth Method: Type should be one of: [{JwtType} {KubernetesType}]";
 
-    /// <summary>What binding rules of a method can speak of; null with the text of the fault in its settings.</summary>
+    /// <summary>
+    /// Returns the fields available to a method's binding rules. If its settings are invalid, returns null and sets the error message.
+    /// </summary>
     public static LoginTerms? TermsOf(AclAuthMethod method, out string error)
     {
         error = "";
@@ -29,7 +32,7 @@ internal sealed class LoginMethods(TimeProvider time)
         return method.Type == KubernetesType ? KubernetesSettings.Terms : null;
     }
 
-    /// <summary>Prepares a method without keeping it, which checks all of its settings.</summary>
+    /// <summary>Creates a validator without caching it, which validates all of the method's settings.</summary>
     public async ValueTask<RpcResult<ILoginValidator>> CreateAsync(AclAuthMethod method)
     {
         if (CheckType(method.Type) is { } unknown) return RpcResult<ILoginValidator>.Fail(unknown);
@@ -64,7 +67,7 @@ internal sealed class LoginMethods(TimeProvider time)
         return created;
     }
 
-    /// <summary>Forgets a method that is gone.</summary>
+    /// <summary>Evicts the cached validator of a deleted method.</summary>
     public void Forget(string name)
     {
         lock (_gate) _prepared.Remove(name);

@@ -15,7 +15,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Login;
 
-/// <summary>Gives tokens to people whom an identity provider vouches for, and takes them back. Thread safe.</summary>
+/// <summary>
+/// Handles ACL login, which exchanges an identity provider's bearer token for an ACL token, and logout, which deletes the ACL token. Thread
+/// safe.
+/// </summary>
 internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWriter writer)
 {
     private const string Unprivileged = "Token has no privileges";
@@ -52,7 +55,7 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
             ExpirationTtlNs = method.MaxTokenTtlNs,
         };
         RpcResult<AclToken> written = await writer.WriteAsync(token, isNew: true, isLogin: true);
-        // Its roles were deleted meanwhile.
+        // The token has no privileges if its roles were deleted concurrently.
         return written.Error?.EndsWith(Unprivileged, StringComparison.Ordinal) == true
             ? RpcResult<AclToken>.Fail(AccessErrors.PermissionDenied) : written;
     }

@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Login;
 
 /// <summary>
-/// The free-form settings of an auth method, read by name without regard to case and converted where that loses nothing: numbers to
-/// texts, single values to lists. Faults are gathered; <see cref="Finish"/> has them all, with the settings that nobody asked for.
+/// Decodes an auth method's free-form configuration. Keys are case-insensitive, and lossless conversions are applied: numbers to strings,
+/// and single values to lists. Errors are collected, and <see cref="Finish"/> reports them together with any unknown keys.
 /// </summary>
 internal sealed class MethodSettings(FreeMap? config)
 {
@@ -15,7 +15,7 @@ internal sealed class MethodSettings(FreeMap? config)
 
     public string Text(string name) => TextOf(Find(name), name);
 
-    /// <summary>Empty without.</summary>
+    /// <summary>Reads a list of strings. Returns an empty list if the key is missing.</summary>
     public IReadOnlyList<string> Texts(string name) => Find(name) switch
     {
         null => [],
@@ -37,7 +37,7 @@ internal sealed class MethodSettings(FreeMap? config)
         }
     }
 
-    /// <summary>A number of nanoseconds, or a text such as <c>30s</c>.</summary>
+    /// <summary>Reads a duration given as a number of nanoseconds or as a string such as <c>30s</c>.</summary>
     public TimeSpan Duration(string name)
     {
         switch (Find(name))
@@ -61,7 +61,7 @@ internal sealed class MethodSettings(FreeMap? config)
         }
     }
 
-    /// <summary>Null when everything could be read and nothing is left; otherwise the text of all faults.</summary>
+    /// <summary>Returns a message listing all decoding errors and unknown keys, or null if there are none.</summary>
     public string? Finish()
     {
         SortedMap<object?> given = config?.Pairs ?? SortedMap<object?>.Empty;

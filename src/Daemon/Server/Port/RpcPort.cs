@@ -14,8 +14,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Port;
 
 /// <summary>
-/// The one TCP port of a server: calls of agents and other servers, Raft, and snapshots; plain, multiplexed and inside TLS.
-/// Started once, disposed once.
+/// The server's RPC port, which carries RPCs from agents and other servers, Raft traffic and snapshots. Connections may be plain,
+/// multiplexed or wrapped in TLS. Started once, disposed once.
 /// </summary>
 internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
 {
@@ -33,11 +33,11 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
     private readonly ConcurrentDictionary<TcpConnection, bool> _subscribers = new();
     private TcpAcceptor? _acceptor;
 
-    /// <param name="methods">What it answers to calls.</param>
-    /// <param name="services">Has archives, and the answers to agents without a certificate.</param>
-    /// <param name="settings">Gives such agents their settings; null when they get none.</param>
-    /// <param name="raft">Takes the connections of other servers.</param>
-    /// <param name="grpc">Takes those of subscribers.</param>
+    /// <param name="methods">The RPC handlers.</param>
+    /// <param name="services">Serves snapshots, and RPCs from agents without a certificate.</param>
+    /// <param name="settings">Serves auto-config requests, or null if auto-config is disabled.</param>
+    /// <param name="raft">Handles Raft connections from other servers.</param>
+    /// <param name="grpc">Handles gRPC connections from streaming subscribers.</param>
     public RpcPort(
         AgentConfig config,
         RpcRegistry methods,
@@ -65,8 +65,8 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         _switch = new ProtocolSwitch(this, tls, timers, _logger) { HandshakeTimeout = config.Limits.RpcHandshakeTimeout };
     }
 
-    /// <summary>Begins to accept connections; returns the port number, with what the system made of 0.</summary>
-    /// <exception cref="IOException">The address cannot be listened on.</exception>
+    /// <summary>Starts accepting connections. Returns the bound port, which the OS picks if the configured port is 0.</summary>
+    /// <exception cref="IOException">The address cannot be bound.</exception>
     public int Start()
     {
         try
@@ -80,7 +80,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         }
     }
 
-    /// <summary>Applies what may change while running; open connections stay.</summary>
+    /// <summary>Applies the reloadable settings. Existing connections stay open.</summary>
     public void Reload(AgentConfig config)
     {
         _limiter.Limit = config.Limits.RpcMaxConnectionsPerClient;
@@ -93,7 +93,7 @@ internal sealed class RpcPort : IProtocolHandlers, IAsyncDisposable
         foreach (TcpConnection connection in _subscribers.Keys) connection.Abort(CloseReason.LocalClose);
     }
 
-    /// <summary>Takes no new connections and streams, and lets calls that run end until the limit.</summary>
+    /// <summary>Stops accepting connections and streams, and waits up to the limit for in-flight RPCs to finish.</summary>
     public async Task DrainAsync(TimeSpan limit)
     {
         _acceptor?.Stop();

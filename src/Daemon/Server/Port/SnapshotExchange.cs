@@ -6,16 +6,16 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Server.Port;
 
-/// <summary>The server's side of a snapshot connection: one archive saved or restored.</summary>
+/// <summary>The server side of a snapshot connection, which saves or restores one snapshot.</summary>
 internal sealed class SnapshotExchange(ISnapshots snapshots)
 {
-    /// <summary>A request has two short texts; tokens are the longest thing in it.</summary>
+    /// <summary>The size limit of a request, which holds only two short strings; the token is the longer one.</summary>
     private const int RequestBytesMax = 64 * 1024;
 
     private const int CopyBytes = 64 * 1024;
 
-    /// <summary>Serves the connection; its end is the end of the archive.</summary>
-    /// <param name="cancellation">Ends with the server.</param>
+    /// <summary>Serves one connection. EOF on the connection marks the end of the snapshot.</summary>
+    /// <param name="cancellation">Cancelled when the server stops.</param>
     public async Task ServeAsync(TcpConnection connection, CancellationToken cancellation)
     {
         byte[]? head = await MsgPackStream.ReadValueAsync(connection.Input, RequestBytesMax, cancellation);
@@ -52,7 +52,7 @@ internal sealed class SnapshotExchange(ISnapshots snapshots)
         }
 
         await using Stream archive = saved.Value;
-        // The caller takes an orderly end of the connection for the end of the archive.
+        // Reset the connection on failure, because the client treats a graceful close as the end of the snapshot.
         connection.ResetIfKilled(true);
         try
         {
@@ -81,7 +81,7 @@ internal sealed class SnapshotExchange(ISnapshots snapshots)
         await RespondAsync(connection, restored, cancellation);
     }
 
-    /// <summary>Unlike in other requests, an empty datacenter is not the own one.</summary>
+    /// <summary>Rejects an empty datacenter. Unlike in other requests, it does not default to the local datacenter.</summary>
     private static string? Refusal(SnapshotRequest request) =>
         request.Datacenter.Length == 0 ? RpcErrors.NoPathToDatacenter : null;
 

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Recovery;
 
-/// <summary>Messages about a cluster that lost its majority.</summary>
+/// <summary>Log messages about recovery from quorum loss.</summary>
 internal static partial class RecoveryLog
 {
     [LoggerMessage(5300, LogLevel.Warning,

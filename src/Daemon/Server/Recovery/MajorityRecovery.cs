@@ -10,15 +10,15 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Recovery;
 
 /// <summary>
-/// Brings a cluster back that has lost its majority for good: the survivor with the newest log goes on alone, and takes the others in
-/// again. The cluster gets another id, so that servers that were given up stay outside should they ever come back. Thread safe.
+/// Recovers a cluster that has permanently lost quorum. The survivor with the newest log becomes a single-server cluster, then adds the
+/// other survivors back. The cluster gets a new ID, so that abandoned servers cannot rejoin if they return. Thread safe.
 /// </summary>
-/// <param name="goOnAlone">Makes this server the only one of Raft.</param>
+/// <param name="goOnAlone">Makes this server the only member of the Raft configuration.</param>
 internal sealed class MajorityRecovery(
     IServerContext server, ServerSurvey survey, Func<ValueTask<string?>> goOnAlone, ClusterIdentity cluster, IGossipPool lan,
     ILogger logger)
 {
-    /// <summary>For a disk that is slow, and for the news to reach the pool.</summary>
+    /// <summary>The timeout for each step. Allows for a slow disk and for gossip to propagate.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(50);
 
@@ -28,14 +28,14 @@ internal sealed class MajorityRecovery(
         .Serve(OperatorMethods.RaftRecover, RecoverAsync)
         .Serve(OperatorMethods.RaftGoOn, GoOnAsync);
 
-    /// <summary>Null when these servers can be given up, otherwise why not.</summary>
-    /// <param name="members">The servers of Raft.</param>
-    /// <param name="givenUp">Their ids.</param>
+    /// <summary>Returns null if the given servers can be abandoned, otherwise an error message.</summary>
+    /// <param name="members">The servers in the Raft configuration.</param>
+    /// <param name="givenUp">The IDs of the servers to abandon.</param>
     internal static string? Refusal(IReadOnlyList<ServerCondition> members, IReadOnlyList<string> givenUp)
     {
         if (members.FirstOrDefault(static each => each.Report.Leader.Length > 0) is { } following)
             return $"nothing is to be recovered: {NameOf(following)} knows a leader at {following.Report.Leader}";
-        // A server with a superseded cluster ID is fenced and does not vote. An interrupted recovery can leave survivors like that.
+        // A server with a superseded cluster ID is fenced and does not vote. An interrupted recovery can leave survivors in that state.
         int voters = members.Count(static each => each.Voter);
         int present = members.Count(static each => each is { Voter: true, Answers: true, Report.GivenUp: false });
         if (present > voters / 2) return $"{present} of {voters} servers answer: they elect a leader by themselves";
@@ -53,7 +53,7 @@ internal sealed class MajorityRecovery(
                 + string.Join(", ", members.Where(static each => !each.Answers).Select(static each => $"{NameOf(each)} ({each.Id})"));
     }
 
-    /// <summary>The survivor whose log has everything that any of them knows to be committed.</summary>
+    /// <summary>Returns the survivor with the newest log, which contains every entry that any survivor knows to be committed.</summary>
     internal static ServerCondition Newest(IEnumerable<ServerCondition> members) => members
         .Where(static each => each.Answers)
         .OrderByDescending(static each => each.Report.LastTerm).ThenByDescending(static each => each.Report.LastIndex)
@@ -78,7 +78,7 @@ internal sealed class MajorityRecovery(
             ? RpcResult<string>.Fail($"{NameOf(first)} cannot go on: {error}") : RpcResult<string>.Ok(NameOf(first));
     }
 
-    /// <summary>A live server that joined after an earlier recovery, and that this recovery would abandon unnoticed.</summary>
+    /// <summary>Finds a live server that joined after an earlier recovery, and that this recovery would silently abandon.</summary>
     private ServerTags? FindSuccessor(ServerCondition[] members) => survey.LiveServers()
         .FirstOrDefault(other => ClusterId.Supersedes(other.Cluster, cluster.Id) && members.All(member => member.Id != other.Id));
 
@@ -104,8 +104,8 @@ internal sealed class MajorityRecovery(
     }
 
     /// <summary>
-    /// The other survivors have changed their cluster before. Had this server not heard of it when it begins to lead, it would take
-    /// them for strangers and remove them from the catalog.
+    /// Returns whether any other server still appears to be in the old cluster. The other survivors change their cluster ID first. If this
+    /// server became the leader before seeing that change, it would treat them as foreign and deregister them.
     /// </summary>
     private bool SeesOtherServers() => lan.Members.Any(member =>
         member.Status == MemberStatus.Alive && member.Name != server.NodeName && member.Tag(ServerTags.ClusterTag).Length > 0);

@@ -13,17 +13,19 @@ using Consul.Fast.Net.Tls;
 namespace Consul.Fast.Daemon.Server.Recovery;
 
 /// <summary>
-/// Says how this server is, and asks all others of the datacenter for the same: those of Raft and those of the pool. It needs no
-/// leader. Thread safe.
+/// Reports this server's status, and collects the same report from the datacenter's other servers in the Raft configuration or the LAN
+/// pool. Works without a leader. Thread safe.
 /// </summary>
 internal sealed class ServerSurvey(
     IServerContext server, AgentConfig config, OwnPool lan, RpcPool pool, TlsContext tls, ClusterIdentity cluster,
     CertificateAuthority authority, Func<string> backupError)
 {
-    /// <summary>Who is silent for longer counts as gone: somebody waits for the answer.</summary>
+    /// <summary>
+    /// A server that does not reply within this timeout is treated as unreachable. It is short because a caller is waiting.
+    /// </summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(3);
 
-    /// <summary>The version of calls that every server speaks.</summary>
+    /// <summary>The RPC protocol version that every server supports.</summary>
     private const int CallVersion = 2;
 
     public void AddTo(MethodTable table) => table
@@ -31,14 +33,14 @@ internal sealed class ServerSurvey(
         .Serve(OperatorMethods.Servers, async request =>
             RpcResult<IReadOnlyList<ServerCondition>>.Ok(await AskAsync(request.Token, request.Cancellation)));
 
-    /// <summary>All servers in the order of their names, including the live ones that a recovery abandoned.</summary>
+    /// <summary>Queries all servers and returns them sorted by name, including live servers that a recovery abandoned.</summary>
     public async Task<IReadOnlyList<ServerCondition>> AskAsync(string token, CancellationToken cancellation)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(s_patience);
         (ServerCondition Known, RpcServerAddress? Address)[] servers = Find();
         ServerCondition[] found = await Task.WhenAll(servers.Select(each => AskAsync(each.Known, each.Address, token, deadline.Token)));
-        // The responses may reveal a recovery that their servers, or this one, did not know of.
+        // The replies may reveal a recovery that this server or the replying servers did not know about.
         foreach (ServerCondition each in found) cluster.Known.Observe(each.Report.Cluster);
         return
         [
@@ -48,7 +50,7 @@ internal sealed class ServerSurvey(
         ];
     }
 
-    /// <summary>The live servers of the LAN pool, including those that are hidden as foreign.</summary>
+    /// <summary>Returns the live servers of the LAN pool, including servers hidden as members of another cluster.</summary>
     public IEnumerable<ServerTags> LiveServers()
     {
         foreach (Member member in lan.Everybody)
@@ -57,7 +59,7 @@ internal sealed class ServerSurvey(
         }
     }
 
-    /// <summary>Calls one of them; an error of the call or of the server comes back as text.</summary>
+    /// <summary>Sends an RPC to one server. Returns the transport or server error, or null on success.</summary>
     public async Task<string?> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, ServerCondition target, TRequest request, CancellationToken cancellation)
     {
@@ -103,7 +105,7 @@ internal sealed class ServerSurvey(
         {
             if (!ServerTags.TryRead(member, out ServerTags tags) || tags.Id.Length == 0) continue;
             bool isNew = !found.TryGetValue(tags.Id, out (ServerCondition Known, RpcServerAddress? Address) each);
-            // Who left is no longer a part; of two members with one id, as after a change of the name, the living one counts.
+            // Skip servers that left. If two members share an ID, as after a rename, prefer the alive member.
             if (isNew ? member.Status == MemberStatus.Left : each.Known.Status == "alive") continue;
             ServerCondition known = each.Known ?? new ServerCondition { Id = tags.Id };
             known = known with { Node = tags.ShortName, Address = tags.Address.ToString(), Status = StatusOf(member.Status) };
@@ -133,7 +135,7 @@ internal sealed class ServerSurvey(
         return known with { Answers = true, Report = report, ClockAheadNs = Ahead(report.ClockNs, asked, server.Time.GetUtcNow()) };
     }
 
-    /// <summary>Without the steps that led there: the address stands beside it.</summary>
+    /// <summary>Strips the wrapping context from a dial error, because the address is displayed next to it.</summary>
     private static string ReasonOf(string error)
     {
         const string Connecting = "connect: ";
@@ -141,7 +143,7 @@ internal sealed class ServerSurvey(
         return at < 0 ? error : error[(at + Connecting.Length)..];
     }
 
-    /// <summary>Zero as long as the way there and back can explain the difference.</summary>
+    /// <summary>Returns how far the remote clock is ahead, or zero if the round-trip time can explain the difference.</summary>
     private static long Ahead(long clock, DateTimeOffset asked, DateTimeOffset answered)
     {
         long earliest = Nanoseconds(asked), latest = Nanoseconds(answered);
@@ -182,7 +184,7 @@ internal sealed class ServerSurvey(
         }
         catch (IOException)
         {
-            // The disk of a server that writes to it cannot be asked: what is wrong shows there.
+            // The disk cannot be queried. Any real problem will surface in the server's own writes.
             return default;
         }
     }

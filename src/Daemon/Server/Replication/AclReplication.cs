@@ -9,11 +9,11 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Replication;
 
 /// <summary>
-/// Copies policies, roles and tokens from the primary datacenter while this server leads another one, and tells how far it has come.
-/// Each kind is copied on its own, so that one that fails does not hold up the others.
+/// Replicates policies, roles and tokens from the primary datacenter while this server is the leader of a secondary datacenter, and reports
+/// the replication status. Each kind is replicated independently, so that a failure in one does not block the others.
 /// </summary>
-/// <param name="copiesTokens">Tokens are copied too, so that they are good here without the primary.</param>
-/// <param name="token">The secret for it; empty while nothing is to be copied.</param>
+/// <param name="copiesTokens">Whether to replicate tokens too, so that they remain usable when the primary is unreachable.</param>
+/// <param name="token">Returns the replication token. Replication does not run while it is empty.</param>
 internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<string> token, ILogger logger) : ILeaderRoutine
 {
     private readonly Lock _gate = new();
@@ -26,7 +26,7 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
 
     public void AddTo(MethodTable table) => table.Serve(AclReplicationMethods.Status, _ => new(RpcResult<AclReplicationStatus>.Ok(Status)));
 
-    /// <summary>Empty in the primary, and on a server that does not lead.</summary>
+    /// <summary>The replication status. Empty in the primary datacenter and on followers.</summary>
     public AclReplicationStatus Status
     {
         get

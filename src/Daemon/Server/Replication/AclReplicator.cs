@@ -16,7 +16,7 @@ internal sealed class AclReplicator<TListed, T>(ReplicatedKind<TListed, T> kind,
     private const int FetchedMax = 1024;
     private const int BatchBytes = 256 << 10;
 
-    /// <summary>Others want to write too.</summary>
+    /// <summary>The delay between batches, so that replication does not starve other writes.</summary>
     private static readonly TimeSpan s_betweenBatches = TimeSpan.FromMilliseconds(10);
 
     /// <inheritdoc/>

@@ -14,13 +14,13 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// </summary>
 internal sealed class ConfigEntryReplicator(IServerContext server, CommandProposer commands, ILogger logger) : IReplicator
 {
-    /// <summary>Others want to write too.</summary>
+    /// <summary>The delay between writes, so that replication does not starve other writes.</summary>
     private static readonly TimeSpan s_betweenWrites = TimeSpan.FromMilliseconds(10);
 
     /// <summary>The wait time while the token lacks permissions. Granting them does not wake a blocking query.</summary>
     private static readonly TimeSpan s_restrictedWait = TimeSpan.FromSeconds(30);
 
-    /// <summary>The last round found that the token cannot read every entry.</summary>
+    /// <summary>Whether the last round found that the token cannot read every entry.</summary>
     private bool _isRestricted;
 
     /// <inheritdoc/>
@@ -66,7 +66,9 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
         return error is null ? null : error with { IsPartialSuccess = true };
     }
 
-    /// <summary>What makes the entries here those of the primary: what is gone there first, then what others need.</summary>
+    /// <summary>
+    /// Returns the changes that make the local entries match the primary's: deletions first, then upserts in dependency order.
+    /// </summary>
     private static List<ConfigEntryRequest> Changes(IReadOnlyList<IConfigEntry> here, IReadOnlyList<IConfigEntry> there)
     {
         Dictionary<(string, string), IConfigEntry> known = here.ToDictionary(KeyOf);
@@ -81,7 +83,7 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
         ];
     }
 
-    /// <returns>Null, or why some of them are refused.</returns>
+    /// <returns>An error message if some changes were rejected, otherwise null.</returns>
     private async ValueTask<string?> ApplyAsync(List<ConfigEntryRequest> changes, CancellationToken leading)
     {
         while (changes.Count > 0)
@@ -112,7 +114,10 @@ internal sealed class ConfigEntryReplicator(IServerContext server, CommandPropos
 
     private static (string Kind, string Name) KeyOf(IConfigEntry entry) => (entry.EntryKind, entry.Name.ToLowerInvariant());
 
-    /// <summary>Others depend on the protocols of services.</summary>
+    /// <summary>
+    /// Returns an entry's position in dependency order. Entries that define service protocols come first, because other entries depend on
+    /// them.
+    /// </summary>
     private static int RankOf(IConfigEntry entry) => entry.EntryKind switch
     {
         ConfigEntryKinds.ProxyDefaults => 0,

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
 
-/// <summary>Log messages about copies from the primary datacenter. Ids 5580 to 5589.</summary>
+/// <summary>Log messages about replication from the primary datacenter. Event IDs 5580 to 5589.</summary>
 internal static partial class ReplicationLog
 {
     [LoggerMessage(5580, LogLevel.Warning, "replication error (will retry if still leader): type={Kind} error=\"{Error}\"")]

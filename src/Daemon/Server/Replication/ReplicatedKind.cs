@@ -2,15 +2,15 @@ using Consul.Fast.Daemon.Server.Acl;
 
 namespace Consul.Fast.Daemon.Server.Replication;
 
-/// <summary>What copying needs to know of a kind of objects of access control.</summary>
-/// <typeparam name="TListed">How the primary lists them.</typeparam>
-/// <typeparam name="T">The whole object.</typeparam>
+/// <summary>Describes how to replicate one kind of ACL object.</summary>
+/// <typeparam name="TListed">The type of the items in the primary datacenter's list.</typeparam>
+/// <typeparam name="T">The type of the complete object.</typeparam>
 internal abstract class ReplicatedKind<TListed, T>
 {
-    /// <summary><c>policy</c></summary>
+    /// <summary>The singular name of the kind, such as <c>policy</c>.</summary>
     public abstract string Singular { get; }
 
-    /// <summary><c>policies</c></summary>
+    /// <summary>The plural name of the kind, such as <c>policies</c>.</summary>
     public abstract string Plural { get; }
 
     /// <summary>The permission that replication needs in the primary datacenter.</summary>
@@ -27,10 +27,13 @@ internal abstract class ReplicatedKind<TListed, T>
     public abstract ValueTask<RpcResult<IReadOnlyList<T>>> FetchAsync(
         PrimaryReader primary, IReadOnlyList<TListed> listed, CancellationToken cancellation);
 
-    /// <summary>About how many bytes it takes in the log.</summary>
+    /// <summary>Estimates an object's size in the Raft log, in bytes.</summary>
     public abstract int SizeOf(T item);
 
-    /// <summary>Objects whose names others are to get, under names that stand in nobody's way. They change with the next command.</summary>
+    /// <summary>
+    /// Returns temporarily renamed copies of the local objects whose names the changed objects need, to avoid name conflicts. The following
+    /// write gives them their final names.
+    /// </summary>
     public virtual IReadOnlyList<T> Aside(AclContext acl, IReadOnlyList<T> changed) => [];
 
     public abstract ValueTask<string?> StoreAsync(AclContext acl, IReadOnlyList<T> items);

@@ -50,7 +50,7 @@ internal sealed class ReplicatedPolicies : ReplicatedKind<PolicyStub, AclPolicy>
         acl.ApplyAsync(new AclPolicyDeleteRequest(ids), AclCommandCodec.Encode);
 }
 
-/// <summary>Roles are whole in their list.</summary>
+/// <summary>Replicates roles. The list contains complete roles, so no separate fetch is needed.</summary>
 internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
 {
     public override string Singular => "role";
@@ -87,7 +87,7 @@ internal sealed class ReplicatedRoles : ReplicatedKind<AclRole, AclRole>
         acl.ApplyAsync(new AclRoleDeleteRequest(ids), AclCommandCodec.Encode);
 }
 
-/// <summary>The tokens that are good in all datacenters.</summary>
+/// <summary>Replicates global tokens.</summary>
 internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
 {
     public override string Singular => "token";
@@ -130,7 +130,7 @@ internal sealed class ReplicatedTokens : ReplicatedKind<TokenStub, AclToken>
         acl.ApplyAsync(new AclTokenDeleteRequest(ids), AclCommandCodec.Encode);
 }
 
-/// <summary>About how many bytes parts take in the log.</summary>
+/// <summary>Estimates the size of links and identities in the Raft log, in bytes.</summary>
 internal static class AclSizes
 {
     public static int Of(IReadOnlyList<AclLink>? links) => links?.Sum(static link => link.Id.Length + link.Name.Length) ?? 0;

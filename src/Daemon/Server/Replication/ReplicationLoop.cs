@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Server.Replication;
 /// <summary>Replicates one kind of object from the primary datacenter.</summary>
 internal interface IReplicator
 {
-    /// <summary>For logs and metrics: <c>acl-policies</c>.</summary>
+    /// <summary>The name used in logs and metrics, such as <c>acl-policies</c>.</summary>
     string Name { get; }
 
     /// <summary>False while replication must not run.</summary>

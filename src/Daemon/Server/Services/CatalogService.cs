@@ -14,7 +14,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>The catalog: registrations, and lists of nodes and services. Thread safe.</summary>
+/// <summary>The <c>Catalog</c> RPC endpoint, which registers, deregisters and lists nodes and services. Thread safe.</summary>
 internal sealed class CatalogService
 {
     private const string NodeMissing = "Must provide node";
@@ -102,8 +102,8 @@ internal sealed class CatalogService
     }
 
     /// <summary>
-    /// The services that have a matching instance, with the tags of those instances. The list needs only <c>service:read</c>, but an
-    /// instance also needs <c>node:read</c>. Without that permission the filter sees only what the list shows: the name and the tags.
+    /// Returns the services that have a matching instance, with the tags of those instances. The list needs only <c>service:read</c>, but
+    /// an instance also needs <c>node:read</c>. Without that permission the filter sees only what the list shows: the name and the tags.
     /// </summary>
     private static QueryOutcome<IReadOnlyList<ServiceTags>> MatchingServices(
         ClusterState state, DcSpecificRequest request, ListFilter<ServiceInstance> filter, ResolvedToken caller, WatchSet? watches)
@@ -190,8 +190,8 @@ internal sealed class CatalogService
     private static IReadOnlyList<ServiceInstance> WithTags(ServiceSpecificRequest request, IReadOnlyList<ServiceInstance> instances) =>
         [.. instances.Where(instance => request.HasRequiredTags(instance.Service))];
 
-    /// <summary>Checks a registration and brings it into the form that goes into the log.</summary>
-    /// <returns>Null when it is valid, otherwise the error.</returns>
+    /// <summary>Validates a registration and normalizes it for the Raft log.</summary>
+    /// <returns>An error message, or null if the registration is valid.</returns>
     private static string? Prepare(ref RegisterRequest request)
     {
         if (RegistrationRules.CheckNode(request.Node, request.Id) is { } nodeFault) return nodeFault;

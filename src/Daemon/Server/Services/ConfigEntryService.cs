@@ -15,10 +15,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Configuration entries, and what follows from them for proxies. Thread safe.</summary>
+/// <summary>
+/// The <c>ConfigEntry</c> RPC endpoint, which manages config entries and resolves the service configuration for proxies. Thread safe.
+/// </summary>
 internal sealed class ConfigEntryService(IServerContext server, BlockingQuery queries, CommandProposer commands, ILogger logger)
 {
-    /// <summary>What callers know that do not name the kinds they want.</summary>
+    /// <summary>The kinds returned to older callers, which do not specify any kinds.</summary>
     private static readonly string[] s_oldKinds =
     [
         ConfigEntryKinds.ServiceDefaults, ConfigEntryKinds.ProxyDefaults, ConfigEntryKinds.ServiceRouter,
@@ -44,7 +46,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             ConfigEntryMethods.ResolveServiceConfig,
             request => ResolveAsync(request).MeasuredAsync(_resolved, Stopwatch.GetTimestamp()));
 
-    /// <summary>Whoever may not write an entry still hears first what is wrong with it.</summary>
+    /// <summary>Creates or updates an entry. Validation errors are reported before the ACL check.</summary>
     private async ValueTask<RpcResult<bool>> ApplyAsync(ConfigEntryRequest request, Authorizer rights)
     {
         if (IntentionGate.Refusal(server, request.Entry.EntryKind) is { } closed) return RpcResult<bool>.Fail(closed);
@@ -52,7 +54,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
         if (ConfigEntryRules.Check(entry) is { } fault) return RpcResult<bool>.Fail(fault);
         foreach (string warning in ConfigEntryRules.Warnings(entry)) ConfigEntryLog.Doubtful(logger, warning);
         if (!ConfigEntryAuthorization.MayWrite(rights, entry)) return RpcResult<bool>.Fail(AccessErrors.PermissionDenied);
-        // Even for a caller that thinks the entry has another index.
+        // An unchanged entry succeeds without a write, even if the caller's CAS index does not match.
         if (Stored(entry) is { } stored && ConfigEntryRules.Same(stored, entry)) return true;
         string op = request.Op == ConfigEntryRequest.UpsertCas ? request.Op : ConfigEntryRequest.Upsert;
         ProposalResult result = await commands.ProposeAsync(request with { Op = op, Entry = entry }, CommandCodec.Encode);
@@ -79,7 +81,7 @@ internal sealed class ConfigEntryService(IServerContext server, BlockingQuery qu
             })
             : new(RpcResult<IConfigEntry?>.Fail(ConfigEntryRules.InvalidKind(request.Kind)));
 
-    /// <summary>Without a kind it answers all entries.</summary>
+    /// <summary>Lists the entries of one kind, or all entries if no kind is given.</summary>
     private ValueTask<RpcResult<ConfigEntryList>> ListAsync(ConfigEntryQuery request)
     {
         if (request.Kind.Length > 0 && !ConfigEntryKinds.All.Contains(request.Kind))

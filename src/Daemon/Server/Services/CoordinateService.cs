@@ -8,10 +8,13 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Network coordinates: reports of agents, and the positions of all nodes. Thread safe.</summary>
+/// <summary>
+/// The <c>Coordinate</c> RPC endpoint, which accepts network coordinate updates from agents and lists the coordinates of nodes. Thread
+/// safe.
+/// </summary>
 internal sealed class CoordinateService(BlockingQuery queries, CoordinateBatcher updates, WanMap wan)
 {
-    /// <summary>What all nodes agree on; places with other numbers of dimensions do not compare.</summary>
+    /// <summary>The dimensionality that all nodes use. Coordinates with a different dimensionality are incompatible.</summary>
     private const int Dimensions = 8;
 
     public void AddTo(MethodTable table) => table

@@ -4,14 +4,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Runs a prepared query in other datacenters, one after the other, until one has instances. Thread safe.</summary>
+/// <summary>Fails a prepared query over to other datacenters, trying each in turn until one returns instances. Thread safe.</summary>
 /// <param name="ask">Calls <c>PreparedQuery.ExecuteRemote</c> in the datacenter that the request names.</param>
 internal sealed class DatacenterFailover(
     IServerContext server,
     Func<PreparedQueryExecuteRemoteRequest, ValueTask<RpcResult<PreparedQueryExecuteResponse>>> ask,
     ILogger logger)
 {
-    /// <param name="here">The answer of this datacenter, which stands when no other gives one.</param>
+    /// <param name="here">The local datacenter's result, which is returned if no other datacenter replies.</param>
     public async ValueTask<PreparedQueryExecuteResponse> RunAsync(
         PreparedQuery query, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse here)
     {
@@ -36,7 +36,10 @@ internal sealed class DatacenterFailover(
         return last with { Failovers = asked };
     }
 
-    /// <summary>The nearest first, then those that the query lists; of these only known ones that were not taken for being near.</summary>
+    /// <summary>
+    /// Returns the failover order: the nearest N datacenters, then those listed in the query, skipping unknown datacenters and any already
+    /// among the nearest.
+    /// </summary>
     private List<string> Order(QueryFailover failover, IReadOnlyList<string> nearest)
     {
         List<string> others = [.. nearest.Where(datacenter => datacenter != server.Datacenter)];

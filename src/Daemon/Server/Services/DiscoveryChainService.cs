@@ -10,7 +10,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Where calls of services lead. Thread safe.</summary>
+/// <summary>The <c>DiscoveryChain</c> RPC endpoint, which compiles a service's discovery chain. Thread safe.</summary>
 internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery queries)
 {
     private const string NoAuthority = "no cluster ca config setup";
@@ -20,7 +20,7 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
     public void AddTo(MethodTable table) => table.Serve(
         DiscoveryChainMethods.Get, request => GetAsync(request).MeasuredAsync(_read, Stopwatch.GetTimestamp()));
 
-    /// <summary>Part of every name in the mesh; null before there is a certificate authority.</summary>
+    /// <summary>Returns the mesh's trust domain, or null until the CA is configured.</summary>
     public static string? TrustDomain(ClusterState state, WatchSet? watches) =>
         state.CaConfiguration(watches) is { } authority ? authority.ClusterId.ToLowerInvariant() + ".consul" : null;
 
@@ -31,7 +31,7 @@ internal sealed class DiscoveryChainService(IServerContext server, BlockingQuery
             request, new Reading(request, server.Datacenter), static (state, reading, watches) => reading.Run(state, watches));
     }
 
-    /// <summary>One read, which may run again and again until its result is another.</summary>
+    /// <summary>One blocking query, which may be evaluated repeatedly until its result changes.</summary>
     private sealed class Reading(DiscoveryChainRequest request, string datacenter)
     {
         private static readonly Func<CompiledDiscoveryChain?, CompiledDiscoveryChain?, bool> s_isSame =

@@ -4,16 +4,16 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Sorts the rows of a read by the estimated round trip from the node that the caller names.</summary>
+/// <summary>Sorts query results by estimated round-trip time from the request's source node.</summary>
 internal static class DistanceSort
 {
     /// <summary>
-    /// The rows, nearest first, those of nodes without a place last, equally near ones as they were. The list itself when no
-    /// order is asked for, the node's place is not known, or it is in another datacenter, whose places do not compare.
+    /// Returns the rows sorted nearest first, with nodes that have no coordinate last. The sort is stable. Returns the list unchanged if
+    /// there is no source node, if it has no coordinate, or if it is in another datacenter, whose coordinates are not comparable.
     /// </summary>
-    /// <param name="source">Whose distance counts.</param>
-    /// <param name="datacenter">That of the rows.</param>
-    /// <param name="nodeOf">The name of a row's node.</param>
+    /// <param name="source">The node that distances are measured from.</param>
+    /// <param name="datacenter">The datacenter of the rows.</param>
+    /// <param name="nodeOf">Returns the name of a row's node.</param>
     public static IReadOnlyList<T> Apply<T>(
         IReadOnlyList<T> rows, QuerySource source, string datacenter, ClusterState state, Func<T, string> nodeOf)
     {
@@ -30,7 +30,7 @@ internal static class DistanceSort
         double distance = 0;
         for (int i = 0; i < rows.Count; i++)
         {
-            // Rows come ordered by node, so that those of one follow each other.
+            // Rows are ordered by node, so the distance is computed once per node.
             sorted[i] = rows[i];
             if (nodeOf(rows[i]) is var name && name != node)
             {
@@ -43,7 +43,7 @@ internal static class DistanceSort
             keys[i] = (distance, i);
         }
 
-        // The position makes the order of equals that of the rows.
+        // Including the position in the key makes the sort stable.
         Array.Sort(keys, sorted);
         return sorted;
     }

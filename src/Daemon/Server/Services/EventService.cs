@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Fires user events in this server's datacenter on behalf of others. Thread safe.</summary>
+/// <summary>Fires user events in this server's datacenter on behalf of other agents. Thread safe.</summary>
 /// <param name="pool">The LAN pool.</param>
 internal sealed class EventService(IGossipPool pool, LeaderGate gate)
 {

@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Checks, and service instances with the checks that decide their health. Thread safe.</summary>
+/// <summary>The <c>Health</c> RPC endpoint, which lists health checks, and service instances with their checks. Thread safe.</summary>
 internal sealed class HealthService
 {
     private readonly ListQuery<ChecksInStateRequest, HealthCheck> _inState;

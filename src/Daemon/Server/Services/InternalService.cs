@@ -12,8 +12,7 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// Nodes with everything on them, for the user interface and for the agents themselves; what is asked of the gossip pools. Thread
-/// safe.
+/// The <c>Internal</c> RPC endpoint: node and service dumps for the web UI and for agents, and operations on the gossip pools. Thread safe.
 /// </summary>
 internal sealed class InternalService(IServerContext server, BlockingQuery queries, EventService events, KeyringService keyrings)
 {
@@ -30,7 +29,7 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
         .Serve(InternalMethods.NodeInfo, NodeInfoAsync)
         .ServeNarrowed(InternalMethods.NodeDump, _nodes.RunAsync)
         .ServeNarrowed(InternalMethods.ServiceDump, ServiceDumpAsync)
-        // Out of the table, the dump holds only what the caller may see.
+        // Calling the dump through the method table applies the caller's ACL filtering.
         .Serve(InternalMethods.ServiceSummaries, (request, _) => _summaries.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
         .Serve(InternalMethods.ServiceBriefs, (request, _) => _briefs.OfAsync(table.Bind(InternalMethods.ServiceDump)(request)))
         .Serve(InternalMethods.KeyPage, KeyPageAsync)

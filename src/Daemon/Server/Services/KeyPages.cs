@@ -9,22 +9,22 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// Parts of large folders, for people who look at them. A part costs its own length: folders in it are skipped whole, and a search
-/// ends after a short time with the place to go on from.
+/// Paginates large KV folders for interactive browsing. The cost of a page is proportional to its length: subfolders are skipped in one
+/// step, and a search stops after a short time and returns a cursor to resume from.
 /// </summary>
 internal static class KeyPages
 {
-    /// <summary>Folders up to this size get an index of their own.</summary>
+    /// <summary>The maximum number of keys for which a folder's exact index is computed.</summary>
     public const int ExactIndexMost = 10_000;
 
     private const int EntriesPerLook = 16;
 
     private static readonly TimeSpan s_longest = TimeSpan.FromMilliseconds(20);
 
-    /// <param name="rights">Keys that these do not let read are not there, also not as the place to go on from.</param>
+    /// <param name="rights">The caller's authorizer. Keys that it cannot read are omitted and are never returned as the cursor.</param>
     public static KeyPage Read(ClusterState state, KeyPageRequest request, Authorizer rights) => new Page(request, rights).Read(state);
 
-    /// <summary>The first key behind all that start with <paramref name="prefix"/>; null when none can be.</summary>
+    /// <summary>Returns the first key after all keys that start with <paramref name="prefix"/>, or null if there is no such key.</summary>
     internal static byte[]? Behind(ReadOnlySpan<byte> prefix)
     {
         int last = prefix.LastIndexOfAnyExcept((byte)0xff);
@@ -34,7 +34,7 @@ internal static class KeyPages
         return next;
     }
 
-    /// <summary>Whether a text is in bytes, letters of English in whatever case.</summary>
+    /// <summary>Returns whether the bytes contain the text, ignoring ASCII case.</summary>
     internal static bool Contains(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> text)
     {
         for (int start = 0; start + text.Length <= bytes.Length; start++)
@@ -76,7 +76,7 @@ internal static class KeyPages
                     _last = Cut(entry.Key);
                     _keys.Add(_last);
                     if (!IsFolder(_last.Span)) continue;
-                    // All that is in the folder is skipped by looking for what follows it.
+                    // Skip the folder's contents by seeking to the first key after it.
                     skipped = Behind(_last.Span);
                     break;
                 }
@@ -94,7 +94,7 @@ internal static class KeyPages
             return IsFolder(after) ? Behind(after) : [.. after, 0];
         }
 
-        /// <summary>Whether a name stands for all keys that start with it.</summary>
+        /// <summary>Returns whether a name is a folder, which represents all keys with that prefix.</summary>
         private bool IsFolder(ReadOnlySpan<byte> key) =>
             !request.Separator.IsEmpty && key.Length > request.Prefix.Length && key.EndsWith(request.Separator.Span);
 
@@ -114,8 +114,8 @@ internal static class KeyPages
         }
 
         /// <summary>
-        /// Whether the page ends before this entry. It goes on behind the last one that was looked at, whose key must be text: the
-        /// caller names it in JSON.
+        /// Returns whether the page ends before the current entry. The next page resumes after the last examined key, which must be valid
+        /// UTF-8 because the caller sends it back in JSON.
         /// </summary>
         private bool IsOver()
         {

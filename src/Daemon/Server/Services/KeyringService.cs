@@ -9,9 +9,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Counts and changes the keys of the gossip pools on behalf of operators. Thread safe; changes of a pool take turns.</summary>
-/// <param name="wan">Null on a server without WAN pool.</param>
-/// <param name="others">Reaches the LAN pools of the other datacenters; null on a server without WAN pool.</param>
+/// <summary>
+/// Lists and changes the encryption keys of the gossip pools on behalf of operators. Thread safe; changes to each pool are serialized.
+/// </summary>
+/// <param name="wan">The WAN pool, or null if the server has none.</param>
+/// <param name="others">Forwards operations to the other datacenters' LAN pools. Null if the server has no WAN pool.</param>
 internal sealed class KeyringService(IGossipPool lan, IGossipPool? wan, string datacenter, DatacenterCaller? others = null) : IDisposable
 {
     private static readonly IReadOnlyDictionary<string, string> NoMessages = new Dictionary<string, string>();
@@ -43,8 +45,8 @@ internal sealed class KeyringService(IGossipPool lan, IGossipPool? wan, string d
     }
 
     /// <summary>
-    /// Asks every other datacenter at the same time. One failure fails the whole call, because the keys are not changed everywhere;
-    /// the change stays in the others.
+    /// Forwards the operation to all other datacenters concurrently. Any failure fails the whole RPC, because the keys were not changed
+    /// everywhere. Changes that succeeded are not rolled back.
     /// </summary>
     private async ValueTask<RpcResult<IReadOnlyList<KeyringResponse>>> OperateElsewhereAsync(
         IReadOnlyList<KeyringResponse> here, KeyringRequest request)

@@ -4,12 +4,12 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Lists of keys, shown like folders.</summary>
+/// <summary>Lists keys, grouped into folders by a separator.</summary>
 internal static class KvKeys
 {
     /// <summary>
-    /// The keys of entries in byte order, each cut after the first separator beyond the prefix, each result once. A folder shows when
-    /// something in it may be read.
+    /// Returns the distinct keys in byte order, each truncated after the first separator that follows the prefix. A folder is included if
+    /// the caller can read any key in it.
     /// </summary>
     public static List<ReadOnlyMemory<byte>> Cut(
         KvRange entries, int prefixLength, ReadOnlySpan<byte> separator, Authorizer rights, out bool hasHidden)
@@ -27,7 +27,7 @@ internal static class KvKeys
             ReadOnlyMemory<byte> key = entry.Key;
             int at = separator.IsEmpty ? -1 : key.Span[prefixLength..].IndexOf(separator);
             if (at >= 0) key = key[..(prefixLength + at + separator.Length)];
-            // Keys with the same cut stand next to each other.
+            // Keys that truncate to the same folder are adjacent.
             if (keys.Count == 0 || !keys[^1].Span.SequenceEqual(key.Span)) keys.Add(key);
         }
 

@@ -12,12 +12,12 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>The key-value store. Thread safe.</summary>
+/// <summary>The <c>KVS</c> RPC endpoint. Thread safe.</summary>
 internal sealed class KvsService(IServerContext server, BlockingQuery queries, CommandProposer commands)
 {
     public const string KeyMissing = "Must provide key";
 
-    /// <summary>In bytes. Applies only to new keys, so that keys which Consul stored stay usable.</summary>
+    /// <summary>The maximum key length in bytes. Applies only to new keys, so that keys stored by Consul remain usable.</summary>
     public const int MaxKeyLength = 16 * 1024;
 
     public static readonly string KeyTooLong = $"Key is too long: the limit is {MaxKeyLength} bytes";
@@ -97,13 +97,13 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     {
         if (entry.Key.Length > MaxKeyLength && op is KvsOp.Set or KvsOp.Cas or KvsOp.Lock && store.Current.KvGet(entry.Key, null) is null)
             return KeyTooLong;
-        // Only a deletion may mean the whole tree.
+        // Only a tree deletion may have an empty key, which selects the whole tree.
         return op != KvsOp.DeleteTree && entry.Key.Length == 0 ? KeyMissing : null;
     }
 
     /// <summary>
-    /// True when a lock may not be taken yet because its last holder's session ended just now. Only the leader looks at
-    /// this, before it proposes: the delay is its own clock's matter and no part of the replicated state.
+    /// Returns whether the key is still in the lock delay that follows the end of its holder's session. Only the leader checks this, before
+    /// proposing, because the delay depends on the local clock and is not part of the replicated state.
     /// </summary>
     internal static bool IsDelayed(StateStore store, string op, DirEntry entry) =>
         op == KvsOp.Lock && store.KvLockDelay(entry.Key) > TimeSpan.Zero;

@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// What a read keeps of the rows it found: those on nodes with the asked metadata that pass the filter expression. Made
-/// once per call, before anything is looked up, so that a bad expression fails on an empty catalog as well.
+/// Filters query results by node metadata and by filter expression. Created once per RPC, before any lookup, so that an invalid expression
+/// fails even on an empty catalog.
 /// </summary>
 internal sealed class ListFilter<T>
 {
@@ -18,7 +18,7 @@ internal sealed class ListFilter<T>
         NodeMeta = nodeMeta is { Count: > 0 } ? nodeMeta : null;
     }
 
-    /// <summary>The asked pairs, or null.</summary>
+    /// <summary>The required node metadata, or null.</summary>
     public IReadOnlyList<KeyValuePair<string, string>>? NodeMeta { get; }
 
     public static bool TryCreate(QueryRequest request, Selectable<T> selectors, out ListFilter<T> filter, out string error)
@@ -29,10 +29,10 @@ internal sealed class ListFilter<T>
     }
 
     /// <summary>
-    /// Rows to keep, in order; the list itself when nothing is asked. Without rows the list is unset, unless an expression
-    /// left none.
+    /// Returns the matching rows in order, or the same list if there is no filter. An empty result is an unset (nil) list, unless a filter
+    /// expression produced it.
     /// </summary>
-    /// <param name="nodeOf">The node of a row; null when it has none any more.</param>
+    /// <param name="nodeOf">Returns a row's node, or null if the node no longer exists.</param>
     public IReadOnlyList<T> Keep<TState>(IReadOnlyList<T> rows, TState state, Func<TState, T, Node?> nodeOf)
     {
         if (_expression is null && NodeMeta is null) return Unset.IfEmpty(rows);
@@ -45,7 +45,7 @@ internal sealed class ListFilter<T>
         return _expression is null ? Unset.IfEmpty<T>(kept) : kept;
     }
 
-    /// <summary>The same without regard to node metadata.</summary>
+    /// <summary>Returns the rows that match the filter expression, ignoring node metadata.</summary>
     public IReadOnlyList<T> Keep(IReadOnlyList<T> rows) =>
         _expression is null ? Unset.IfEmpty(rows) : [.. rows.Where(row => _expression(row))];
 

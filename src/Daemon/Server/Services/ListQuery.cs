@@ -7,12 +7,14 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// One kind of list. All are read in the same steps: compile the filter, find the rows, apply ACLs, keep the rows that match, and
-/// sort them by distance. Thread safe.
+/// One kind of list query. Every list query takes the same steps: compile the filter, find the rows, apply ACLs, filter the rows, and sort
+/// them by distance. Thread safe.
 /// </summary>
-/// <param name="datacenter">The server's own: distances to another do not compare.</param>
-/// <param name="selectors">What a filter expression may name.</param>
-/// <param name="find">The rows in their order, and what to watch. It must not narrow them by anything but the request's subject.</param>
+/// <param name="datacenter">The local datacenter. Coordinates from other datacenters are not comparable.</param>
+/// <param name="selectors">The fields available to filter expressions.</param>
+/// <param name="find">
+/// Finds the rows in order and registers the watches. It must select rows only by the request's subject, without further filtering.
+/// </param>
 internal sealed class ListQuery<TRequest, TRow>(
     BlockingQuery queries,
     string datacenter,
@@ -23,22 +25,22 @@ internal sealed class ListQuery<TRequest, TRow>(
     /// <summary>Narrows the rows by tags or health; null for a list without such parameters.</summary>
     public Func<TRequest, IReadOnlyList<TRow>, IReadOnlyList<TRow>>? Narrow { get; init; }
 
-    /// <summary>The node whose metadata must match; null for a list that ignores node metadata.</summary>
+    /// <summary>Returns a row's node, for node metadata filters. Null for a list that ignores node metadata.</summary>
     public Func<ClusterState, TRow, Node?>? NodeOf { get; init; }
 
-    /// <summary>The name of the node whose distance counts; null for a list that is not sorted.</summary>
+    /// <summary>Returns a row's node name, for sorting by distance. Null for a list that is not sorted.</summary>
     public Func<TRow, string>? NodeNameOf { get; init; }
 
-    /// <summary>Whether a list that has not changed is left out for a caller that allows it.</summary>
+    /// <summary>Whether an unchanged list is omitted from the reply if the caller accepts a "not modified" reply.</summary>
     public bool MayBeNotModified { get; init; }
 
-    /// <summary>Whether <c>find</c> will look at few rows; null when that is never known.</summary>
+    /// <summary>Returns whether <c>find</c> will scan only a few rows. Null if that cannot be known in advance.</summary>
     public Func<ClusterState, TRequest, bool>? IsShort { get; init; }
 
-    /// <summary>Counts the reads of services by name.</summary>
+    /// <summary>Called once per request, to update the service query metrics.</summary>
     public Action<TRequest>? Asked { get; init; }
 
-    /// <summary>Gets the number of rows that were found.</summary>
+    /// <summary>Called with the number of rows found.</summary>
     public Action<TRequest, int>? Found { get; init; }
 
     public ValueTask<RpcResult<IReadOnlyList<TRow>>> RunAsync(TRequest request, AclFilter<IReadOnlyList<TRow>> acl)

@@ -9,7 +9,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>What gateways lead to, and who calls whom. Thread safe.</summary>
+/// <summary>The RPCs that list the services behind gateways and describe the mesh topology. Thread safe.</summary>
 internal sealed class MeshViewService(IServerContext server, BlockingQuery queries)
 {
     private const string GatewayMissing = "Must provide gateway name";
@@ -69,7 +69,7 @@ internal sealed class MeshViewService(IServerContext server, BlockingQuery queri
                 {
                     QueryResult<IReadOnlyList<Intention>> found = state.IntentionsFor(link.Service, isSource: false, watches);
                     index = Math.Max(index, found.Index);
-                    // Those for all services are met with each.
+                    // Deduplicate, because wildcard intentions match every linked service.
                     intentions.AddRange(found.Value.Where(one => seen.Add((one.SourceName, one.DestinationName))));
                 }
 

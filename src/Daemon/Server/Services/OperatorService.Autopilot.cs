@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>The autopilot's settings and what it sees.</summary>
+/// <summary>The RPCs for the autopilot configuration and state.</summary>
 internal sealed partial class OperatorService
 {
     private const string ApplyPrefix = "raft apply failed: ";

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>The Raft configuration and the autopilot as operators see them. Thread safe.</summary>
+/// <summary>The <c>Operator</c> RPC endpoint, for the Raft configuration and autopilot. Thread safe.</summary>
 internal sealed partial class OperatorService(IServerContext server, CommandProposer commands, IAutopilot autopilot, ILogger logger)
 {
     private static readonly ServerIdentity Unknown = new("(unknown)", "unknown");
@@ -26,14 +26,14 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
     {
         ClusterConfiguration configuration = server.Consensus.Configuration.Configuration;
         string leader = server.Consensus.Status.LeaderAddress;
-        // Consul reports no index here, and tools compare the answers of different servers.
+        // Consul reports no index here, and tools compare the replies of different servers.
         RaftConfigurationServer[] servers = [.. configuration.Servers.Select(s => Describe(s, leader))];
         return new(RpcResult<RaftConfiguration>.Ok(new RaftConfiguration(servers, Index: 0)));
     }
 
     private async ValueTask<RpcResult<bool>> RaftRemovePeerByAddressAsync(RaftRemovePeerRequest request)
     {
-        // A missing one is an error here: operators type the address, and probably mistyped it.
+        // An unknown address is an error here, because the operator has probably mistyped it.
         if (Find(member => member.Address == request.Address) is not { } found)
             return RpcResult<bool>.Fail($"address {GoText.Quote(request.Address)} was not found in the Raft configuration");
         if (await autopilot.RemoveServerAsync(found.Id) is { } error)

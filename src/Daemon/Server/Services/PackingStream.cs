@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// The archive of a snapshot, packed while it is read. A file in between would be written to the disk in one piece whenever the system
-/// sees fit, and the syncs of the Raft log would wait for that.
+/// Produces a snapshot archive on the fly as it is read. This avoids a temporary file, which the OS could flush all at once at any time,
+/// stalling the Raft log's fsyncs.
 /// </summary>
 internal sealed class PackingStream : ForwardStream
 {
@@ -19,13 +19,13 @@ internal sealed class PackingStream : ForwardStream
 
     private readonly Pipe _pipe = new(s_options);
 
-    /// <param name="state">Is disposed when the archive is packed or no longer wanted.</param>
+    /// <param name="state">The snapshot's state. Disposed when the archive is complete or abandoned.</param>
     public PackingStream(SnapshotMeta snapshot, Stream state, ILogger logger) => _ = Task.Run(() => PackAsync(snapshot, state, logger));
 
     /// <exception cref="IOException">The state cannot be read.</exception>
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        // Whoever copies an archive must not keep the thread of a connection for all of it.
+        // Yield, so that copying an archive does not occupy a connection's thread for the whole transfer.
         await Task.Yield();
         return await _pipe.Reader.AsStream().ReadAsync(buffer, cancellationToken);
     }
@@ -45,7 +45,7 @@ internal sealed class PackingStream : ForwardStream
         }
         catch (OperationCanceledException)
         {
-            // The reader has gone.
+            // The reader has disposed the stream.
         }
         catch (Exception fault)
         {

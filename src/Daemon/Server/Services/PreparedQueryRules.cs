@@ -5,13 +5,13 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>The validation of a prepared query, as far as it does not depend on stored data.</summary>
+/// <summary>Validates the parts of a prepared query that do not depend on stored data.</summary>
 internal static class PreparedQueryRules
 {
-    /// <summary>Replaces the token of a query for callers without the right to see it.</summary>
+    /// <summary>Replaces a query's token for callers without permission to see it.</summary>
     public const string HiddenToken = "<hidden>";
 
-    /// <returns>Null, or the fault.</returns>
+    /// <returns>An error message, or null if the query is valid.</returns>
     public static string? Check(PreparedQuery query)
     {
         if (query.Name.Length == 0 && !query.IsTemplate && query.Session.Length == 0) return "Must be bound to a session";

@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Prepared queries: their definitions, and what they find. Thread safe.</summary>
+/// <summary>The <c>PreparedQuery</c> RPC endpoint, which manages and executes prepared queries. Thread safe.</summary>
 internal sealed class PreparedQueryService(
     IServerContext server, BlockingQuery queries, CommandProposer commands, DatacenterFailover failover, ILogger logger)
 {
@@ -71,7 +71,7 @@ internal sealed class PreparedQueryService(
             if (UuidText.Check(a.Id) is { } fault) return QueryOutcome<PreparedQuery?>.Fail(LookupPrefix + fault);
             QueryResult<PreparedQuery?> found = state.PreparedQuery(a.Id, watches);
             if (found.Value is not { } query) return QueryOutcome<PreparedQuery?>.Fail(PreparedQueryMethods.NotFound);
-            // Whoever knows the id of a query without a name may see it.
+            // Any caller that knows the ID of an unnamed query may read it.
             return PreparedQueryAuthorization.IsNamed(query) && !PreparedQueryAuthorization.MayRead(a.Rights, query)
                 ? QueryOutcome<PreparedQuery?>.Fail(AccessErrors.PermissionDenied)
                 : new QueryOutcome<PreparedQuery?>(found.Index, PreparedQueryAuthorization.Redact(a.Rights, query));
@@ -127,7 +127,7 @@ internal sealed class PreparedQueryService(
         return RpcResult<PreparedQueryExecuteResponse>.Ok(Response(server.Datacenter, request.Query, nodes), found.Meta);
     }
 
-    /// <summary>A query with a token of its own shows what that one may see, whoever asks.</summary>
+    /// <summary>Resolves the token used to filter the results. The query's own token takes precedence over the caller's.</summary>
     private ValueTask<ResolvedToken> RightsOfAsync(PreparedQuery query, QueryRequest request) =>
         server.Tokens.ResolveAsync(query.Token.Length > 0 ? query.Token : request.Token);
 
@@ -156,7 +156,9 @@ internal sealed class PreparedQueryService(
     private static IReadOnlyList<CheckServiceNode> Limit(IReadOnlyList<CheckServiceNode> nodes, int limit) =>
         limit > 0 && nodes.Count > limit ? [.. nodes.Take(limit)] : nodes;
 
-    /// <summary>The node from which distances are taken: the caller's choice overrides the query's.</summary>
+    /// <summary>
+    /// Returns the node that distances are measured from. The request's source overrides the query's <c>Near</c> setting.
+    /// </summary>
     private QuerySource Source(ClusterState state, PreparedQuery query, PreparedQueryExecuteRequest request)
     {
         QuerySource source = request.Source;
@@ -169,7 +171,7 @@ internal sealed class PreparedQueryService(
         return source with { Node = asking?.Name ?? "" };
     }
 
-    /// <summary>Nearest first, and instances on the named node itself before all others, even when places are not known.</summary>
+    /// <summary>Sorts instances nearest first. Instances on the source node always come first, even without coordinates.</summary>
     private IReadOnlyList<CheckServiceNode> Sort(ClusterState state, IReadOnlyList<CheckServiceNode> found, QuerySource source)
     {
         IReadOnlyList<CheckServiceNode> sorted =

@@ -4,20 +4,20 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// What the leader demands of nodes, services and checks before they go into the log, and what it fills in. Used by
+/// The validation and defaults that the leader applies to nodes, services and checks before they enter the Raft log. Used by catalog
 /// registration and by transactions.
 /// </summary>
 internal static class RegistrationRules
 {
-    /// <summary>What is wrong with a node's name or id, or null.</summary>
+    /// <summary>Validates a node's name and ID. Returns an error message, or null if they are valid.</summary>
     public static string? CheckNode(string name, string id)
     {
         if (name.Length == 0) return "Must provide node";
         return id.Length == 0 || UuidText.CheckStrict(id) is not { } fault ? null : "Bad node ID: " + fault;
     }
 
-    /// <summary>Validates a service, and gives one without an id its name as id.</summary>
-    /// <returns>Null when it is valid, otherwise the error.</returns>
+    /// <summary>Validates a service, and defaults its ID to its name.</summary>
+    /// <returns>An error message, or null if the service is valid.</returns>
     public static string? Prepare(ref NodeService service)
     {
         if (ServiceKindRules.Check(service) is { } fault) return fault;
@@ -26,8 +26,8 @@ internal static class RegistrationRules
         return ServiceAddress.Fault(service.Address);
     }
 
-    /// <summary>Fills in what a check leaves to be derived.</summary>
-    /// <param name="node">Name of the node it is registered with.</param>
+    /// <summary>Fills in a check's node, ID and type if they are empty.</summary>
+    /// <param name="node">The name of the node that the check is registered with.</param>
     public static HealthCheck Complete(HealthCheck check, string node) => check with
     {
         Node = check.Node.Length == 0 ? node : check.Node,
@@ -35,7 +35,7 @@ internal static class RegistrationRules
         Type = check.Type.Length == 0 ? TypeOf(check.Definition) : check.Type,
     };
 
-    /// <summary>The kind of check that a definition describes: the first that applies, empty for none.</summary>
+    /// <summary>Returns the first check type that matches the definition, or an empty string if none does.</summary>
     private static string TypeOf(HealthCheckDefinition definition)
     {
         bool periodic = definition.IntervalNs > 0;

@@ -7,10 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>
-/// The RPC services of a server as it answers them itself: the one place that knows all of them. Whether a call may be answered here
-/// is decided before it comes to them.
-/// </summary>
+/// <summary>Builds the table of a server's local RPC handlers. Forwarding is decided before an RPC reaches these handlers.</summary>
 internal static class ServerServices
 {
     public static MethodTable Create(

@@ -4,9 +4,10 @@ using Consul.Fast.Net.Metrics;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// Counts the questions for a service. The names of services and tags are no labels: clients make them up. Thread safe; allocates nothing.
+/// Counts service queries. Service names and tags are not used as labels, because clients can send arbitrary values. Thread safe and
+/// allocation free.
 /// </summary>
-/// <param name="area">Where it is asked, which begins the names: <c>catalog</c> or <c>health</c>.</param>
+/// <param name="area">The metric name prefix: <c>catalog</c> or <c>health</c>.</param>
 internal sealed class ServiceQueryCounters(IMetrics metrics, string area)
 {
     private readonly Kind _service = new(metrics, area + ".service");
@@ -14,7 +15,7 @@ internal sealed class ServiceQueryCounters(IMetrics metrics, string area)
 
     public void Asked(ServiceSpecificRequest request)
     {
-        // A query for an address has no service.
+        // A query by address has no service name.
         if (request.ServiceName.Length == 0) return;
         Kind kind = request.Connect ? _connect : _service;
         kind.Query.Record(1);
@@ -22,7 +23,7 @@ internal sealed class ServiceQueryCounters(IMetrics metrics, string area)
         if (request.ServiceTags is { Count: > 0 }) kind.QueryTags.Record(1);
     }
 
-    /// <param name="count">Of the instances that were found.</param>
+    /// <param name="count">The number of instances found.</param>
     public void Found(ServiceSpecificRequest request, int count)
     {
         if (count == 0 && request.ServiceName.Length > 0) (request.Connect ? _connect : _service).NotFound.Record(1);

@@ -3,11 +3,11 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Finds the instances that a prepared query asks for in this datacenter.</summary>
+/// <summary>Finds the instances that match a prepared query in this datacenter.</summary>
 internal static class ServiceQueryRun
 {
-    /// <param name="connect">Instances that can be reached over the mesh, whatever the query says.</param>
-    /// <returns>In random order, so that the load is spread.</returns>
+    /// <param name="connect">Whether to select Connect-capable instances, regardless of the query's own setting.</param>
+    /// <returns>The instances, shuffled to spread the load.</returns>
     public static CheckServiceNode[] Find(ClusterState state, ServiceQuery query, bool connect)
     {
         IReadOnlyList<CheckServiceNode> found = connect || query.Connect
@@ -45,7 +45,7 @@ internal static class ServiceQueryRun
         return true;
     }
 
-    /// <summary>All must be there, but those behind an exclamation mark must not.</summary>
+    /// <summary>Returns whether all required tags are present, and all tags prefixed with <c>!</c> are absent.</summary>
     private static bool HasTags(IReadOnlyList<string> tags, IReadOnlyList<string> wanted)
     {
         foreach (string tag in wanted)

@@ -13,7 +13,9 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>Sessions: what the leader decides before the log, and their time limits. Thread safe.</summary>
+/// <summary>
+/// The <c>Session</c> RPC endpoint, which validates session requests on the leader and maintains the TTL timers. Thread safe.
+/// </summary>
 internal sealed class SessionService(
     IServerContext server, BlockingQuery queries, CommandProposer commands, ISessionTimers timers)
 {
@@ -81,11 +83,11 @@ internal sealed class SessionService(
             return RpcResult<Session?>.Fail(AccessErrors.PermissionDenied);
         if (found.Value is not null) timers.Reset(found.Value);
         _renewed.RecordSince(start);
-        // As in Consul, the reply has no data about the leader: only the leader answers it.
+        // As in Consul, the reply has no leader metadata, because only the leader handles renewals.
         return RpcResult<Session?>.Ok(found.Value, new QueryMeta(found.Index, TimeSpan.Zero, knownLeader: false));
     }
 
-    /// <summary>To end a session that does not exist takes no right.</summary>
+    /// <summary>Authorizes a session operation. Destroying a session that does not exist needs no permission.</summary>
     private bool MayApply(Authorizer rights, SessionRequest request)
     {
         string? node = request.Op == SessionRequest.Destroy
@@ -127,7 +129,7 @@ internal sealed class SessionService(
         return $"Invalid Session TTL '{ttl}', must be between [{GoDuration.Format(minimum)}={GoDuration.Format(TtlMax)}]";
     }
 
-    /// <summary>Chooses what must not differ between replicas: behaviour and an id that is not in use.</summary>
+    /// <summary>Fills in the values that must be identical on all replicas: the default behavior and an unused ID.</summary>
     private Session Complete(Session session)
     {
         ClusterState state = server.Store.Current;

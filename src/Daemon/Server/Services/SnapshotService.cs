@@ -11,13 +11,14 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// Saves the state to archives and restores it from them. Memory stays bounded, and nothing is sent or restored before
-/// it is known to be whole. Thread safe.
+/// Saves and restores snapshots. Memory use is bounded, and a snapshot is verified before it is sent or restored. Thread safe.
 /// </summary>
-/// <param name="snapshots">Where Raft puts the snapshots it takes.</param>
-/// <param name="temporaryDirectory">Must exist and have room for the state of an archive that is restored.</param>
-/// <param name="retakeLeadership">Runs the leader's take-over again, so that timers match a restored state; an error text or null.</param>
-/// <param name="adopt">Makes the state of another cluster that of this one; null where there is nothing to change.</param>
+/// <param name="snapshots">Raft's snapshot store.</param>
+/// <param name="temporaryDirectory">An existing directory with enough space for the state of a snapshot being restored.</param>
+/// <param name="retakeLeadership">
+/// Re-establishes leadership, so that the timers match the restored state. Returns an error message or null.
+/// </param>
+/// <param name="adopt">Rewrites the state of another cluster's snapshot to belong to this cluster. Null if no rewrite is needed.</param>
 internal sealed class SnapshotService(
     IServerContext server,
     LeaderGate gate,
@@ -35,8 +36,7 @@ internal sealed class SnapshotService(
     private const string RestoreFailed = "Raft error when restoring snapshot: ";
 
     /// <summary>
-    /// True while the state is a restored one that a majority does not have yet: it could still be lost with this leader, so it
-    /// cannot be read.
+    /// Whether a restored state has not yet been replicated to a quorum. It could still be lost with this leader, so it must not be read.
     /// </summary>
     public bool IsReplacing => _replacing;
 
@@ -45,7 +45,8 @@ internal sealed class SnapshotService(
         if (!request.AllowStale && await gate.ConfirmAsync(request.Cancellation) is { } unconfirmed)
             return RpcResult<Stream>.Fail(unconfirmed);
         (SnapshotMeta? snapshot, string? error) = await server.Consensus.SnapshotAsync(request.Cancellation);
-        // After a change of the servers Raft takes none before the next entry, which a quiet cluster is slow to write.
+        // After a configuration change, Raft cannot snapshot until another entry is applied. An idle cluster may not write one soon, so
+        // commit a barrier.
         if (error?.StartsWith("cannot take snapshot now", StringComparison.Ordinal) == true
             && ProposalError.Of(await server.Consensus.BarrierAsync(request.Cancellation)) is null)
         {
@@ -77,7 +78,7 @@ internal sealed class SnapshotService(
 
         using (read)
         {
-            // The next restore would abort the restore marker of this one.
+            // Serialize restores, because a second restore would abort this restore's marker.
             await _restoring.WaitAsync(request.Cancellation);
             try
             {
@@ -92,7 +93,7 @@ internal sealed class SnapshotService(
 
     public void Dispose() => _restoring.Dispose();
 
-    /// <summary>The archive of a snapshot, or what went wrong.</summary>
+    /// <summary>Opens a snapshot as an archive stream, or returns an error.</summary>
     private async Task<(PackingStream? Archive, string? Fault)> PackAsync(SnapshotMeta snapshot)
     {
         string step = "failed to open snapshot: ";
@@ -102,7 +103,7 @@ internal sealed class SnapshotService(
             state = snapshots.Open(snapshot);
             await using Stream trial = snapshots.Open(snapshot);
             step = PackingStream.Failed;
-            // Damage can be answered with an error only before the first byte is sent.
+            // Read the snapshot through once, because corruption can be reported as an error only before the first byte is sent.
             await _reads.RunAsync(() => trial.CopyTo(Stream.Null));
             return (new PackingStream(snapshot, state, logger), null);
         }
@@ -124,7 +125,7 @@ internal sealed class SnapshotService(
                 return RpcResult<IReadOnlyList<string>>.Fail(RestoreFailed + error);
             foreach (string warning in state.Warnings) SnapshotLog.Downgraded(logger, warning);
             ServerLog.SnapshotRestored(logger, read.Meta.Id, read.Meta.Index);
-            // Whether the caller still waits or not, what is restored has to be settled.
+            // The restore must be committed even if the caller has cancelled.
             if (await RecordRestoreAsync() is { } unsettled) return RpcResult<IReadOnlyList<string>>.Fail(unsettled);
         }
         finally

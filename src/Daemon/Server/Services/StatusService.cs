@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 
 namespace Consul.Fast.Daemon.Server.Services;
 
-/// <summary>The leader and the peers of Raft. Thread safe.</summary>
+/// <summary>The <c>Status</c> RPC endpoint, which reports the Raft leader and peers. Thread safe.</summary>
 internal sealed class StatusService(IServerContext server)
 {
     public void AddTo(MethodTable table) => table

@@ -14,8 +14,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Services;
 
 /// <summary>
-/// Transactions. Faults of single operations come in the response, and those found before the log hide those that would
-/// be found in it. Thread safe.
+/// The <c>Txn</c> RPC endpoint. Per-operation errors are returned in the response. If validation fails, the transaction is not applied, so
+/// errors that only applying it would find are not reported. Thread safe.
 /// </summary>
 internal sealed class TxnService(IServerContext server, BlockingQuery queries, CommandProposer commands)
 {
@@ -53,7 +53,9 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
             .MeasuredAsync(_read, start);
     }
 
-    /// <summary>The faults of operations that must not come into the log, since older servers would not run them; null for none.</summary>
+    /// <summary>
+    /// Returns errors for operations that must not enter the Raft log because older servers cannot apply them, or null if there are none.
+    /// </summary>
     private static TxnResponse? UnloggedFaults(IReadOnlyList<TxnOp> ops)
     {
         TxnError[] errors =
@@ -64,7 +66,7 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
         return errors.Length == 0 ? null : new TxnResponse(null, errors);
     }
 
-    /// <summary>The faults of operations that would write; null when all only read.</summary>
+    /// <summary>Returns errors for the write operations in a read-only transaction, or null if all operations are reads.</summary>
     private static TxnResponse? ReadOnlyFaults(IReadOnlyList<TxnOp> ops)
     {
         List<TxnError>? errors = null;
@@ -90,8 +92,8 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
         _ => "",
     };
 
-    /// <summary>Brings operations into the form that goes into the log.</summary>
-    /// <returns>The faults of all operations that show before anything is run, or null.</returns>
+    /// <summary>Validates the operations and normalizes them for the Raft log.</summary>
+    /// <returns>The errors found before any operation runs, or null if there are none.</returns>
     private TxnResponse? Prepare(IReadOnlyList<TxnOp> ops, ResolvedToken caller, out IReadOnlyList<TxnOp> prepared)
     {
         var rights = new TxnAuthorization(caller.Authorizer, server.Store.Current, ops);
@@ -107,7 +109,7 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
         return errors is null ? null : new TxnResponse(null, errors);
     }
 
-    /// <summary>Checks and completes an operation before it is proposed; reads of the catalog are taken as they are.</summary>
+    /// <summary>Validates and normalizes one operation before it is proposed. Catalog reads are left unchanged.</summary>
     private string? Prepare(ref TxnOp op)
     {
         if (op.Kv is { } kv) return Check(kv);
@@ -119,7 +121,7 @@ internal sealed class TxnService(IServerContext server, BlockingQuery queries, C
             op = op with { Service = service with { Service = completed } };
         }
 
-        // The type of a check is derived from its definition only by a registration, not here.
+        // Unlike catalog registration, a transaction does not derive a check's type from its definition.
         if (op.Check is { Verb: not KvsOp.Get, Check: { CheckId.Length: 0 } unnamed } check)
             op = op with { Check = check with { Check = unnamed with { CheckId = unnamed.Name } } };
         return null;

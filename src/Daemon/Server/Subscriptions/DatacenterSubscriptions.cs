@@ -8,8 +8,8 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
 /// <summary>
-/// Passes subscriptions for other datacenters on to a server there, and its events back as they are. When that server is lost, the
-/// subscriber is told and comes again. Thread safe.
+/// Forwards subscriptions to a server in another datacenter, and relays its events unchanged. If that server is lost, the subscriber
+/// receives an error and resubscribes. Thread safe.
 /// </summary>
 internal sealed class DatacenterSubscriptions : IDisposable
 {
@@ -30,9 +30,9 @@ internal sealed class DatacenterSubscriptions : IDisposable
         _client = SubscriptionClient.Create(PingDelay, PingTimeout, ConnectAsync);
     }
 
-    /// <summary>Lasts as long as the subscription.</summary>
-    /// <param name="frame">The request as it came.</param>
-    /// <param name="gone">Fires when the subscriber has gone.</param>
+    /// <summary>Relays a subscription until it ends.</summary>
+    /// <param name="frame">The original request frame.</param>
+    /// <param name="gone">Cancelled when the subscriber disconnects.</param>
     public async ValueTask<GrpcStatus> PassAsync(string datacenter, byte[] frame, Http2Stream output, CancellationToken gone)
     {
         if (_routes.Next(datacenter).Error is { } unreachable) return new GrpcStatus(GrpcCode.Unavailable, unreachable);
@@ -60,7 +60,7 @@ internal sealed class DatacenterSubscriptions : IDisposable
     {
         while (true)
         {
-            // The first read has no buffer: it only waits, so that a subscription without news holds none.
+            // Wait with a zero-byte read, so that an idle subscription holds no buffer.
             int read = await events.ReadAsync(Memory<byte>.Empty, gone);
             using IMemoryOwner<byte> buffer = MemoryPool<byte>.Shared.Rent(ReadBytes);
             read += await events.ReadAsync(buffer.Memory, gone);

@@ -6,13 +6,13 @@ using Consul.Fast.Net.Protobuf;
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
 /// <summary>
-/// Leaves out of a subscriber's events what it may not see. The events are encoded once for all subscribers; only those of a subscriber
-/// with few rights are looked into.
+/// Filters out the events that a subscriber may not read. Events are encoded once for all subscribers, and are decoded only for subscribers
+/// that cannot read the whole catalog.
 /// </summary>
 internal static class EventAuthorization
 {
-    /// <param name="messages">One or several, each in its frame.</param>
-    /// <returns>Those that remain; the same bytes when all do.</returns>
+    /// <param name="messages">One or more gRPC frames.</param>
+    /// <returns>The remaining frames, or the same array if nothing was filtered.</returns>
     public static byte[] Shown(Authorizer rights, byte[] messages)
     {
         if (rights.ReadsCatalog) return messages;

@@ -4,15 +4,15 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
 /// <summary>
-/// Tells subscribers what happens to services. One <see cref="ServiceEvents"/> serves all who want the same, and is there as long as
-/// anybody does. Thread safe.
+/// Publishes service events to subscribers. All subscribers of the same topic and service share one <see cref="ServiceEvents"/>, which
+/// exists as long as it has subscribers. Thread safe.
 /// </summary>
 internal sealed class EventPublisher(StateStore store)
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<EventTopic, ServiceEvents> _services = [];
 
-    /// <summary>Services that somebody subscribed to.</summary>
+    /// <summary>The number of services that have subscribers.</summary>
     public int Services
     {
         get
@@ -21,7 +21,7 @@ internal sealed class EventPublisher(StateStore store)
         }
     }
 
-    /// <param name="index">Of the last event the subscriber has, or 0.</param>
+    /// <param name="index">The index of the last event that the subscriber received, or 0.</param>
     public EventSubscription Subscribe(SubscriptionTopic topic, string service, ulong index)
     {
         var key = new EventTopic(topic, service.ToLowerInvariant());
@@ -35,7 +35,7 @@ internal sealed class EventPublisher(StateStore store)
         return events.Subscribe(index);
     }
 
-    /// <summary>One subscriber less.</summary>
+    /// <summary>Releases one subscriber's reference, and disposes the event source when no references remain.</summary>
     public void Release(ServiceEvents events)
     {
         lock (_gate)
@@ -47,7 +47,7 @@ internal sealed class EventPublisher(StateStore store)
         events.Dispose();
     }
 
-    /// <summary>Who comes from now on gets others.</summary>
+    /// <summary>Unregisters an event source, so that later subscribers get a new one.</summary>
     public void Forget(ServiceEvents events)
     {
         lock (_gate) Remove(events);

@@ -3,48 +3,50 @@ using System.Threading.Tasks.Sources;
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
 /// <summary>
-/// One subscriber's place in the events of a service. Used by one loop, which takes what there is and then sleeps; asleep it is
-/// this object and no more. <see cref="End"/> may be called from any thread.
+/// One subscriber's position in a service's event stream. Used by a single loop, which drains the available events and then parks. A parked
+/// subscription holds no memory beyond this object. <see cref="End"/> may be called from any thread.
 /// </summary>
 internal sealed class EventSubscription(ServiceEvents service) : IValueTaskSource<bool>, IDisposable
 {
     private ManualResetValueTaskSourceCore<bool> _wake = new() { RunContinuationsAsynchronously = true };
 
-    /// <summary>What is to be sent before events, or null. Guarded by the service, as all below.</summary>
+    /// <summary>
+    /// The snapshot to send before any events, or null. This and the following properties are guarded by the service's lock.
+    /// </summary>
     public byte[]? Snapshot { get; set; }
 
-    /// <summary>The subscriber has something that does not count any more, and is to be told so first.</summary>
+    /// <summary>Whether the subscriber's view is stale, so that it must be told to reset before it receives the snapshot.</summary>
     public bool MustReset { get; set; }
 
-    /// <summary>The number of the next event.</summary>
+    /// <summary>The sequence number of the next event.</summary>
     public long Next { get; set; }
 
-    /// <summary>Its place among those asleep; -1 awake.</summary>
+    /// <summary>The index in the list of parked subscriptions, or -1 if not parked.</summary>
     public int Place { get; set; } = -1;
 
     public bool IsEnded { get; set; }
 
-    /// <summary>The next messages, one or several, or null when there are none at the moment or ever again.</summary>
+    /// <summary>Returns the next message or messages, or null if none are available or the subscription has ended.</summary>
     public byte[]? Take() => service.Take(this);
 
-    /// <summary>Sleeps until there is something to take.</summary>
-    /// <returns>False when nothing will come any more: the subscriber must begin anew.</returns>
+    /// <summary>Waits until a message is available.</summary>
+    /// <returns>False if the subscription has ended and the subscriber must resubscribe.</returns>
     public ValueTask<bool> WaitAsync() => service.WaitAsync(this);
 
-    /// <summary>Nothing more will come.</summary>
+    /// <summary>Ends the subscription.</summary>
     public void End() => service.End(this);
 
-    /// <summary>The subscriber has gone.</summary>
+    /// <summary>Unsubscribes after the subscriber has disconnected.</summary>
     public void Dispose() => service.Leave(this);
 
-    /// <summary>A new sleep; for the service.</summary>
+    /// <summary>Starts a new wait. Called only by <c>ServiceEvents</c>.</summary>
     public ValueTask<bool> Sleep()
     {
         _wake.Reset();
         return new ValueTask<bool>(this, _wake.Version);
     }
 
-    /// <summary>Ends the sleep; for the service, outside its lock.</summary>
+    /// <summary>Completes the wait. Called only by <c>ServiceEvents</c>, outside its lock.</summary>
     public void Wake(bool hasMore) => _wake.SetResult(hasMore);
 
     bool IValueTaskSource<bool>.GetResult(short token) => _wake.GetResult(token);

@@ -9,18 +9,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
-/// <summary>Answers the calls of gRPC: there is one, which subscribes to a service and lasts until either side ends it.</summary>
-/// <param name="awaitState">Waits until the state may be shown, and tells why it may not.</param>
+/// <summary>Handles the only gRPC method, <c>Subscribe</c>, which streams a service's events until either side ends the call.</summary>
+/// <param name="awaitState">Waits until the state can be served, or returns an error explaining why it cannot.</param>
 internal sealed class GrpcCalls(
     StateStore store, string datacenter, Func<CancellationToken, ValueTask<string?>> awaitState, DatacenterSubscriptions others,
     ITokenResolver tokens, TokenGuard guard, IMetrics metrics, ILogger logger) : IHttp2Service
 {
     private const string Service = "subscribe.StateChangeSubscription";
 
-    /// <summary>A request is a few names and a token.</summary>
+    /// <summary>The size limit of a request, which holds only a few names and a token.</summary>
     private const int RequestBytesMax = 64 * 1024;
 
-    /// <summary>Of the text that tells how a call ended.</summary>
+    /// <summary>The maximum length of the status message in the trailers.</summary>
     private const int MessageMax = 4096;
 
     private static readonly GrpcStatus Reset = new(
@@ -29,7 +29,7 @@ internal sealed class GrpcCalls(
     private readonly EventPublisher _events = new(store);
     private readonly OpenCount _streams = new(metrics, "grpc.server.streams", "grpc.server.stream.count");
 
-    /// <summary>Services that somebody subscribed to.</summary>
+    /// <summary>The number of services that have subscribers.</summary>
     public int Services => _events.Services;
 
     public OpenCount Connections { get; } = new(metrics, "grpc.server.connections", "grpc.server.connection.count");
@@ -57,7 +57,7 @@ internal sealed class GrpcCalls(
             status = new GrpcStatus(GrpcCode.Internal, exception.Message);
         }
 
-        // It may repeat what the caller wrote.
+        // Escape and truncate the message, because it may echo the caller's input.
         string message = GrpcStatus.Escape(status.Message);
         if (message.Length > MessageMax) message = message[..MessageMax];
         stream.End(HeaderEncoder.Encode(
@@ -65,7 +65,7 @@ internal sealed class GrpcCalls(
         _streams.Closed();
     }
 
-    /// <summary>Sends what there is to send, and tells why it ends.</summary>
+    /// <summary>Streams the events, and returns the call's final status.</summary>
     private async ValueTask<GrpcStatus> StatusOfAsync(Http2Stream stream)
     {
         if (MethodFault(stream.Path) is { } unknown) return new GrpcStatus(GrpcCode.Unimplemented, unknown);
@@ -99,7 +99,7 @@ internal sealed class GrpcCalls(
         }
     }
 
-    /// <summary>A token of this datacenter alone does not travel.</summary>
+    /// <summary>Returns the request frame for another datacenter, with a local token stripped.</summary>
     private async ValueTask<byte[]> FrameForOthersAsync(SubscribeRequest request, ReadOnlyMemory<byte> frame) =>
         (await tokens.ResolveAsync(request.Token)).Token is { Local: true }
             ? GrpcFrame.Encode(new ProtobufWriter(), request with { Token = "" }, SubscribeRequest.Write) : frame.ToArray();
@@ -125,7 +125,7 @@ internal sealed class GrpcCalls(
         };
     }
 
-    /// <summary>The request, or what is wrong with it.</summary>
+    /// <summary>Decodes the request. On failure, returns null and sets the error status.</summary>
     private static SubscribeRequest? Read(ReadOnlyMemory<byte> body, out GrpcStatus fault)
     {
         GrpcFrameStatus found = GrpcFrame.Look(body.Span, RequestBytesMax, out uint length);
@@ -142,14 +142,14 @@ internal sealed class GrpcCalls(
         return request;
     }
 
-    /// <summary>Sends events until there will be no more.</summary>
+    /// <summary>Sends events until the subscription ends.</summary>
     private async ValueTask SendAsync(EventSubscription subscription, string secret, ResolvedToken caller, Http2Stream output)
     {
         do
         {
             while (subscription.Take() is { } told)
             {
-                // The guard runs concurrently and does not see an expiry, so every delivery is checked as well.
+                // The guard runs concurrently and does not detect token expiry, so the token is also checked before every delivery.
                 if (!await guard.IsUnchangedAsync(secret, caller)) return;
                 byte[] messages = EventAuthorization.Shown(caller.Authorizer, told);
                 if (messages.Length > 0 && !await output.WriteAsync(messages)) return;

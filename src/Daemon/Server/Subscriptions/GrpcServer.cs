@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
-/// <summary>HTTP/2 on connections of the server's port; what is called there stands in <see cref="GrpcCalls"/>.</summary>
+/// <summary>Serves HTTP/2 connections on the server's RPC port. The gRPC methods are defined in <see cref="GrpcCalls"/>.</summary>
 internal sealed class GrpcServer : IDisposable
 {
     private readonly bool _isEnabled;
@@ -22,9 +22,9 @@ internal sealed class GrpcServer : IDisposable
     private readonly DatacenterSubscriptions _others;
     private readonly GrpcCalls _calls;
 
-    /// <param name="others">The ways to other datacenters.</param>
-    /// <param name="awaitState">Waits until the state may be shown, and tells why it may not.</param>
-    /// <param name="tokens">What subscribers may see.</param>
+    /// <param name="others">The routes to other datacenters.</param>
+    /// <param name="awaitState">Waits until the state can be served, or returns an error explaining why it cannot.</param>
+    /// <param name="tokens">Resolves the subscribers' ACL tokens.</param>
     public GrpcServer(
         AgentConfig config, StateStore store, Func<CancellationToken, ValueTask<string?>> awaitState, IDatacenterRoutes others,
         TcpDialer dialer, ITokenResolver tokens, TimerWheel timers, IMetrics metrics, ILogger logger)
@@ -38,10 +38,10 @@ internal sealed class GrpcServer : IDisposable
         _calls = new GrpcCalls(store, config.Node.Datacenter, awaitState, _others, tokens, guard, metrics, logger);
     }
 
-    /// <summary>Services that somebody subscribed to.</summary>
+    /// <summary>The number of services that have subscribers.</summary>
     public int Services => _calls.Services;
 
-    /// <summary>Serves a connection until its end.</summary>
+    /// <summary>Serves a connection until it closes.</summary>
     public async Task ServeAsync(TcpConnection connection)
     {
         if (!_isEnabled)
@@ -65,7 +65,7 @@ internal sealed class GrpcServer : IDisposable
 
     public void Dispose() => _others.Dispose();
 
-    /// <summary>Whether the peer begins as it must, in time.</summary>
+    /// <summary>Consumes the HTTP/2 connection preface. Returns false if it is invalid or does not arrive in time.</summary>
     private async Task<bool> TakePrefaceAsync(PipeReader input)
     {
         using var deadline = new CancellationTokenSource();

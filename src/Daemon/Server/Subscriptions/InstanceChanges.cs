@@ -3,10 +3,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
-/// <summary>What happened between two lists of a service's instances. What did not change is the same object in both.</summary>
+/// <summary>Diffs two lists of a service's instances. Relies on unchanged rows being the same object in both lists.</summary>
 internal static class InstanceChanges
 {
-    /// <summary>Instances that are gone come first, since one may be there again under a name written differently.</summary>
+    /// <summary>
+    /// Returns the events for the differences. Deregistrations come first, because an instance may reappear under a differently cased name.
+    /// </summary>
     public static List<SubscriptionEvent> Between(
         IReadOnlyList<CheckServiceNode> before, IReadOnlyList<CheckServiceNode> now, ulong index)
     {

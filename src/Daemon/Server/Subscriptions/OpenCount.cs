@@ -2,7 +2,7 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
-/// <summary>Counts what is open now, and what was opened.</summary>
+/// <summary>Tracks a gauge of currently open connections or streams, and a counter of the total opened.</summary>
 internal sealed class OpenCount(IMetrics metrics, string gauge, string counter)
 {
     private int _open;

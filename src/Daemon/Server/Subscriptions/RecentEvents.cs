@@ -1,21 +1,23 @@
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
 /// <summary>
-/// The last events of a service as they are sent, counted from 0. Who is further behind than these reach has to begin anew; so
-/// nobody, however slow, makes a server keep more. Not thread safe.
+/// A bounded buffer of a service's latest encoded events, numbered from 0. A subscriber that falls behind the buffer must resubscribe, so
+/// slow subscribers cannot increase memory use. Not thread safe.
 /// </summary>
 internal sealed class RecentEvents
 {
-    /// <summary>What a subscriber that keeps reading can be behind in a storm of changes.</summary>
+    /// <summary>The maximum number of events that a subscriber can lag behind during a burst of changes.</summary>
     public const int CountMax = 256;
 
-    /// <summary>One event counts whatever its size: it must reach those who wait for it.</summary>
+    /// <summary>
+    /// The buffer's size limit. The newest event is retained regardless of size, so that it reaches the waiting subscribers.
+    /// </summary>
     public const int BytesMax = 1024 * 1024;
 
     private readonly List<byte[]> _events = [];
     private long _bytes;
 
-    /// <summary>The number that the next event gets.</summary>
+    /// <summary>The sequence number of the next event.</summary>
     public long Next { get; private set; }
 
     private long First => Next - _events.Count;
@@ -32,10 +34,10 @@ internal sealed class RecentEvents
         }
     }
 
-    /// <summary>The event with this number, or null when it is not kept any more.</summary>
+    /// <summary>Returns the event with this sequence number, or null if it has been evicted.</summary>
     public byte[]? Find(long number) => number < First ? null : _events[(int)(number - First)];
 
-    /// <summary>Nobody needs what is there.</summary>
+    /// <summary>Discards the buffered events once no subscriber needs them.</summary>
     public void Clear()
     {
         _events.Clear();

@@ -6,16 +6,16 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
-/// <summary>What subscribers of one service share: its topic, and its name without case.</summary>
+/// <summary>The key shared by a service's subscribers: the topic and the lower-cased service name.</summary>
 internal readonly record struct EventTopic(SubscriptionTopic Kind, string Service);
 
 /// <summary>
-/// The events of one service for all who subscribed to it. It sleeps in the state's watches like one blocking query; what differs
-/// when it wakes is encoded once, and everybody is sent the same bytes. Thread safe.
+/// The event source shared by all subscribers of one service. It watches the state store like a single blocking query. On each change it
+/// encodes the differences once, and sends the same bytes to every subscriber. Thread safe.
 /// </summary>
 internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, EventTopic topic) : IDisposable
 {
-    /// <summary>The watches want an end; this one only makes it look again.</summary>
+    /// <summary>A watch needs a timeout. When it expires, the state is simply checked again.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
 
     private readonly Lock _gate = new();
@@ -25,7 +25,9 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     private readonly HashSet<EventSubscription> _subscribers = [];
     private readonly List<EventSubscription> _asleep = [];
 
-    /// <summary>Sent to many at once; goes when nobody sends it.</summary>
+    /// <summary>
+    /// The encoded snapshot, shared by concurrent subscribers. Weakly referenced, so the GC reclaims it when no subscriber is sending it.
+    /// </summary>
     private readonly WeakReference<byte[]?> _snapshot = new(null);
     private IReadOnlyList<CheckServiceNode> _instances = [];
     private object? _lineage;
@@ -36,11 +38,11 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
 
     public EventTopic Topic => topic;
 
-    /// <summary>How many hold it; guarded by the publisher.</summary>
+    /// <summary>The reference count, guarded by the publisher's lock.</summary>
     public int Holders { get; set; }
 
-    /// <summary>A place from where all events follow: after a new snapshot, or after the last event if the subscriber has that.</summary>
-    /// <param name="index">Of the last event the subscriber has, or 0.</param>
+    /// <summary>Creates a subscription. It starts with a snapshot, unless the subscriber already has the latest event.</summary>
+    /// <param name="index">The index of the last event that the subscriber received, or 0.</param>
     public EventSubscription Subscribe(ulong index)
     {
         var subscription = new EventSubscription(this);
@@ -84,7 +86,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
 
             if (subscription.Next == _recent.Next) return null;
             byte[]? message = _recent.Find(subscription.Next++);
-            // Too slow: to begin anew costs it a snapshot instead of all that it missed.
+            // The subscriber has fallen behind the buffer. It must resubscribe, and then gets a snapshot instead of the missed events.
             if (message is null) subscription.IsEnded = true;
             return message;
         }
@@ -128,7 +130,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
         publisher.Release(this);
     }
 
-    /// <summary>Nobody holds it any more.</summary>
+    /// <summary>Stops watching. Called when the last subscriber has left.</summary>
     public void Dispose()
     {
         _stop.Cancel();
@@ -149,13 +151,13 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
     }
 
     /// <summary>Publishes what has changed.</summary>
-    /// <returns>False when the state was replaced as a whole: what the subscribers have may never have been.</returns>
+    /// <returns>False if the whole state was replaced, which invalidates everything that the subscribers have received.</returns>
     private bool Advance()
     {
         ClusterState state = store.Current;
         if (state.Lineage != _lineage) return false;
         QueryResult<IReadOnlyList<CheckServiceNode>> found = Find(state);
-        // A change shows in the index; where that of the list stays or falls behind, the one of the catalog has moved.
+        // An event must advance the index. If the list's index has not increased, use the catalog's index, which has.
         ulong index = found.Index > _index ? found.Index : Math.Max(state.DumpIndex, _index);
         List<SubscriptionEvent> events = InstanceChanges.Between(_instances, found.Value, index);
         byte[]? message = events.Count == 0 ? null : GrpcFrame.Encode(
@@ -200,7 +202,7 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
             : state.CheckServiceNodes(topic.Service, _watches);
     }
 
-    /// <summary>All instances and the end of the snapshot, as one run of messages.</summary>
+    /// <summary>Returns a registration for every instance, followed by the end-of-snapshot marker, as concatenated messages.</summary>
     private byte[] Snapshot()
     {
         if (_snapshot.TryGetTarget(out byte[]? known)) return known;

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Server.Subscriptions;
 /// Ends a subscription when its token's permissions change, so that the subscriber discards what it has received and subscribes again.
 /// Thread safe.
 /// </summary>
-/// <param name="tokenTtl">How often a token is polled that this server does not store, and therefore cannot watch.</param>
+/// <param name="tokenTtl">The poll interval for a token that this server does not store, and therefore cannot watch.</param>
 internal sealed class TokenGuard(StateStore store, ITokenResolver tokens, TimeSpan tokenTtl)
 {
     /// <summary>A watch needs a timeout. When it expires, the guard only checks again.</summary>

@@ -4,7 +4,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Summaries;
 
-/// <summary>One form of the list of all services, compressed once for each change, for all tabs at all agents. Thread safe.</summary>
+/// <summary>
+/// Caches one format of the service list as compressed JSON. It is compressed once per change, and shared by all web UI tabs on all agents.
+/// Thread safe.
+/// </summary>
 internal sealed class PackedListing<T>(ServiceListing<T> listing)
 {
     private const int PieceBytes = 64 * 1024;
@@ -12,7 +15,7 @@ internal sealed class PackedListing<T>(ServiceListing<T> listing)
     private readonly Lock _gate = new();
     private Packed? _last;
 
-    /// <param name="dump">Gives the instances that the caller may see.</param>
+    /// <param name="dump">The pending service dump, already filtered by the caller's ACLs.</param>
     public async ValueTask<RpcResult<PackedJson>> OfAsync(ValueTask<RpcResult<IndexedNodesWithGateways>> dump)
     {
         RpcResult<IndexedNodesWithGateways> found = await dump;

@@ -5,10 +5,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
-/// <summary>Takes the claims that binding rules may use out of a token.</summary>
+/// <summary>Extracts the claims that binding rules can use from a token.</summary>
 internal static class ClaimMapping
 {
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Applies the claim mappings. On failure, returns null and sets the error message.</summary>
     public static LoginIdentity? Apply(JwtSettings settings, JsonElement claims, out string error)
     {
         error = "";
@@ -43,7 +43,9 @@ internal static class ClaimMapping
         };
     }
 
-    /// <summary>By name, or by a path that begins with a slash. Null for one that is not there.</summary>
+    /// <summary>
+    /// Finds a claim by name, or by JSON pointer if the source starts with a slash. Returns null if the claim is missing.
+    /// </summary>
     private static JsonElement? Find(JsonElement claims, string source)
     {
         JsonElement found = claims;
@@ -87,7 +89,7 @@ internal static class ClaimMapping
         return list;
     }
 
-    /// <summary>Numbers lose their fraction. Null for what has no text.</summary>
+    /// <summary>Converts a scalar claim to a string, truncating numbers to integers. Returns null for other values.</summary>
     private static string? TextOf(JsonElement claim) => claim.ValueKind switch
     {
         JsonValueKind.String => claim.GetString(),
@@ -100,7 +102,7 @@ internal static class ClaimMapping
     private static string TypeOf(JsonElement claim) =>
         claim.ValueKind == JsonValueKind.Array ? "[]interface {}" : "map[string]interface {}";
 
-    /// <summary>A value as users of Consul see it: <c>map[a:1]</c>, <c>[a b]</c>.</summary>
+    /// <summary>Formats a value the way Consul's error messages do: <c>map[a:1]</c>, <c>[a b]</c>.</summary>
     private static string Show(JsonElement value) => value.ValueKind switch
     {
         JsonValueKind.Object => $"map[{string.Join(' ', value.EnumerateObject().OrderBy(static pair => pair.Name, StringComparer.Ordinal)

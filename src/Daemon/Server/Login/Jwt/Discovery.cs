@@ -4,10 +4,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
-/// <summary>Finds the keys of an issuer by what it publishes about itself.</summary>
+/// <summary>Finds an issuer's signing keys through OIDC discovery.</summary>
 internal static class Discovery
 {
-    /// <returns>The URL of the keys, or why there is none.</returns>
+    /// <returns>The JWKS URL, or an error.</returns>
     public static async ValueTask<RpcResult<string>> FindKeysAsync(string issuer, IdentityWeb web)
     {
         string url = (issuer.EndsWith('/') ? issuer[..^1] : issuer) + "/.well-known/openid-configuration";

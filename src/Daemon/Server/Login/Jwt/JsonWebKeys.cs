@@ -6,12 +6,12 @@ using Consul.Fast.Daemon.Json;
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
 /// <summary>
-/// Reads a JSON Web Key Set. As its standard wants, keys of unknown kinds are left out; so are shared secrets, which nobody can
-/// publish, and keys whose <c>use</c> is not signing.
+/// Parses a JSON Web Key Set. Keys of unknown types are skipped, as the standard requires. Symmetric keys, which must never be published,
+/// and keys whose <c>use</c> is not signing are skipped too.
 /// </summary>
 internal static class JsonWebKeys
 {
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Parses the key set. On failure, returns null and sets the error message.</summary>
     public static IReadOnlyList<VerificationKey>? Read(ReadOnlyMemory<byte> document, out string error)
     {
         if (!JsonInput.TryParse(document, out JsonElement root, out error)) return null;
@@ -46,7 +46,7 @@ internal static class JsonWebKeys
         }
         catch (Exception fault) when (fault is CryptographicException or FormatException or ArgumentException)
         {
-            // One broken key does not spoil the others.
+            // Skip a malformed key, so that the other keys remain usable.
             return null;
         }
     }
@@ -71,7 +71,7 @@ internal static class JsonWebKeys
 
     private static byte[] Number(JsonFields key, string name) => Base64Url.DecodeFromChars(key.String(name).TrimEnd('='));
 
-    /// <summary>Some publishers leave leading zeros out.</summary>
+    /// <summary>Left-pads a number with zeros, because some providers omit leading zeros.</summary>
     private static byte[] Padded(byte[] number, int size) =>
         number.Length >= size ? number : [.. new byte[size - number.Length], .. number];
 }

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
-/// <summary>The settings of an auth method of type <c>jwt</c>, as they were written.</summary>
+/// <summary>The configuration of a <c>jwt</c> auth method, decoded but not validated.</summary>
 internal sealed record JwtSettings
 {
     private static readonly HashSet<string> s_algorithms =
@@ -31,7 +31,7 @@ internal sealed record JwtSettings
 
     public IReadOnlyList<string> Audiences { get; private init; } = [];
 
-    /// <summary>By claim, the name that the value gets.</summary>
+    /// <summary>Maps each claim to the name under which binding rules see its value.</summary>
     public SortedMap<string> Values { get; private init; } = SortedMap<string>.Empty;
 
     /// <inheritdoc cref="Values"/>
@@ -45,7 +45,7 @@ internal sealed record JwtSettings
 
     public LoginTerms Terms => new([.. Values.Select(static pair => "value." + pair.Value).Distinct()], s_selectors);
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Decodes the configuration. On failure, returns null and sets the error message.</summary>
     public static JwtSettings? Read(FreeMap? config, out string error)
     {
         var settings = new MethodSettings(config);
@@ -69,7 +69,7 @@ internal sealed record JwtSettings
         return error.Length == 0 ? read : null;
     }
 
-    /// <summary>Null, or what is wrong with where the keys come from.</summary>
+    /// <summary>Returns an error message unless exactly one key source is configured.</summary>
     public string? CheckSources()
     {
         int sources = (PublicKeys.Count > 0 ? 1 : 0) + (KeysUrl.Length > 0 ? 1 : 0) + (DiscoveryUrl.Length > 0 ? 1 : 0);
@@ -77,7 +77,7 @@ internal sealed record JwtSettings
             ? null : "exactly one of 'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' must be set for type \"jwt\"";
     }
 
-    /// <summary>Null, or what is wrong with the settings that do not depend on the keys.</summary>
+    /// <summary>Validates the algorithms and claim mappings. Returns an error message, or null if they are valid.</summary>
     public string? CheckClaims()
     {
         if (Algorithms.FirstOrDefault(static name => !s_algorithms.Contains(name)) is { } unknown)

@@ -6,17 +6,19 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
 /// <summary>
-/// Auth methods of type <c>jwt</c>: the token is signed by the provider, whose keys are configured, published under a URL, or found by
-/// the name of the issuer. Thread safe.
+/// The validator for <c>jwt</c> auth methods. The provider's signing keys are configured statically, fetched from a JWKS URL, or found
+/// through OIDC discovery. Thread safe.
 /// </summary>
-/// <param name="keys">Those that are configured.</param>
-/// <param name="remote">Those that are published; null when they are configured.</param>
+/// <param name="keys">The statically configured keys.</param>
+/// <param name="remote">The keys published by the provider, or null if the keys are static.</param>
 internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<VerificationKey> keys, RemoteKeys? remote, TimeProvider time)
     : ILoginValidator
 {
     private bool IsDiscovered => settings.DiscoveryUrl.Length > 0;
 
-    /// <summary>Prepares a method. What it names is really looked at, so that a mistake shows when it is made.</summary>
+    /// <summary>
+    /// Creates a validator. Contacts the configured URL, so that a misconfiguration is reported when the auth method is created.
+    /// </summary>
     public static async ValueTask<RpcResult<ILoginValidator>> CreateAsync(JwtSettings settings, ProbeClient client, TimeProvider time)
     {
         if (Check(settings) is { } fault) return Fail(fault);
@@ -37,7 +39,7 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         return new JwtValidator(settings, [.. settings.PublicKeys.Select(static pem => PemKeys.Read(pem)!)], remote, time);
     }
 
-    /// <summary>Null, or what is wrong with the settings as far as that shows without asking the provider.</summary>
+    /// <summary>Validates the settings without contacting the provider. Returns an error message, or null if they are valid.</summary>
     public static string? Check(JwtSettings settings) => settings.CheckSources()
         ?? CheckAuthorities("JWKS", settings.KeysUrl, settings.KeysAuthorities)
         ?? CheckKeys(settings.PublicKeys)
@@ -65,7 +67,9 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         return ClaimMapping.Apply(settings, claims.All, out error) is { } identity ? identity : Refuse(error);
     }
 
-    /// <summary>The signature comes first: what an unsigned token says is nobody's business.</summary>
+    /// <summary>
+    /// Validates a token against static or JWKS keys. The signature is verified first, because unverified claims cannot be trusted.
+    /// </summary>
     private async ValueTask<string?> CheckAsync(SignedToken token, TokenClaims? claims, string unread)
     {
         if (settings.Algorithms.Count > 0 && CheckAlgorithm(token, settings.Algorithms) is { } unsupported)
@@ -82,7 +86,9 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         return claims is null ? "failed to unmarshal claims: " + unread : claims.CheckTimes(settings, time.GetUtcNow());
     }
 
-    /// <summary>Here the cheap checks come first, so that only tokens of the issuer can have its keys fetched.</summary>
+    /// <summary>
+    /// Validates a token using OIDC discovery. The cheap checks run first, so that only tokens naming this issuer can trigger a key fetch.
+    /// </summary>
     private async ValueTask<string?> CheckDiscoveredAsync(SignedToken token, TokenClaims? claims, string unread)
     {
         string? fault = claims is null ? "oidc: failed to unmarshal claims: " + unread : CheckIssued(token, claims);
@@ -106,7 +112,7 @@ internal sealed class JwtValidator(JwtSettings settings, IReadOnlyList<Verificat
         return CheckAlgorithm(token, settings.Algorithms.Count > 0 ? settings.Algorithms : ["RS256"]);
     }
 
-    /// <summary>Google leaves the scheme out of some tokens.</summary>
+    /// <summary>Compares the issuer claim, allowing for Google omitting the URL scheme in some tokens.</summary>
     private static bool IsIssuedBy(TokenClaims claims, string issuer) =>
         claims.Issuer == issuer || (issuer == "https://accounts.google.com" && claims.Issuer == "accounts.google.com");
 

@@ -3,14 +3,14 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
-/// <summary>Public keys out of PEM texts: keys themselves, and those of certificates.</summary>
+/// <summary>Parses public keys from PEM, given either directly or in certificates.</summary>
 internal static class PemKeys
 {
     private const string RsaKey = "1.2.840.113549.1.1.1";
     private const string EcKey = "1.2.840.10045.2.1";
     private const string Ed25519Key = "1.3.101.112";
 
-    /// <summary>The key of the first block; null when there is none that can be used.</summary>
+    /// <summary>Returns the key in the first PEM block, or null if there is no usable key.</summary>
     public static VerificationKey? Read(string text)
     {
         if (!PemEncoding.TryFind(text, out PemFields fields)) return null;
@@ -25,7 +25,7 @@ internal static class PemKeys
         }
     }
 
-    /// <summary>The certificates of a text; empty when there are none, or one cannot be read.</summary>
+    /// <summary>Returns the certificates in the PEM text. The result is empty if there are none or any is malformed.</summary>
     public static X509Certificate2Collection Certificates(string text)
     {
         var certificates = new X509Certificate2Collection();

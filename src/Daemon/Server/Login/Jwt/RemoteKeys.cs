@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Server.Login.Jwt;
 /// <param name="issuer">The issuer whose discovery document names the URL; null for a configured URL.</param>
 internal sealed class RemoteKeys(string url, string? issuer, IdentityWeb web, TimeProvider time)
 {
-    /// <summary>The backoff after a failed fetch or one caused by an unverifiable token, which any client can send.</summary>
+    /// <summary>The backoff after a failed fetch, or after a fetch triggered by an unverifiable token, which any client can send.</summary>
     public static readonly TimeSpan RefetchInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Caps <c>max-age</c>: Nomad announces about 15 days, and a withdrawn key would stay valid that long.</summary>

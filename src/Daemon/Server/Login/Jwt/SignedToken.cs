@@ -6,28 +6,28 @@ using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
-/// <summary>A JSON Web Token in its compact form, taken apart. Nothing in it can be trusted before its signature is checked.</summary>
+/// <summary>A parsed JSON Web Token in compact serialization. Its contents are untrusted until the signature is verified.</summary>
 internal sealed class SignedToken
 {
     private const string Library = "square/go-jose: ";
 
-    /// <summary>As the header names it, <c>RS256</c>.</summary>
+    /// <summary>The <c>alg</c> header, such as <c>RS256</c>.</summary>
     public string Algorithm { get; private init; } = "";
 
-    /// <summary>The key that it claims to be signed with; empty for any.</summary>
+    /// <summary>The <c>kid</c> header. If empty, any key may have signed the token.</summary>
     public string KeyId { get; private init; } = "";
 
-    /// <summary>It is only good for readers who understand extensions, and there are none here.</summary>
+    /// <summary>Whether the token has a <c>crit</c> header, which requires extensions. No extensions are supported.</summary>
     public bool HasExtensions { get; private init; }
 
-    /// <summary>What the signature is of.</summary>
+    /// <summary>The signing input: the encoded header and payload.</summary>
     public byte[] Signed { get; private init; } = [];
 
     public byte[] Payload { get; private init; } = [];
 
     public byte[] Signature { get; private init; } = [];
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Parses a token. On failure, returns null and sets the error message.</summary>
     public static SignedToken? Parse(string text, out string error)
     {
         text = string.Concat(text.Where(static c => !char.IsWhiteSpace(c)));

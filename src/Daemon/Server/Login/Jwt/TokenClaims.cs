@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
-/// <summary>What a token says. Times are in seconds since 1970, 0 for none.</summary>
+/// <summary>The claims of a JWT. Times are in Unix seconds, and 0 if absent.</summary>
 internal sealed record TokenClaims
 {
     public const string WrongIssuer = $"error validating claims: {Library}validation failed, invalid issuer claim (iss)";
@@ -20,10 +20,10 @@ internal sealed record TokenClaims
 
     public long IssuedAt { get; private init; }
 
-    /// <summary>Everything, an object.</summary>
+    /// <summary>All claims, as a JSON object.</summary>
     public JsonElement All { get; private init; }
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Parses the claims. On failure, returns null and sets the error message.</summary>
     public static TokenClaims? Read(byte[] payload, out string error)
     {
         if (!JsonInput.TryParse(payload, out JsonElement root, out error)) return null;
@@ -45,8 +45,8 @@ internal sealed record TokenClaims
         return error.Length == 0 ? claims : null;
     }
 
-    /// <summary>Null when a bound audience is among those of the token, or none is bound.</summary>
-    /// <param name="isStrict">A token for somebody must not be taken by who has no name for himself.</param>
+    /// <summary>Validates the audience claim against the bound audiences, if any. Returns an error message, or null on success.</summary>
+    /// <param name="isStrict">Whether to reject a token that has an audience when no audiences are bound.</param>
     public string? CheckAudience(IReadOnlyList<string> bound, bool isStrict)
     {
         if (bound.Count == 0)
@@ -55,8 +55,8 @@ internal sealed record TokenClaims
     }
 
     /// <summary>
-    /// Null when the token is good now and from the right issuer. It must say something about time; what it does not say is taken from
-    /// what it does.
+    /// Validates the issuer and the time claims. Returns an error message, or null on success. At least one time claim is required, and
+    /// missing time claims are derived from those present.
     /// </summary>
     public string? CheckTimes(JwtSettings settings, DateTimeOffset now)
     {
@@ -97,7 +97,7 @@ internal sealed record TokenClaims
 
     private static long Seconds(JsonElement claims, string name, ref string error)
     {
-        // Far beyond any date, so that sums of times stay numbers.
+        // Clamp far beyond any real date, so that time arithmetic cannot overflow.
         const double Max = 1e15;
         if (!claims.TryGetProperty(name, out JsonElement value) || value.ValueKind == JsonValueKind.Null) return 0;
         if (value.ValueKind == JsonValueKind.Number && value.TryGetDouble(out double number)) return (long)Math.Clamp(number, -Max, Max);

@@ -4,12 +4,12 @@ using Org.BouncyCastle.Math.EC.Rfc8032;
 namespace Consul.Fast.Daemon.Server.Login.Jwt;
 
 /// <summary>
-/// A public key that tokens are checked with. It takes only the algorithms of its own kind, so that no token can have a public key
-/// used as a shared secret. Immutable.
+/// A public key that verifies token signatures. It accepts only the algorithms of its own key type, so that a token cannot cause a public
+/// key to be used as an HMAC secret. Immutable.
 /// </summary>
 internal abstract class VerificationKey
 {
-    /// <summary>By which tokens name it; empty for none.</summary>
+    /// <summary>The key ID that tokens refer to, or empty if there is none.</summary>
     public string Id { get; init; } = "";
 
     public bool Verifies(SignedToken token)
@@ -21,7 +21,7 @@ internal abstract class VerificationKey
         }
         catch (CryptographicException)
         {
-            // A signature of the wrong form is a wrong one.
+            // Treat a malformed signature as invalid.
             return false;
         }
     }
@@ -49,7 +49,7 @@ internal sealed class RsaVerificationKey(RSAParameters key) : VerificationKey
     }
 }
 
-/// <param name="key">On one of the curves P-256, P-384 and P-521.</param>
+/// <param name="key">A key on the P-256, P-384 or P-521 curve.</param>
 internal sealed class EcdsaVerificationKey(ECParameters key) : VerificationKey
 {
     protected override bool Check(SignedToken token)
@@ -67,8 +67,8 @@ internal sealed class EcdsaVerificationKey(ECParameters key) : VerificationKey
     }
 }
 
-/// <summary>The framework has no such keys.</summary>
-/// <param name="key">32 bytes.</param>
+/// <summary>An Ed25519 public key. .NET has no built-in support for this key type.</summary>
+/// <param name="key">The 32-byte public key.</param>
 internal sealed class Ed25519VerificationKey(byte[] key) : VerificationKey
 {
     public const int Bytes = 32;

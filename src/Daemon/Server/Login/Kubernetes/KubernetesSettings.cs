@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Login.Kubernetes;
 
-/// <summary>The settings of an auth method of type <c>kubernetes</c>, as they were written.</summary>
-/// <param name="Host">Of the API server: a name, an address with port, or a URL.</param>
-/// <param name="Authorities">PEM of those that its certificate must come from.</param>
-/// <param name="AccountToken">By which this server may ask it.</param>
+/// <summary>The configuration of a <c>kubernetes</c> auth method, decoded but not validated.</summary>
+/// <param name="Host">The API server's host name, <c>host:port</c> or URL.</param>
+/// <param name="Authorities">The CA certificates, in PEM, used to verify the API server.</param>
+/// <param name="AccountToken">The service account JWT that this server uses to call the API server.</param>
 internal sealed record KubernetesSettings(string Host, string Authorities, string AccountToken)
 {
     public const string Namespace = "serviceaccount.namespace";
@@ -21,7 +21,7 @@ internal sealed record KubernetesSettings(string Host, string Authorities, strin
             .Text("name", static identity => Of(identity, Name))
             .Text("uid", static identity => Of(identity, Uid))));
 
-    /// <summary>The beginning of all URLs of the API.</summary>
+    /// <summary>The base URL of the API server.</summary>
     public string Url
     {
         get
@@ -31,7 +31,7 @@ internal sealed record KubernetesSettings(string Host, string Authorities, strin
         }
     }
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Decodes the configuration. On failure, returns null and sets the error message.</summary>
     public static KubernetesSettings? Read(FreeMap? config, out string error)
     {
         var settings = new MethodSettings(config);

@@ -8,10 +8,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Login.Kubernetes;
 
-/// <summary>Auth methods of type <c>kubernetes</c>: its API server says whose token it is. Thread safe.</summary>
+/// <summary>The validator for <c>kubernetes</c> auth methods, which identifies a token through the TokenReview API. Thread safe.</summary>
 internal sealed class KubernetesValidator : ILoginValidator
 {
-    /// <summary>Gives the service another name than that of its account.</summary>
+    /// <summary>An annotation that overrides the service account's name as the service name.</summary>
     private const string NameAnnotation = "consul.hashicorp.com/service-name";
 
     private const string TokenMark = "<token>";
@@ -76,7 +76,9 @@ internal sealed class KubernetesValidator : ILoginValidator
     private static byte[] Review(string token) =>
         Encoding.UTF8.GetBytes(ReviewForm.Replace(TokenMark, JsonEncodedText.Encode(token).ToString(), StringComparison.Ordinal));
 
-    /// <summary>False for an answer that is no success; the server says why in words of its own.</summary>
+    /// <summary>
+    /// Parses a response as JSON. Returns false if the request failed, using the API server's error message if there is one.
+    /// </summary>
     private static bool TryRead(WebAnswer answer, out JsonElement root, out string error)
     {
         root = default;
