@@ -1,11 +1,11 @@
 namespace Consul.Fast.Net;
 
 /// <summary>
-/// Errors of the file system in Go's words, which Consul's users know. Answers contain these; the log has the exception too.
+/// File system error messages in Go's wording, which Consul users know. Responses contain these messages; the log also has the exception.
 /// </summary>
 public static class FileErrorText
 {
-    /// <summary>The reason of a failed file operation; the exception's own text when the program made it itself.</summary>
+    /// <summary>Returns the reason for a failed file operation, or the exception's message if the error did not come from the OS.</summary>
     public static string Of(Exception failure)
     {
         ArgumentNullException.ThrowIfNull(failure);
@@ -15,7 +15,7 @@ public static class FileErrorText
             UnauthorizedAccessException => "permission denied",
             PathTooLongException => "file name too long",
             EndOfStreamException => "unexpected EOF",
-            // The system's own error number, which only exceptions of the system carry here.
+            // Only exceptions raised by the OS carry an errno in HResult.
             IOException { HResult: > 0 and < 4096 } => OfNumber(failure.HResult) ?? failure.Message,
             _ => failure.Message,
         };

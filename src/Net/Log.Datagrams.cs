@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net;
 
-/// <summary>Log messages of the datagram endpoints; ids from 6300.</summary>
+/// <summary>Log messages of the datagram endpoints; event IDs from 6300.</summary>
 internal static partial class Log
 {
     [LoggerMessage(6300, LogLevel.Debug, "datagram endpoint bound: address={Address} mode={Mode} receive_buffer={ReceiveBuffer}")]

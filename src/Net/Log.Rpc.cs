@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net;
 
-/// <summary>Log messages of RPC; ids 6200 to 6299.</summary>
+/// <summary>RPC log messages; event IDs 6200 to 6299.</summary>
 internal static partial class RpcLog
 {
     [LoggerMessage(6200, LogLevel.Error, "RPC error: from={Remote} error=\"{Error}\"")]

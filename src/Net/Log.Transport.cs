@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net;
 
-/// <summary>Messages of listening, dialling, the first byte and TLS.</summary>
+/// <summary>Log messages for listening, dialing, the connection type byte and TLS.</summary>
 internal static partial class TransportLog
 {
     [LoggerMessage(6000, LogLevel.Information, "Listening: address={Address}")]

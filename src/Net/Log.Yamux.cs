@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net;
 
-/// <summary>Log messages of multiplexed sessions; ids from 6100.</summary>
+/// <summary>Log messages of yamux sessions; event IDs from 6100.</summary>
 internal static partial class YamuxLog
 {
     [LoggerMessage(6100, LogLevel.Debug, "yamux: session ended: peer={Peer} reason={Reason}")]

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Net;
 
-/// <summary>Random numbers of the protocol cores (SplitMix64): the same seed gives the same run on every platform.</summary>
+/// <summary>Deterministic PRNG (SplitMix64) for the protocol cores. The same seed yields the same sequence on every platform.</summary>
 public sealed class SeededRandom(ulong seed)
 {
     private ulong _state = seed;
@@ -14,22 +14,22 @@ public sealed class SeededRandom(ulong seed)
         return mixed ^ (mixed >> 31);
     }
 
-    /// <summary>A number in [0, 1).</summary>
+    /// <summary>Returns a number in [0, 1).</summary>
     public double NextDouble() => (NextUInt64() >> 11) * (1.0 / (1UL << 53));
 
-    /// <summary>A number in [0, <paramref name="bound"/>).</summary>
+    /// <summary>Returns a number in [0, <paramref name="bound"/>).</summary>
     public ulong Below(ulong bound) => Math.BigMul(NextUInt64(), bound, out _);
 
-    /// <summary>A number in [0, <paramref name="bound"/>).</summary>
+    /// <summary>Returns a number in [0, <paramref name="bound"/>).</summary>
     public int Below(int bound) => (int)Below((ulong)bound);
 
-    /// <summary>A duration in [0, <paramref name="bound"/>).</summary>
+    /// <summary>Returns a duration in [0, <paramref name="bound"/>).</summary>
     public TimeSpan Below(TimeSpan bound) => TimeSpan.FromTicks((long)Below((ulong)Math.Max(1, bound.Ticks)));
 
-    /// <summary>A duration in [d, 2d): how Raft spreads its time-outs.</summary>
+    /// <summary>Returns a duration in [d, 2d), as used for Raft's randomized timeouts.</summary>
     public TimeSpan Spread(TimeSpan d) => d + Below(d);
 
-    /// <summary>Puts <paramref name="items"/> into a uniformly random order.</summary>
+    /// <summary>Shuffles <paramref name="items"/> uniformly.</summary>
     public void Shuffle(Span<int> items)
     {
         for (int i = items.Length - 1; i > 0; i--)

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Gossip.Node;
 
-// Carries out the core's outputs. Runs inside its inputs, so nothing here calls it.
+// Implements the core's outputs. These are called from inside the core, so they must not call back into it.
 internal sealed partial class NodeLoop : IGossipOutput
 {
     private readonly Channel<PoolEvent> _events;
@@ -55,7 +55,7 @@ internal sealed partial class NodeLoop : IGossipOutput
 
     void IGossipOutput.EndPacket()
     {
-        // A broadcast without a reachable member is no sign of a fault here.
+        // Failing to broadcast to an unreachable member does not indicate a local error.
         if (_writer.TryEnd(_head.HasChecksum, out ReadOnlyMemory<byte> datagram)
             && AddressForms.TryToPeer(_head.Target, out PeerAddress peer))
         {
@@ -192,9 +192,7 @@ internal sealed partial class NodeLoop : IGossipOutput
 
     private static string Text(ReadOnlyMemory<byte> bytes) => Encoding.UTF8.GetString(bytes.Span);
 
-    /// <summary>
-    /// An event was dropped because its reader is too slow. Logged again each time the number of lost events has doubled.
-    /// </summary>
+    /// <summary>Counts an event dropped because the reader is too slow. Logs each time the count doubles.</summary>
     private void OnEventDropped()
     {
         long dropped = Interlocked.Increment(ref _eventsDropped);

@@ -241,7 +241,7 @@ internal sealed partial class NodeLoop : IThreadPoolWorkItem, IAsyncDisposable
     }
 
     /// <summary>
-    /// Moves the timer forward if it would fire too late. A timer that fires early, due to rounding or a removed deadline, is rearmed when
+    /// Reschedules the timer if it would fire too late. A timer that fires early, due to rounding or a removed deadline, is rearmed when
     /// it fires.
     /// </summary>
     private void PlanTimer()

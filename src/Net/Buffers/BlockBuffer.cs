@@ -3,23 +3,22 @@ using System.Buffers;
 namespace Consul.Fast.Net.Buffers;
 
 /// <summary>
-/// A byte queue over a chain of pool blocks: written at one end through <see cref="IBufferWriter{T}"/>, taken from the
-/// other. An empty queue holds no block.
+/// A FIFO byte queue backed by a chain of pooled blocks and written through <see cref="IBufferWriter{T}"/>. An empty queue holds no blocks.
 /// </summary>
-/// <remarks>Not thread safe: one owner at a time. Segments are reused over the whole process, so steady use allocates nothing.</remarks>
-/// <param name="pool">Where blocks come from.</param>
+/// <remarks>Not thread safe. Segments are pooled process-wide, so steady-state use does not allocate.</remarks>
+/// <param name="pool">The pool that supplies the blocks.</param>
 public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, IDisposable
 {
     private Segment? _first;
     private Segment? _last;
     private int _firstOffset;
 
-    /// <summary>Bytes written and not taken.</summary>
+    /// <summary>Number of bytes written and not yet consumed.</summary>
     public long Length { get; private set; }
 
     public bool IsEmpty => Length == 0;
 
-    /// <summary>The bytes of the first block that can be taken in one piece; empty only when the queue is.</summary>
+    /// <summary>The contiguous readable bytes of the first block; empty only if the queue is empty.</summary>
     public ReadOnlyMemory<byte> FirstSpan
     {
         get
@@ -51,7 +50,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         Length += count;
     }
 
-    /// <summary>Forgets the first <paramref name="count"/> bytes and returns blocks that are used up.</summary>
+    /// <summary>Discards the first <paramref name="count"/> bytes and returns fully consumed blocks to the pool.</summary>
     public void Consume(long count)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(count, Length);
@@ -68,7 +67,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         if (Length == 0) Clear();
     }
 
-    /// <summary>Copies the first bytes to <paramref name="target"/> and forgets them.</summary>
+    /// <summary>Copies the first bytes to <paramref name="target"/> and consumes them.</summary>
     public void Take(Span<byte> target)
     {
         while (!target.IsEmpty)
@@ -83,8 +82,8 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
     }
 
     /// <summary>
-    /// Moves everything to the end of another queue of the same pool, without copying unless it fits into the block the
-    /// other is filling: many small moves then share a block instead of holding one each.
+    /// Moves all bytes to the end of another queue that uses the same pool. Blocks are relinked rather than copied, unless the bytes fit in
+    /// the target's last block, so that many small moves share one block.
     /// </summary>
     public void MoveTo(BlockBuffer target)
     {
@@ -106,7 +105,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
         Length = 0;
     }
 
-    /// <summary>Forgets everything and returns every block.</summary>
+    /// <summary>Discards all bytes and returns every block to the pool.</summary>
     public void Clear()
     {
         while (_first is not null) DropHead();
@@ -128,7 +127,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
 
     private void AppendTo(BlockBuffer target)
     {
-        // A head that was partly taken would need an offset in the middle of a chain.
+        // Trim the consumed part of the head, because only the first segment of a chain can have an offset.
         _first!.SkipTo(_firstOffset);
         target._last!.Next = _first;
     }
@@ -137,7 +136,8 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
     {
         if (_first is not null && Length == 0) Clear();
         Segment segment = Segment.TakeSpare() ?? new Segment();
-        // Thousands of small blocks for one large message would be more than any pool keeps, and garbage each time.
+        // Switch to large blocks for a large message. Thousands of small blocks would exceed what the pool retains and become garbage each
+        // time.
         segment.Rent(pool, Length < PinnedBlockPool.LargeBlock ? sizeHint : Math.Max(sizeHint, PinnedBlockPool.LargeBlock));
         if (_last is null) _first = segment;
         else _last.Next = segment;
@@ -161,7 +161,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
 
     private sealed class Segment
     {
-        /// <summary>Serves 16 MiB under way in 4 KiB blocks, in 230 KB.</summary>
+        /// <summary>Enough for 16 MiB in flight in 4 KiB blocks, at a cost of 230 KB.</summary>
         private const int SpareMax = 4096;
 
         private static readonly Lock s_gate = new();
@@ -201,7 +201,7 @@ public sealed class BlockBuffer(MemoryPool<byte> pool) : IBufferWriter<byte>, ID
             Written -= offset;
         }
 
-        /// <summary>Gives the block back, and leaves the segment to whichever queue needs one next.</summary>
+        /// <summary>Returns the block to its pool and the segment to the shared free list.</summary>
         public void Return()
         {
             _owner!.Dispose();

@@ -4,28 +4,28 @@ using System.Runtime.InteropServices;
 namespace Consul.Fast.Net.Buffers;
 
 /// <summary>
-/// Blocks of one size in pinned memory: the kernel reads and writes them in place and the collector never moves them. Thread safe.
-/// The block that came back last goes out first: it is still in the cache. Those beyond a number that stay unused for a while are given
-/// back to the system, so that a burst of huge answers costs memory only as long as it lasts.
+/// A pool of fixed-size pinned blocks, which the kernel can access in place and the GC never moves. Thread safe. Blocks are reused in LIFO
+/// order for cache locality. Idle blocks beyond the retained count are released to the OS, so a burst of large responses uses memory only
+/// while it lasts.
 /// </summary>
 /// <remarks>
-/// A request above the block size is served with a large block, or from the shared array pool, so that callers need not know the
-/// size. A block is not cleared: never send more of it than was written.
+/// Requests above the block size are served from the large pool or the shared array pool, so callers need not know the block size. Blocks
+/// are not cleared: never send more of a block than was written.
 /// </remarks>
-/// <param name="blockSize">Bytes of a block.</param>
-/// <param name="retainedMax">Blocks kept for good.</param>
-/// <param name="time">The clock of the trimming; the system's by default.</param>
+/// <param name="blockSize">Block size in bytes.</param>
+/// <param name="retainedMax">Number of free blocks that are never trimmed.</param>
+/// <param name="time">The clock used for trimming; defaults to the system clock.</param>
 public sealed class PinnedBlockPool(
     int blockSize = PinnedBlockPool.SmallBlock, int retainedMax = PinnedBlockPool.DefaultRetained, TimeProvider? time = null)
     : MemoryPool<byte>
 {
-    /// <summary>A page: what a small message or one stream needs.</summary>
+    /// <summary>One page, enough for a small message or a single stream.</summary>
     public const int SmallBlock = 4096;
 
-    /// <summary>What one system call moves: a connection's reads and writes under load.</summary>
+    /// <summary>The size of one read or write system call on a busy connection.</summary>
     public const int LargeBlock = 64 * 1024;
 
-    /// <summary>A block beyond the kept ones goes once it was not needed for this long, or twice as long at most.</summary>
+    /// <summary>Excess blocks are released after being idle for one to two of these intervals.</summary>
     public static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(5);
 
     private const int DefaultRetained = 1024;
@@ -33,19 +33,19 @@ public sealed class PinnedBlockPool(
     private readonly Lock _gate = new();
     private readonly Stack<Block> _free = [];
 
-    /// <summary>Fewest free blocks since the last trimming: so many were of no use.</summary>
+    /// <summary>The minimum free count since the last trim, which is the number of blocks that stayed idle.</summary>
     private int _leastRetained;
     private bool _isTrimming;
     private ITimer? _timer;
     private int _outstanding;
 
-    /// <summary>4 KiB blocks for the whole process.</summary>
+    /// <summary>The process-wide pool of 4 KiB blocks.</summary>
     public static PinnedBlockPool Small { get; } = new();
 
-    /// <summary>64 KiB blocks for the whole process.</summary>
+    /// <summary>The process-wide pool of 64 KiB blocks.</summary>
     public static PinnedBlockPool Large { get; } = new(LargeBlock, 128);
 
-    /// <summary>Free blocks that are kept at the moment.</summary>
+    /// <summary>Number of free blocks currently in the pool.</summary>
     internal int Retained => _free.Count;
 
     /// <summary>Blocks rented and not returned.</summary>
@@ -72,7 +72,7 @@ public sealed class PinnedBlockPool(
 
     protected override void Dispose(bool disposing)
     {
-        // Blocks are plain memory: one that is still rented goes to the garbage collector.
+        // Blocks are managed memory, so the GC reclaims any that are still rented.
         _timer?.Dispose();
     }
 
@@ -116,12 +116,12 @@ public sealed class PinnedBlockPool(
 
         public void Rent() => Volatile.Write(ref _returned, 0);
 
-        /// <summary>Frees the memory of an unused block for good.</summary>
+        /// <summary>Permanently releases the memory of an unused block.</summary>
         public void Discard() => UnusedPages.Release(array);
 
         public void Dispose()
         {
-            // A block in the hands of two owners corrupts what either sends; better no answer than a wrong one.
+            // A block with two owners would corrupt the data that both send, so fail instead.
             if (Interlocked.Exchange(ref _returned, 1) != 0) throw new InvalidOperationException("A pooled block was returned twice.");
             pool.Return(this);
         }

@@ -3,10 +3,10 @@ using System.Buffers;
 namespace Consul.Fast.Net.Buffers;
 
 /// <summary>
-/// What a pipe reader keeps: received bytes in a chain of pool blocks, and how many of them are not examined yet. An empty chain
-/// holds no block.
+/// A pipe reader's buffer: the received bytes in a chain of pooled blocks, and the count of bytes not yet examined. An empty chain holds no
+/// blocks.
 /// </summary>
-/// <remarks>Not thread safe. Being a field of its owner it costs no object, so it must not be copied.</remarks>
+/// <remarks>Not thread safe. This is a mutable struct, embedded in its owner to save an allocation, and must not be copied.</remarks>
 internal struct ReceiveChain(MemoryPool<byte> pool)
 {
     private readonly MemoryPool<byte> _pool = pool;
@@ -16,18 +16,18 @@ internal struct ReceiveChain(MemoryPool<byte> pool)
     private long _length;
     private long _unexamined;
 
-    /// <summary>Bytes not consumed; may be read without the owner's lock, and is then a moment old.</summary>
+    /// <summary>Number of unconsumed bytes. May be read without the owner's lock, but can then be slightly stale.</summary>
     public readonly long Length => Volatile.Read(in _length);
 
-    /// <summary>There are bytes that the last reader has not examined.</summary>
+    /// <summary>True if there are bytes that the reader has not examined.</summary>
     public readonly bool HasNew => _unexamined > 0;
 
-    /// <summary>All bytes; valid until they are taken.</summary>
+    /// <summary>All buffered bytes; valid until they are consumed.</summary>
     public readonly ReadOnlySequence<byte> Bytes =>
         _first is null ? default : new ReadOnlySequence<byte>(_first, _firstOffset, _last!, _last!.Written);
 
     /// <summary>
-    /// Room for at least <paramref name="bytesMin"/> bytes at the end; <see cref="Commit"/> tells how much of it was filled.
+    /// Returns space for at least <paramref name="bytesMin"/> bytes at the end. Call <see cref="Commit"/> with the number of bytes written.
     /// </summary>
     public Memory<byte> Reserve(int bytesMin)
     {
@@ -54,10 +54,10 @@ internal struct ReceiveChain(MemoryPool<byte> pool)
         }
     }
 
-    /// <summary>Forgets what was consumed, notes what was examined, and gives the number of bytes consumed.</summary>
+    /// <summary>Releases the consumed bytes and records the examined position. Returns the number of bytes consumed.</summary>
     public int Take(SequencePosition consumed, SequencePosition examined)
     {
-        // Nothing was there to be looked at: what has come since is new.
+        // The read returned an empty buffer, so everything received since is unexamined.
         if (consumed.GetObject() is not ReceiveSegment target || _first is null) return 0;
         long start = _first.RunningIndex + _firstOffset;
         long end = start + _length;
@@ -71,13 +71,13 @@ internal struct ReceiveChain(MemoryPool<byte> pool)
         return (int)taken;
     }
 
-    /// <summary>Returns the block of a reservation that brought nothing.</summary>
+    /// <summary>Releases a reserved block if nothing was written to it.</summary>
     public void ReleaseIfEmpty()
     {
         if (_length == 0) Clear();
     }
 
-    /// <summary>Drops everything.</summary>
+    /// <summary>Discards all bytes.</summary>
     public void Clear()
     {
         while (_first is not null) _first = _first.Return();

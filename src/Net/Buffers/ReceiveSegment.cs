@@ -2,10 +2,10 @@ using System.Buffers;
 
 namespace Consul.Fast.Net.Buffers;
 
-/// <summary>One pool block of received bytes. Segments themselves are reused over the whole process.</summary>
+/// <summary>A pooled block of received bytes. The segment objects are also pooled, process-wide.</summary>
 internal sealed class ReceiveSegment : ReadOnlySequenceSegment<byte>
 {
-    /// <summary>A full window is 64 blocks of 4 KiB; this serves 64 streams with full windows, in 300 KB.</summary>
+    /// <summary>A full window is 64 blocks of 4 KiB, so this covers 64 streams with full windows, at a cost of 300 KB.</summary>
     private const int SpareMax = 4096;
 
     private static readonly Lock s_gate = new();
@@ -19,10 +19,10 @@ internal sealed class ReceiveSegment : ReadOnlySequenceSegment<byte>
 
     public ReceiveSegment? NextSegment => (ReceiveSegment?)Next;
 
-    /// <summary>What can still be written.</summary>
+    /// <summary>The unwritten part of the block.</summary>
     public Memory<byte> Free => _block[Written..];
 
-    /// <summary>An empty segment with a fresh block, behind <paramref name="previous"/> when there is one.</summary>
+    /// <summary>Rents an empty segment and links it after <paramref name="previous"/>, if given.</summary>
     public static ReceiveSegment Rent(MemoryPool<byte> pool, ReceiveSegment? previous)
     {
         ReceiveSegment segment = TakeSpare() ?? new ReceiveSegment();
@@ -36,8 +36,8 @@ internal sealed class ReceiveSegment : ReadOnlySequenceSegment<byte>
     }
 
     /// <summary>
-    /// Makes more bytes visible. A reader may look at the segment meanwhile: object and offset of the memory stay the same,
-    /// so it sees the old or the new length, both of which hold what it was given.
+    /// Publishes more written bytes. Safe with a concurrent reader: only the memory's length changes, and both the old and the new length
+    /// cover the bytes that the reader was given.
     /// </summary>
     public void Advance(int count)
     {
@@ -45,7 +45,7 @@ internal sealed class ReceiveSegment : ReadOnlySequenceSegment<byte>
         Memory = _block[..Written];
     }
 
-    /// <summary>Gives block and segment back; the next segment is returned.</summary>
+    /// <summary>Releases the block and the segment to their pools, and returns the next segment.</summary>
     public ReceiveSegment? Return()
     {
         ReceiveSegment? next = NextSegment;

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Net.Buffers;
 
-/// <summary>A wait that a token may end; the version tells it from later waits of the same object.</summary>
+/// <summary>A wait that a token can cancel. The version distinguishes it from later waits on the same object.</summary>
 internal interface ICancelableWait
 {
     void CancelWait(short version, CancellationToken token);
 }
 
-/// <summary>Ties one wait to one token. Allocated only for callers that pass a token and really have to wait.</summary>
+/// <summary>Links a wait to a cancellation token. Allocated only if the caller passes a token and actually has to wait.</summary>
 internal sealed class WaitCancellation(ICancelableWait target, short version, CancellationToken token)
 {
     private CancellationTokenRegistration _registration;

@@ -4,16 +4,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Datagrams;
 
-/// <summary>Many datagrams per call, with the batch calls of Linux.</summary>
+/// <summary>A datagram endpoint that batches I/O with Linux's <c>recvmmsg</c> and <c>sendmmsg</c>.</summary>
 internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logger)
     : SocketDatagramEndpoint(socket, DatagramMode.Batched, logger)
 {
-    /// <summary>Errors in a row, of earlier datagrams or interruptions, before a call is given up.</summary>
+    /// <summary>Maximum consecutive retries after interruptions or errors left by earlier datagrams.</summary>
     private const int RetriesMax = 8;
 
     private readonly SafeSocketHandle _handle = socket.SafeHandle;
 
-    /// <summary>Received datagrams tell where they arrived.</summary>
+    /// <summary>Whether received datagrams report their local destination address.</summary>
     public bool TellsOrigin { get; init; }
 
     public override DatagramStatus Send(PeerAddress to, ReadOnlySpan<byte> payload, PeerAddress from = default)
@@ -74,7 +74,7 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
                     batch.SetStatus(next++, NativeMessages.StatusOf(error));
                 }
 
-                // The call stops at the first one that fails; trying it again gives the error.
+                // sendmmsg stops at the first datagram that fails; retrying that datagram yields its error.
                 for (int end = next + Math.Max(sent, 0); next < end; next++) batch.SetStatus(next, DatagramStatus.Sent);
                 if (sent >= 0) retries = 0;
             }
@@ -121,7 +121,9 @@ internal sealed unsafe class BatchedDatagramEndpoint(Socket socket, ILogger logg
         return DatagramStatus.Sent;
     }
 
-    /// <summary>Whether the error is no answer to this datagram: an interruption, or the answer to an earlier one.</summary>
+    /// <summary>
+    /// Returns true if the error is unrelated to this datagram: an interruption, or an error left by an earlier datagram.
+    /// </summary>
     private bool MayRetry(int error, ref int retries)
     {
         if (error is not (NativeMessages.Interrupted or NativeMessages.ConnectionRefused) || ++retries > RetriesMax) return false;

@@ -3,13 +3,13 @@ namespace Consul.Fast.Net.Datagrams;
 /// <summary>The result of sending a datagram.</summary>
 public enum DatagramStatus
 {
-    /// <summary>Not tried.</summary>
+    /// <summary>No send was attempted.</summary>
     None,
 
-    /// <summary>The system took it; like every datagram it may still be lost.</summary>
+    /// <summary>The OS accepted the datagram, which may still be lost in transit.</summary>
     Sent,
 
-    /// <summary>Longer than the protocol or the interface carries. Sending it again cannot help.</summary>
+    /// <summary>Too large for the protocol or the interface. Retrying cannot help.</summary>
     TooLong,
 
     /// <summary>No route, or an IPv6 address on an IPv4 socket.</summary>
@@ -18,31 +18,30 @@ public enum DatagramStatus
     /// <summary>The socket's send buffer is full. Only single sends return this; batches wait.</summary>
     WouldBlock,
 
-    /// <summary>Refused for another reason: port 0, a filter rule, no memory.</summary>
+    /// <summary>Rejected for another reason, such as port 0, a firewall rule or lack of memory.</summary>
     Failed,
 
     /// <summary>The endpoint was closed.</summary>
     Closed,
 }
 
-/// <summary>One datagram of a <see cref="DatagramBatch"/>, without its bytes.</summary>
+/// <summary>The metadata of a datagram in a <see cref="DatagramBatch"/>.</summary>
 public struct Datagram
 {
-    /// <summary>The sender of a received datagram, the target of one to send.</summary>
+    /// <summary>The source of a received datagram, or the destination of an outgoing one.</summary>
     public PeerAddress Address { get; internal set; }
 
     /// <summary>
-    /// Where a received datagram arrived, and where one to send leaves from; the port does not count. The default value for what the
-    /// system chooses.
+    /// The local address that a datagram arrived at or is sent from; the port is ignored. The default value lets the OS choose.
     /// </summary>
     public PeerAddress Local { get; internal set; }
 
-    /// <summary>Bytes in the slot.</summary>
+    /// <summary>Payload length in bytes.</summary>
     public int Length { get; internal set; }
 
-    /// <summary>Whether the received datagram was longer than the slot: its end is lost.</summary>
+    /// <summary>Whether the received datagram was truncated to the slot size.</summary>
     public bool IsTruncated { get; internal set; }
 
-    /// <summary>The fate of a datagram to send.</summary>
+    /// <summary>The send result of an outgoing datagram.</summary>
     public DatagramStatus Status { get; internal set; }
 }

@@ -4,23 +4,23 @@ using System.Runtime.CompilerServices;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// Room for a number of datagrams in pinned pool blocks: filled by <see cref="IDatagramEndpoint.ReceiveAsync"/>, or by its
-/// owner for <see cref="IDatagramEndpoint.SendAsync"/>. Kept and reused for the life of a loop.
+/// Buffers for a batch of datagrams in pinned pool blocks. Filled by <see cref="IDatagramEndpoint.ReceiveAsync"/>, or by the owner for
+/// <see cref="IDatagramEndpoint.SendAsync"/>. Reused for the lifetime of a loop.
 /// </summary>
 /// <remarks>
-/// One owner at a time, and an endpoint while it works on the batch. Disposing a batch an endpoint still works on is
-/// allowed: the blocks go back when it is done. Slots for the longest datagrams cost address space rather than memory,
-/// because the pages behind short datagrams are never touched.
+/// Has one owner at a time, and belongs to the endpoint during an operation. It may be disposed during an operation; the blocks are then
+/// released when the operation ends. Maximum-size slots cost address space rather than memory, because pages beyond a short datagram are
+/// never touched.
 /// </remarks>
 public sealed class DatagramBatch : IDisposable
 {
-    /// <summary>Fits every datagram of UDP, so that none can be truncated.</summary>
+    /// <summary>A slot size that fits any UDP datagram without truncation.</summary>
     public const int LargestDatagram = 65_535;
 
-    /// <summary>Enough to make the system call's own cost small; more mostly costs cache.</summary>
+    /// <summary>Enough to amortize the system call overhead; larger batches mostly add cache pressure.</summary>
     public const int DefaultCapacity = 32;
 
-    /// <summary>What the system accepts in one call.</summary>
+    /// <summary>The kernel's limit on messages per call.</summary>
     public const int CapacityMax = 1024;
 
     private const int CacheLine = 64;
@@ -34,9 +34,9 @@ public sealed class DatagramBatch : IDisposable
     private int _users = 1;
     private int _disposed;
 
-    /// <param name="pool">Where the blocks come from.</param>
-    /// <param name="capacity">Datagrams, 1 to <see cref="CapacityMax"/>.</param>
-    /// <param name="slotBytes">Bytes per datagram; longer ones are truncated and marked so.</param>
+    /// <param name="pool">The pool that supplies the blocks.</param>
+    /// <param name="capacity">Maximum number of datagrams, 1 to <see cref="CapacityMax"/>.</param>
+    /// <param name="slotBytes">Maximum bytes per datagram. Longer datagrams are truncated and flagged.</param>
     public DatagramBatch(MemoryPool<byte> pool, int capacity = DefaultCapacity, int slotBytes = LargestDatagram)
     {
         ArgumentNullException.ThrowIfNull(pool);
@@ -45,7 +45,7 @@ public sealed class DatagramBatch : IDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(slotBytes, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(slotBytes, LargestDatagram);
         SlotBytes = slotBytes;
-        // One spare byte shows an endpoint without flags that a datagram was longer than the slot.
+        // One spare byte lets an endpoint without message flags detect truncation.
         _stride = (slotBytes + CacheLine) & ~(CacheLine - 1);
         _slotsPerBlock = Math.Clamp(pool.MaxBufferSize / _stride, 1, capacity);
         _datagrams = new Datagram[capacity];
@@ -54,13 +54,13 @@ public sealed class DatagramBatch : IDisposable
         _pool = pool;
     }
 
-    /// <summary>Datagrams the batch has room for.</summary>
+    /// <summary>Maximum number of datagrams.</summary>
     public int Capacity => _datagrams.Length;
 
-    /// <summary>Bytes one datagram may have.</summary>
+    /// <summary>Maximum size of a datagram.</summary>
     public int SlotBytes { get; }
 
-    /// <summary>Datagrams in the batch.</summary>
+    /// <summary>Number of datagrams in the batch.</summary>
     public int Count { get; private set; }
 
     public bool IsFull => Count == Capacity;
@@ -68,10 +68,12 @@ public sealed class DatagramBatch : IDisposable
     /// <summary>When the datagrams were received, in ticks of <see cref="System.Diagnostics.Stopwatch"/>.</summary>
     public long ReceivedAt { get; private set; }
 
-    /// <summary>Where the next datagram to send is written before <see cref="Append"/>; only for a batch that is not full.</summary>
+    /// <summary>
+    /// The buffer to write the next outgoing datagram to before calling <see cref="Append"/>. The batch must not be full.
+    /// </summary>
     public Span<byte> NextSlot => Slot(Count)[..SlotBytes];
 
-    /// <summary>The headers of the system's batch calls over the slots; made at first use.</summary>
+    /// <summary>The native message headers for the slots; created lazily.</summary>
     internal MessageVector Vector => field ??= new MessageVector(this);
 
     public ref readonly Datagram this[int index]
@@ -83,14 +85,14 @@ public sealed class DatagramBatch : IDisposable
         }
     }
 
-    /// <summary>The bytes of a datagram, which may be changed in place; valid until the batch is used again.</summary>
+    /// <summary>Returns a datagram's bytes, which may be modified in place. Valid until the batch is reused.</summary>
     public Span<byte> Payload(int index) => Slot(index)[..this[index].Length];
 
-    /// <summary>As <see cref="Payload"/>, for what decodes in place.</summary>
+    /// <summary>Like <see cref="Payload"/>, but returns memory, for in-place decoding.</summary>
     public Memory<byte> PayloadMemory(int index) => Memory(index)[..this[index].Length];
 
-    /// <summary>Takes the first bytes of <see cref="NextSlot"/> as a datagram to send.</summary>
-    /// <param name="from">As in <see cref="Datagram.Local"/>.</param>
+    /// <summary>Commits the first bytes of <see cref="NextSlot"/> as an outgoing datagram.</summary>
+    /// <param name="from">The source address; see <see cref="Datagram.Local"/>.</param>
     public void Append(PeerAddress to, int length, PeerAddress from = default)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan((uint)length, (uint)SlotBytes, nameof(length));
@@ -98,8 +100,8 @@ public sealed class DatagramBatch : IDisposable
         _datagrams[Count++] = new Datagram { Address = to, Local = from, Length = length };
     }
 
-    /// <summary>Copies a datagram to send into the batch.</summary>
-    /// <returns>False when the batch is full or the datagram longer than a slot.</returns>
+    /// <summary>Copies an outgoing datagram into the batch.</summary>
+    /// <returns>False if the batch is full or the datagram exceeds the slot size.</returns>
     public bool TryAppend(PeerAddress to, ReadOnlySpan<byte> payload)
     {
         if (IsFull || payload.Length > SlotBytes) return false;
@@ -108,7 +110,7 @@ public sealed class DatagramBatch : IDisposable
         return true;
     }
 
-    /// <summary>Forgets all datagrams.</summary>
+    /// <summary>Removes all datagrams.</summary>
     public void Clear() => Count = 0;
 
     public void Dispose()
@@ -116,10 +118,10 @@ public sealed class DatagramBatch : IDisposable
         if (Interlocked.Exchange(ref _disposed, 1) == 0) Exit();
     }
 
-    /// <summary>Keeps the blocks until <see cref="Exit"/>.</summary>
+    /// <summary>Adds a reference that keeps the blocks alive until <see cref="Exit"/>.</summary>
     internal void Enter()
     {
-        // The owner's own use keeps the count above zero until Dispose; past that no new use may begin.
+        // The owner's reference keeps the count above zero until Dispose. Once it reaches zero, no new reference may be added.
         int users = Volatile.Read(ref _users);
         while (users > 0)
         {
@@ -141,7 +143,7 @@ public sealed class DatagramBatch : IDisposable
         }
     }
 
-    /// <summary>All bytes of a slot, one more than <see cref="SlotBytes"/> at least.</summary>
+    /// <summary>Returns a whole slot, which is at least one byte longer than <see cref="SlotBytes"/>.</summary>
     internal Span<byte> Slot(int index) => Memory(index).Span;
 
     internal Memory<byte> Memory(int index) => Block(index / _slotsPerBlock).Slice(index % _slotsPerBlock * _stride, _stride);
@@ -166,7 +168,7 @@ public sealed class DatagramBatch : IDisposable
 
     internal void SetStatus(int index, DatagramStatus status) => _datagrams[index].Status = status;
 
-    /// <summary>Rented at its first use: room for a burst costs nothing until there is one.</summary>
+    /// <summary>Returns a block, renting it on first use so that burst capacity costs nothing until needed.</summary>
     private Memory<byte> Block(int number)
     {
         ObjectDisposedException.ThrowIf(Volatile.Read(ref _users) == 0, this);

@@ -7,11 +7,11 @@ namespace Consul.Fast.Net.Datagrams;
 /// <summary>Binds endpoints and chooses their implementation.</summary>
 public static class DatagramEndpoint
 {
-    /// <summary>Below this a burst of one gossip round does not fit; a system that refuses even this keeps its default.</summary>
+    /// <summary>The minimum that fits the burst of one gossip round. If the OS rejects even this size, its default is used.</summary>
     private const int ReceiveBufferMin = 64 * 1024;
 
     /// <summary>Binds a socket.</summary>
-    /// <exception cref="SocketException">The address is taken, is not this machine's, or its family is not there.</exception>
+    /// <exception cref="SocketException">The address is in use or not local, or its address family is unavailable.</exception>
     public static IDatagramEndpoint Bind(DatagramOptions options, ILogger logger)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -56,7 +56,7 @@ public static class DatagramEndpoint
             }
             catch (SocketException)
             {
-                // Some systems refuse a size above their limit, Linux caps it.
+                // Some systems reject a size above their limit; Linux caps it instead.
             }
         }
 

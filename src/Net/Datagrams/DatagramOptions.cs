@@ -5,34 +5,36 @@ namespace Consul.Fast.Net.Datagrams;
 /// <summary>The system calls that an endpoint uses.</summary>
 public enum DatagramMode
 {
-    /// <summary>The best the system offers.</summary>
+    /// <summary>The best mode that the OS supports.</summary>
     Automatic,
 
-    /// <summary>One call of the framework per datagram; works everywhere.</summary>
+    /// <summary>One .NET socket call per datagram; works on all platforms.</summary>
     Portable,
 
-    /// <summary>Many datagrams per call of Linux.</summary>
+    /// <summary>Multiple datagrams per system call; Linux only.</summary>
     Batched,
 }
 
-/// <summary>How to bind an endpoint.</summary>
+/// <summary>Options for binding an endpoint.</summary>
 public sealed record DatagramOptions
 {
-    /// <summary>Where to bind; port 0 lets the system choose. The IPv6 wildcard takes IPv4 too.</summary>
+    /// <summary>The bind address; port 0 lets the OS choose. The IPv6 wildcard also accepts IPv4.</summary>
     public required IPEndPoint LocalEndPoint { get; init; }
 
     /// <summary>
-    /// Bytes the system queues for the endpoint while its loop is busy; smaller sizes are tried when this one is refused.
-    /// Linux silently caps it at <c>net.core.rmem_max</c>.
+    /// Size of the socket's receive buffer. Smaller sizes are tried if the OS rejects it. Linux silently caps it at
+    /// <c>net.core.rmem_max</c>.
     /// </summary>
     public int ReceiveBufferBytes { get; init; } = 2 * 1024 * 1024;
 
     /// <summary>
-    /// Received datagrams tell at which of this machine's addresses they arrived, so that an answer can leave from there. Only for the
-    /// wildcard addresses, and only batched endpoints do so.
+    /// Whether received datagrams report their local destination address, so that the reply can be sent from it. Applies only to wildcard
+    /// addresses and batched endpoints.
     /// </summary>
     public bool TellsLocalAddress { get; init; }
 
-    /// <summary>Which implementation; <see cref="DatagramMode.Batched"/> falls back too where the system has it not.</summary>
+    /// <summary>
+    /// The implementation to use. Even <see cref="DatagramMode.Batched"/> falls back to portable mode if the OS lacks support.
+    /// </summary>
     public DatagramMode Mode { get; init; }
 }

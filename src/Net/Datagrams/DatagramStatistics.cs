@@ -1,16 +1,16 @@
 namespace Consul.Fast.Net.Datagrams;
 
-/// <summary>What an endpoint has done since it was bound.</summary>
+/// <summary>An endpoint's counters since it was bound.</summary>
 /// <param name="Received">Datagrams received.</param>
-/// <param name="ReceivedBytes">Bytes of them, as far as they fitted.</param>
-/// <param name="ReceivedBatches">Batches they came in.</param>
-/// <param name="Truncated">Received datagrams whose end did not fit.</param>
-/// <param name="Waits">Times the receiver found nothing and waited.</param>
-/// <param name="Sent">Datagrams the system took.</param>
-/// <param name="SentBytes">Bytes of them.</param>
-/// <param name="SendFailures">Datagrams the system refused.</param>
-/// <param name="SendWaits">Times a batch waited for room in the send buffer.</param>
-/// <param name="IgnoredErrors">Errors that concern no datagram in hand, such as a peer's closed port.</param>
+/// <param name="ReceivedBytes">Bytes received, after truncation.</param>
+/// <param name="ReceivedBatches">Batches received.</param>
+/// <param name="Truncated">Received datagrams that were truncated.</param>
+/// <param name="Waits">Number of times the receiver had to wait for a datagram.</param>
+/// <param name="Sent">Datagrams accepted by the OS.</param>
+/// <param name="SentBytes">Bytes sent.</param>
+/// <param name="SendFailures">Datagrams rejected by the OS.</param>
+/// <param name="SendWaits">Number of times a batch waited for space in the send buffer.</param>
+/// <param name="IgnoredErrors">Errors unrelated to the current datagram, such as a peer's closed port.</param>
 public readonly record struct DatagramStatistics(
     long Received,
     long ReceivedBytes,

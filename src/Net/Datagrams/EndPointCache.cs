@@ -3,12 +3,12 @@ using System.Net;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// Framework end points of addresses used recently, so that logs and dialers that name the same few peers allocate
-/// nothing. Bounded: an address pushes out the one that shares its place. Thread safe, without locks.
+/// Caches the <c>IPEndPoint</c> of recently used addresses, so that logging and dialing the same few peers does not allocate. Bounded: a
+/// new address evicts the entry in its slot. Thread safe and lock-free.
 /// </summary>
 internal static class EndPointCache
 {
-    /// <summary>A power of two; the peers of a probe round and of a push/pull are a few dozen.</summary>
+    /// <summary>Must be a power of two. A probe round and a push/pull involve only a few dozen peers.</summary>
     private const int Places = 1024;
 
     private static readonly Entry?[] Entries = new Entry?[Places];

@@ -4,12 +4,11 @@ using System.Runtime.InteropServices;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// The system's headers over the slots of a batch, in pinned memory, built once. A receive restores only what the system
-/// has changed.
+/// The native message headers for a batch's slots, built once in pinned memory. A receive resets only the fields that the kernel changed.
 /// </summary>
 internal sealed unsafe class MessageVector
 {
-    /// <summary>The longest socket address, rounded up to keep them aligned.</summary>
+    /// <summary>Maximum socket address size, rounded up for alignment.</summary>
     private const int NameStride = 32;
 
     private readonly DatagramBatch _batch;
@@ -17,7 +16,7 @@ internal sealed unsafe class MessageVector
     private readonly MessagePart[] _parts;
     private readonly byte[] _names;
 
-    /// <summary>Room for <see cref="PacketOrigin"/>; made once a datagram may have one.</summary>
+    /// <summary>Control message buffers for <see cref="PacketOrigin"/>; allocated on first use.</summary>
     private byte[]? _controls;
     private bool _isForReceive;
 
@@ -36,10 +35,10 @@ internal sealed unsafe class MessageVector
         }
     }
 
-    /// <summary>The headers; they do not move.</summary>
+    /// <summary>Pointer to the pinned headers.</summary>
     public Message* Messages => (Message*)Unsafe.AsPointer(ref MemoryMarshal.GetArrayDataReference(_messages));
 
-    /// <param name="tellsOrigin">The system tells where datagrams arrived.</param>
+    /// <param name="tellsOrigin">Whether the kernel reports each datagram's local destination address.</param>
     public void PrepareReceive(bool tellsOrigin)
     {
         if (_isForReceive) return;
@@ -68,8 +67,8 @@ internal sealed unsafe class MessageVector
         }
     }
 
-    /// <summary>Copies the system's results for the first messages into the batch.</summary>
-    /// <returns>How many bytes they have.</returns>
+    /// <summary>Copies the kernel's results for the received messages into the batch.</summary>
+    /// <returns>The total number of bytes received.</returns>
     public long TakeReceived(int count, ref long truncated)
     {
         long bytes = 0;
@@ -90,11 +89,11 @@ internal sealed unsafe class MessageVector
     }
 
     /// <summary>Writes a socket address.</summary>
-    /// <param name="isV6">Whether the socket is one of IPv6 and needs IPv4 addresses mapped.</param>
-    /// <returns>Its length.</returns>
+    /// <param name="isV6">Whether the socket is IPv6, which requires IPv4 addresses to be mapped.</param>
+    /// <returns>The length of the socket address.</returns>
     public static int WriteName(PeerAddress address, bool isV6, Span<byte> name)
     {
-        // An IPv6 address on an IPv4 socket is written as it is: the system refuses it with the right error.
+        // An IPv6 address on an IPv4 socket is written unchanged, so that the kernel rejects it with the correct error.
         bool asV6 = isV6 || !address.IsIPv4;
         MemoryMarshal.Write(name, asV6 ? NativeMessages.FamilyV6 : NativeMessages.FamilyV4);
         address.WriteSocketAddress(asV6, name);

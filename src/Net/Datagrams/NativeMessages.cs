@@ -22,7 +22,7 @@ internal unsafe struct MessageHeader
     public int Flags;
 }
 
-/// <summary>One element of the batch calls: <c>struct mmsghdr</c>.</summary>
+/// <summary>An element of a batched call: <c>struct mmsghdr</c>.</summary>
 internal struct Message
 {
     public MessageHeader Header;
@@ -30,7 +30,7 @@ internal struct Message
 }
 
 /// <summary>
-/// The batch calls of Linux. All calls never wait. A call that fails returns -1 and leaves the error for
+/// Non-blocking wrappers for Linux's <c>recvmmsg</c> and <c>sendmmsg</c>. On failure they return -1, and the error is available from
 /// <see cref="Marshal.GetLastPInvokeError"/>.
 /// </summary>
 internal static unsafe partial class NativeMessages
@@ -45,7 +45,7 @@ internal static unsafe partial class NativeMessages
     public const int HostUnreachable = 113;
     public const int BadDescriptor = 9;
 
-    /// <summary>The flag of a received message whose end is lost.</summary>
+    /// <summary><c>MSG_TRUNC</c>: the received message was truncated.</summary>
     public const int Truncated = 0x20;
 
     public const ushort FamilyV4 = 2;
@@ -54,8 +54,8 @@ internal static unsafe partial class NativeMessages
     private const int DontWait = 0x40;
     private const int NoSignal = 0x4000;
 
-    /// <summary>Tries both calls with no message, which changes nothing.</summary>
-    /// <returns>Why they cannot be used, or null.</returns>
+    /// <summary>Probes both system calls with zero messages, which has no side effects.</summary>
+    /// <returns>The reason the calls are unavailable, or null if they work.</returns>
     public static string? WhyUnavailable(SafeSocketHandle socket)
     {
         if (!OperatingSystem.IsLinux()) return "not Linux";

@@ -5,12 +5,12 @@ using System.Runtime.InteropServices;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// The control message of Linux that tells at which address of this machine a datagram arrived, or is to leave from: <c>cmsghdr</c>
-/// with <c>in_pktinfo</c> or <c>in6_pktinfo</c>, on systems of 64 bits.
+/// The Linux control message that carries a datagram's local address, for both receiving and sending: <c>cmsghdr</c> with <c>in_pktinfo</c>
+/// or <c>in6_pktinfo</c>, in the 64-bit layout.
 /// </summary>
 internal static class PacketOrigin
 {
-    /// <summary>The longer one, padded.</summary>
+    /// <summary>Size of the larger (IPv6) control message, with padding.</summary>
     public const int RoomBytes = 40;
 
     private const int LevelV4 = 0;
@@ -18,28 +18,28 @@ internal static class PacketOrigin
     private const int TypeV4 = 8;
     private const int TypeV6 = 50;
 
-    /// <summary>Asks for <see cref="TypeV6"/> with what arrives.</summary>
+    /// <summary><c>IPV6_RECVPKTINFO</c>: requests a <see cref="TypeV6"/> message with each received datagram.</summary>
     private const int ReceiveTypeV6 = 49;
 
     private const int HeadBytes = 16;
     private const int LevelAt = 8;
     private const int TypeAt = 12;
 
-    /// <summary>Interface, local address, address in the header.</summary>
+    /// <summary>Size of <c>in_pktinfo</c>: interface index, local address, header destination address.</summary>
     private const int InfoBytesV4 = 12;
     private const int AddressAtV4 = HeadBytes + 4;
 
-    /// <summary>Address, interface.</summary>
+    /// <summary>Size of <c>in6_pktinfo</c>: address, interface index.</summary>
     private const int InfoBytesV6 = 20;
 
-    /// <summary>Asks the system to report it with every datagram.</summary>
+    /// <summary>Makes the kernel report the local address of every received datagram.</summary>
     public static void Enable(Socket socket)
     {
         bool isV6 = socket.AddressFamily == AddressFamily.InterNetworkV6;
         socket.SetRawSocketOption(isV6 ? LevelV6 : LevelV4, isV6 ? ReceiveTypeV6 : TypeV4, BitConverter.GetBytes(1));
     }
 
-    /// <summary>The address in what the system gave; the default value when it is none.</summary>
+    /// <summary>Returns the local address from a received control message, or the default value if there is none.</summary>
     public static PeerAddress Read(ReadOnlySpan<byte> control)
     {
         if (control.Length < HeadBytes + InfoBytesV4) return default;
@@ -51,9 +51,9 @@ internal static class PacketOrigin
         return address;
     }
 
-    /// <summary>Writes the message for a datagram to send.</summary>
-    /// <param name="isV6">The family of the socket, which may send to IPv4 as well.</param>
-    /// <returns>Its length; 0 without an address.</returns>
+    /// <summary>Writes the control message for an outgoing datagram.</summary>
+    /// <param name="isV6">Whether the socket is IPv6. An IPv6 socket may also send to IPv4 addresses.</param>
+    /// <returns>The length of the control message; 0 if there is no address.</returns>
     public static int Write(PeerAddress address, bool isV6, Span<byte> control)
     {
         if (address == default) return 0;
@@ -71,7 +71,7 @@ internal static class PacketOrigin
         Span<byte> target = control.Slice(HeadBytes, PeerAddress.AddressBytesMax);
         if (address.WriteBytes(target) == sizeof(uint))
         {
-            // As an address of IPv6 that stands for one of IPv4.
+            // Convert to an IPv4-mapped IPv6 address.
             target[..sizeof(uint)].CopyTo(target[12..]);
             target[..12].Clear();
             BinaryPrimitives.WriteUInt16BigEndian(target[10..], 0xffff);

@@ -6,12 +6,12 @@ using System.Runtime.InteropServices;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// Where a datagram comes from or goes to: an IP address and a port as one value, made to be a key. An IPv4 address and the
-/// same address mapped into IPv6 are equal. Immutable; nothing but the conversions to framework types allocates.
+/// An IP address and port as a single value, usable as a dictionary key. An IPv4 address equals its IPv4-mapped IPv6 form. Immutable; only
+/// conversions to .NET types allocate.
 /// </summary>
 public readonly struct PeerAddress : IEquatable<PeerAddress>
 {
-    /// <summary>Bytes of the longest address.</summary>
+    /// <summary>Maximum size of an IP address.</summary>
     public const int AddressBytesMax = 16;
 
     internal const int SocketAddressV4Bytes = 16;
@@ -19,7 +19,7 @@ public readonly struct PeerAddress : IEquatable<PeerAddress>
 
     private const ulong MappedPrefix = 0xFFFF_0000_0000;
 
-    // The 16 bytes of the IPv6 form as two big-endian numbers; IPv4 is kept mapped.
+    // The 16-byte IPv6 form as two big-endian integers; IPv4 addresses are stored IPv4-mapped.
     private readonly ulong _high;
     private readonly ulong _low;
     private readonly uint _scope;
@@ -60,8 +60,8 @@ public readonly struct PeerAddress : IEquatable<PeerAddress>
         return From(bytes[..length], checked((ushort)port), scope);
     }
 
-    /// <summary>Reads an address as protocols carry it: 4 or 16 bytes, most significant first.</summary>
-    /// <returns>False when the length is another one or the port is out of range.</returns>
+    /// <summary>Reads an IP address of 4 or 16 bytes in network byte order.</summary>
+    /// <returns>False if the length is invalid or the port is out of range.</returns>
     public static bool TryFromBytes(ReadOnlySpan<byte> address, int port, out PeerAddress peer)
     {
         bool valid = address.Length is 4 or AddressBytesMax && port is >= 0 and <= ushort.MaxValue;
@@ -69,7 +69,7 @@ public readonly struct PeerAddress : IEquatable<PeerAddress>
         return valid;
     }
 
-    /// <summary>Writes the address as protocols carry it.</summary>
+    /// <summary>Writes the IP address in network byte order.</summary>
     /// <param name="target">At least <see cref="AddressBytesMax"/> bytes.</param>
     /// <returns>Bytes written: 4 or 16.</returns>
     public int WriteBytes(Span<byte> target)
@@ -85,7 +85,7 @@ public readonly struct PeerAddress : IEquatable<PeerAddress>
         return AddressBytesMax;
     }
 
-    /// <summary>The address alone, IPv4 when it is one. Allocates.</summary>
+    /// <summary>Returns the IP address, unmapped if it is IPv4. Allocates.</summary>
     public IPAddress ToIPAddress()
     {
         Span<byte> bytes = stackalloc byte[AddressBytesMax];
@@ -93,7 +93,7 @@ public readonly struct PeerAddress : IEquatable<PeerAddress>
         return length == AddressBytesMax ? new IPAddress(bytes, _scope) : new IPAddress(bytes[..length]);
     }
 
-    /// <summary>The framework's form, shared by all callers and not to be changed. Recently used ones cost no allocation.</summary>
+    /// <summary>Returns a shared <c>IPEndPoint</c>, which must not be modified. Does not allocate for recently used addresses.</summary>
     public IPEndPoint ToIPEndPoint() => EndPointCache.Get(this);
 
     public bool Equals(PeerAddress other) =>
@@ -101,13 +101,13 @@ public readonly struct PeerAddress : IEquatable<PeerAddress>
 
     public override bool Equals(object? obj) => obj is PeerAddress other && Equals(other);
 
-    /// <summary>Differs from process to process, so that peers cannot choose addresses that collide.</summary>
+    /// <summary>Returns a hash that is seeded per process, so that peers cannot choose colliding addresses.</summary>
     public override int GetHashCode() => HashCode.Combine(_high, _low, ((ulong)_scope << 16) | _port);
 
-    /// <summary>As <c>10.0.0.1:8301</c> or <c>[fd00::1]:8301</c>.</summary>
+    /// <summary>Formats the address as <c>10.0.0.1:8301</c> or <c>[fd00::1]:8301</c>.</summary>
     public override string ToString() => ToIPEndPoint().ToString();
 
-    /// <summary>Reads a socket address of the system, of which only the family is given apart because its place differs.</summary>
+    /// <summary>Reads a native socket address. The family is passed separately because its position varies by platform.</summary>
     internal static PeerAddress FromSocketAddress(bool isV6, ReadOnlySpan<byte> address)
     {
         ushort port = BinaryPrimitives.ReadUInt16BigEndian(address[2..]);
@@ -116,8 +116,8 @@ public readonly struct PeerAddress : IEquatable<PeerAddress>
             : From(address.Slice(4, sizeof(uint)), port, 0);
     }
 
-    /// <summary>Writes everything of a socket address except the family.</summary>
-    /// <param name="isV6">The form; IPv4 addresses can be written in both, IPv6 addresses only as IPv6.</param>
+    /// <summary>Writes all fields of a socket address except the family.</summary>
+    /// <param name="isV6">Whether to write the IPv6 form. IPv4 addresses can use either form; IPv6 addresses require this one.</param>
     internal void WriteSocketAddress(bool isV6, Span<byte> address)
     {
         BinaryPrimitives.WriteUInt16BigEndian(address[2..], _port);

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// One call of the framework per datagram, and one more that asks whether another is there, because finding none would be
-/// an exception.
+/// A datagram endpoint that makes one .NET socket call per datagram. It polls before each receive, because receiving from an empty socket
+/// would throw.
 /// </summary>
 internal sealed class PortableDatagramEndpoint(Socket socket, ILogger logger)
     : SocketDatagramEndpoint(socket, DatagramMode.Portable, logger)
@@ -23,7 +23,7 @@ internal sealed class PortableDatagramEndpoint(Socket socket, ILogger logger)
     protected override int ReceiveNow(DatagramBatch batch)
     {
         int count = 0;
-        // Errors take turns too, so that a stream of them cannot hold the loop.
+        // Errors count toward the limit, so that a flood of errors cannot monopolize the loop.
         for (int turn = 0; turn < batch.Capacity && Socket.Poll(0, SelectMode.SelectRead); turn++)
         {
             try
@@ -34,7 +34,7 @@ internal sealed class PortableDatagramEndpoint(Socket socket, ILogger logger)
             }
             catch (SocketException e) when (e.SocketErrorCode == SocketError.WouldBlock)
             {
-                // The datagram that woke us had a wrong checksum and is gone.
+                // The datagram that made the socket readable had a bad checksum and was discarded.
                 break;
             }
             catch (SocketException e)
@@ -94,7 +94,7 @@ internal sealed class PortableDatagramEndpoint(Socket socket, ILogger logger)
         }
         catch (SocketException e) when (mayRetry && e.SocketErrorCode is SocketError.ConnectionRefused or SocketError.ConnectionReset)
         {
-            // The answer to an earlier datagram; this one has not been tried.
+            // The error belongs to an earlier datagram; this datagram was not sent, so retry.
             IgnoreError((int)e.SocketErrorCode);
         }
         catch (SocketException e)

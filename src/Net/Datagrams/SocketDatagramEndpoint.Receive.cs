@@ -7,14 +7,14 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// Receiving: one operation at a time, which is the endpoint itself, so that waiting allocates nothing. It ends on the
-/// caller's thread when datagrams are there, otherwise on a pool thread.
+/// The receive path. Only one receive runs at a time, and the endpoint itself is its value task source, so waiting does not allocate. A
+/// receive completes synchronously if datagrams are available, otherwise on a thread pool thread.
 /// </summary>
 internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, IThreadPoolWorkItem
 {
     /// <summary>
-    /// Batches a receiver may find in a row before it has to queue for a thread again. With 32 datagrams each this is some
-    /// hundred microseconds of work, and a turn costs one.
+    /// Maximum consecutive batches before the receiver yields to the thread pool. At 32 datagrams each, this is a few hundred microseconds
+    /// of work, while yielding costs about one microsecond.
     /// </summary>
     private const int TurnsMax = 16;
 
@@ -42,7 +42,7 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
 
         batch.Clear();
         _batch = batch;
-        // A batch that was not full has emptied the queue: another look would cost a call and most likely find nothing.
+        // A partial batch drained the socket, so trying again immediately would most likely waste a system call.
         if (_turns < TurnsMax && !_isDrained && TryFill(out int count)) return new ValueTask<int>(EndSynchronously(count));
         _source.Reset();
         short version = _source.Version;
@@ -69,7 +69,7 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
         }
     }
 
-    /// <summary>The receiver's new turn.</summary>
+    /// <summary>Resumes the receive after yielding to the thread pool.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         _turns = 0;
@@ -95,7 +95,7 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
         Action<object?> continuation, object? state, short token, ValueTaskSourceOnCompletedFlags flags) =>
         _source.OnCompleted(continuation, state, token, flags);
 
-    /// <returns>Whether the receive has ended: with datagrams, or with 0 because the endpoint is closed.</returns>
+    /// <returns>True if the receive is complete, either with datagrams or with 0 because the endpoint is closed.</returns>
     private bool TryFill(out int count)
     {
         DatagramBatch batch = _batch!;
@@ -136,9 +136,7 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
         _source.SetResult(count);
     }
 
-    /// <summary>
-    /// Waits by peeking at no bytes: that ends when a datagram arrives, takes nothing out of the queue and needs no buffer.
-    /// </summary>
+    /// <summary>Waits with a zero-byte peek, which completes when a datagram arrives, consumes nothing and needs no buffer.</summary>
     private void WaitUntilReadable()
     {
         do
@@ -181,7 +179,7 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
         if (!TryEndWait()) WaitUntilReadable();
     }
 
-    /// <returns>Whether the receive has ended.</returns>
+    /// <returns>True if the receive is complete.</returns>
     private bool TryEndWait()
     {
         try
@@ -190,9 +188,9 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
         }
         catch (SocketException e) when (Volatile.Read(ref _closed) == 0)
         {
-            // Reported once and gone, such as a port found closed; the datagrams behind it are still to be taken.
+            // A one-shot error, such as "port unreachable". The datagrams queued behind it must still be read.
             IgnoreError((int)e.SocketErrorCode);
-            // A stream of errors must not hold the thread any more than one of datagrams.
+            // Errors count toward the limit, so that a flood of errors cannot monopolize the thread.
             _turns++;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)

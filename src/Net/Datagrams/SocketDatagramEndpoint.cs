@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Datagrams;
 
 /// <summary>
-/// What both implementations share: waiting without a thread, fairness, closing and counting. They add the calls that
-/// move datagrams, which never wait.
+/// Base class of the endpoints: asynchronous waiting, fairness, closing and statistics. Subclasses add the non-blocking send and receive
+/// calls.
 /// </summary>
 internal abstract partial class SocketDatagramEndpoint : IDatagramEndpoint
 {
@@ -40,7 +40,7 @@ internal abstract partial class SocketDatagramEndpoint : IDatagramEndpoint
     public DatagramStatistics Statistics => new(
         _received, ReceivedBytes, _receivedBatches, TruncatedCount, _waits, _sent, _sentBytes, _sendFailures, _sendWaits, _ignoredErrors);
 
-    /// <summary>For tests, which bring it into states that are hard to reach.</summary>
+    /// <summary>Exposed so that tests can put the socket into hard-to-reach states.</summary>
     internal Socket Socket { get; }
 
     protected bool IsV6 { get; }
@@ -81,16 +81,16 @@ internal abstract partial class SocketDatagramEndpoint : IDatagramEndpoint
         Log.DatagramEndpointClosed(_logger, LocalEndPoint);
     }
 
-    /// <summary>Receives what is there into the batch's slots.</summary>
-    /// <returns>Datagrams; 0 when there is none.</returns>
+    /// <summary>Receives the available datagrams into the batch's slots.</summary>
+    /// <returns>The number of datagrams; 0 if there are none.</returns>
     /// <exception cref="ObjectDisposedException">The endpoint is closed.</exception>
     protected abstract int ReceiveNow(DatagramBatch batch);
 
-    /// <summary>Sends from <paramref name="first"/> on and sets the status of each.</summary>
-    /// <returns>The first datagram that has to wait, or the batch's count.</returns>
+    /// <summary>Sends the datagrams starting at <paramref name="first"/> and sets the status of each.</summary>
+    /// <returns>The index of the first datagram that would block, or the batch's count.</returns>
     protected abstract int SendNow(DatagramBatch batch, int first);
 
-    /// <summary>Counts an error that belongs to no datagram of this call.</summary>
+    /// <summary>Counts and logs an error that is unrelated to the current call's datagrams.</summary>
     protected void IgnoreError(int error)
     {
         Interlocked.Increment(ref _ignoredErrors);
@@ -110,7 +110,7 @@ internal abstract partial class SocketDatagramEndpoint : IDatagramEndpoint
         }
     }
 
-    /// <summary>An address for one call of the framework; given back with <see cref="ReturnAddress"/>.</summary>
+    /// <summary>Rents a socket address for one send. Release it with <see cref="ReturnAddress"/>.</summary>
     protected SocketAddress RentAddress(PeerAddress to)
     {
         SocketAddress address = Interlocked.Exchange(ref _spareAddress, null) ?? new SocketAddress(Socket.AddressFamily);
@@ -137,7 +137,7 @@ internal abstract partial class SocketDatagramEndpoint : IDatagramEndpoint
             while (next < batch.Count)
             {
                 Interlocked.Increment(ref _sendWaits);
-                // Sends this one as soon as there is room, and so waits for room for the others.
+                // Sending this datagram asynchronously also waits for buffer space for the rest.
                 batch.SetStatus(next, await SendWaitingAsync(batch, next).ConfigureAwait(false));
                 next = SendNow(batch, next + 1);
             }

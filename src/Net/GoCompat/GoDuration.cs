@@ -4,8 +4,7 @@ using System.Text;
 namespace Consul.Fast.Net.GoCompat;
 
 /// <summary>
-/// Durations as Consul's users write them (<c>1h30m</c>, <c>1.5s</c>, <c>200ms</c>) and as Consul prints them. The unit
-/// everywhere is the nanosecond in a signed 64-bit number.
+/// Parses and formats Go durations (<c>1h30m</c>, <c>1.5s</c>, <c>200ms</c>). All values are nanoseconds in a signed 64-bit integer.
 /// </summary>
 public static class GoDuration
 {
@@ -16,7 +15,7 @@ public static class GoDuration
     public const long Minute = 60 * Second;
     public const long Hour = 60 * Minute;
 
-    /// <summary>Parses a duration; <paramref name="error"/> is the text that users of Consul know.</summary>
+    /// <summary>Parses a duration. On failure, <paramref name="error"/> is Go's error message.</summary>
     public static bool TryParse(string text, out long nanoseconds, out string error)
     {
         nanoseconds = 0;
@@ -57,7 +56,7 @@ public static class GoDuration
         return true;
     }
 
-    /// <summary>The normal form: <c>0s</c>, <c>1.5s</c>, <c>1m0s</c>, <c>200ms</c>.</summary>
+    /// <summary>Formats a duration as Go does: <c>0s</c>, <c>1.5s</c>, <c>1m0s</c>, <c>200ms</c>.</summary>
     public static string Format(long nanoseconds)
     {
         if (nanoseconds == 0) return "0s";
@@ -81,7 +80,9 @@ public static class GoDuration
 
     public static string Format(TimeSpan duration) => Format(ToNanoseconds(duration));
 
-    /// <summary>Never zero for a positive one: zero mostly means a default, or no limit.</summary>
+    /// <summary>
+    /// Converts nanoseconds to a <c>TimeSpan</c>. A positive value never rounds to zero, which usually means "default" or "no limit".
+    /// </summary>
     public static TimeSpan ToTimeSpan(long nanoseconds) => new(nanoseconds is > 0 and < 100 ? 1 : nanoseconds / 100);
 
     public static long ToNanoseconds(TimeSpan duration) => duration.Ticks > long.MaxValue / 100 ? long.MaxValue : duration.Ticks * 100;

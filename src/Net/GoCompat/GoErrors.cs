@@ -3,22 +3,22 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>System faults in the words that scripts around Consul know.</summary>
+/// <summary>Formats OS errors in Go's wording, which scripts written for Consul expect.</summary>
 public static class GoErrors
 {
-    /// <summary>The numbers of the system's errors are small; the framework has its own for what it finds by itself.</summary>
+    /// <summary>The largest errno. Other HResult values come from .NET rather than from the OS.</summary>
     private const int MaxSystemError = 4095;
 
-    /// <summary><c>open f: no such file or directory</c></summary>
+    /// <summary>Formats a file error: <c>open f: no such file or directory</c>.</summary>
     public static string File(string operation, string path, Exception fault) => $"{operation} {path}: {Reason(fault, path)}";
 
-    /// <summary><c>dial tcp 127.0.0.1:8500: connect: connection refused</c></summary>
+    /// <summary>Formats a dial error: <c>dial tcp 127.0.0.1:8500: connect: connection refused</c>.</summary>
     public static string Dial(string network, string address, SocketException fault) => $"dial {network} {address}: {Socket(fault)}";
 
-    /// <summary>True for the faults of the file system that a user can cause.</summary>
+    /// <summary>Returns true for file system errors that a user can cause.</summary>
     public static bool IsFileFault(Exception fault) => fault is IOException or UnauthorizedAccessException;
 
-    /// <summary>What is wrong with a file, without its name: <c>permission denied</c>, <c>no space left on device</c>.</summary>
+    /// <summary>Returns the reason for a file error, without the path: <c>permission denied</c>, <c>no space left on device</c>.</summary>
     public static string Reason(Exception fault, string path) => fault switch
     {
         FileNotFoundException or DirectoryNotFoundException => "no such file or directory",
@@ -28,7 +28,7 @@ public static class GoErrors
         _ => fault.Message,
     };
 
-    /// <summary><c>connect: connection refused</c></summary>
+    /// <summary>Formats a socket error: <c>connect: connection refused</c>.</summary>
     public static string Socket(SocketException fault) => fault.SocketErrorCode switch
     {
         SocketError.ConnectionRefused => "connect: connection refused",
@@ -38,12 +38,12 @@ public static class GoErrors
         SocketError.HostNotFound or SocketError.NoData => "no such host",
         SocketError.AddressNotAvailable => "connect: no such file or directory",
         SocketError.AccessDenied => "connect: permission denied",
-        // Only a connection that stood can be reset.
+        // Only an established connection can be reset.
         SocketError.ConnectionReset => "read: connection reset by peer",
         _ => $"connect: {SystemText(fault.NativeErrorCode)}",
     };
 
-    /// <summary>The system's own text, which Consul shows with a small letter.</summary>
+    /// <summary>Returns the OS message for an errno, with a lowercase first letter as in Consul.</summary>
     public static string SystemText(int error)
     {
         string text = Marshal.GetPInvokeErrorMessage(error);

@@ -2,13 +2,13 @@ using System.Globalization;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Floating point numbers as Consul writes them in JSON.</summary>
+/// <summary>Formats floating-point numbers as Consul does in JSON.</summary>
 public static class GoFloat
 {
-    /// <summary>The shortest text that reads back the same; with an exponent below 1e-6 and from 1e21 on.</summary>
+    /// <summary>Returns the shortest string that round-trips. Uses an exponent below 1e-6 and at or above 1e21.</summary>
     public static string Format(double value) => Format(value, Math.Abs(value).ToString("R", CultureInfo.InvariantCulture));
 
-    /// <summary>Fewer digits are enough for it.</summary>
+    /// <summary>Returns the shortest string that round-trips at single precision.</summary>
     public static string Format(float value) => Format(value, Math.Abs(value).ToString("R", CultureInfo.InvariantCulture));
 
     private static string Format(double value, string shortest)
@@ -28,7 +28,7 @@ public static class GoFloat
             : $"{sign}{digits.AsSpan(0, exponent + 1)}.{digits.AsSpan(exponent + 1)}";
     }
 
-    /// <summary>The significant digits of a number text, and the power of ten of the first one.</summary>
+    /// <summary>Splits a formatted number into its significant digits and the decimal exponent of the first digit.</summary>
     private static (string Digits, int Exponent) Decompose(string number)
     {
         int end = number.IndexOf('E', StringComparison.Ordinal);

@@ -6,8 +6,8 @@ using System.Text.Json;
 namespace Consul.Fast.Net.GoCompat;
 
 /// <summary>
-/// Escapes JSON text byte for byte as Consul does: quotes, backslashes and control characters, the HTML-sensitive
-/// <c>&lt; &gt; &amp;</c>, the two Unicode line separators, and invalid UTF-8 as <c>\ufffd</c>. All else goes out raw.
+/// Escapes JSON strings byte for byte as Consul does: quotes, backslashes and control characters, the HTML-sensitive <c>&lt; &gt;
+/// &amp;</c>, the two Unicode line separators, and invalid UTF-8 as <c>\ufffd</c>. Everything else is written unescaped.
 /// </summary>
 public sealed unsafe class GoJsonEncoder : JavaScriptEncoder
 {
@@ -25,7 +25,7 @@ public sealed unsafe class GoJsonEncoder : JavaScriptEncoder
     {
     }
 
-    /// <summary>The name of a field, encoded once for all.</summary>
+    /// <summary>Pre-encodes a property name.</summary>
     public static JsonEncodedText Name(string name) => JsonEncodedText.Encode(name, Instance);
 
     public override int MaxOutputCharactersPerInputCharacter => 6;
@@ -111,7 +111,7 @@ public sealed unsafe class GoJsonEncoder : JavaScriptEncoder
         return OperationStatus.Done;
     }
 
-    /// <summary>Length of the character at the start when it may go out raw, else 0.</summary>
+    /// <summary>Returns the length of the first character if it needs no escaping, otherwise 0.</summary>
     private static int PlainLength(ReadOnlySpan<byte> text)
     {
         if (text[0] < 0x80) return s_plainBytes.Contains(text[0]) ? 1 : 0;

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Paths with slashes as Go's <c>path</c> package treats them, whatever they lead to.</summary>
+/// <summary>Purely lexical handling of slash-separated paths, as in Go's <c>path</c> package.</summary>
 public static class GoPath
 {
-    /// <summary>The parts with slashes between them, without empty parts, <c>.</c> and <c>..</c>.</summary>
+    /// <summary>Joins the parts with slashes and cleans the result of empty, <c>.</c> and <c>..</c> elements.</summary>
     public static string Join(params ReadOnlySpan<string> parts)
     {
         string joined = string.Join('/', parts.ToArray().Where(static part => part.Length > 0));

@@ -10,15 +10,15 @@ namespace Consul.Fast.Net.GoCompat;
 /// </remarks>
 public sealed class GoRegex
 {
-    /// <summary>The largest <see cref="Size"/>. It allows, for example, 3,000 alternatives of 63 characters.</summary>
+    /// <summary>The maximum <see cref="Size"/>. It allows, for example, 3,000 alternatives of 63 characters.</summary>
     public const int MaxSize = 200_000;
 
-    /// <summary>The deepest nesting of groups.</summary>
+    /// <summary>The maximum nesting depth of groups.</summary>
     public const int MaxDepth = 200;
 
     private static readonly PatternCache s_cache = new();
 
-    /// <summary>Compiled at the first match: parsing is linear in the pattern, but a short pattern can have a large program.</summary>
+    /// <summary>Compiled on first match: parsing is linear in the pattern length, but a short pattern can have a large program.</summary>
     private readonly Lazy<RegexProgram> _program;
 
     private GoRegex(RegexGroup root, int groups, int size)
@@ -33,7 +33,7 @@ public sealed class GoRegex
     /// <summary>The number of characters, class ranges and operators after counted repetitions are expanded.</summary>
     public int Size { get; }
 
-    /// <param name="error">Complete error text of a filter.</param>
+    /// <param name="error">The complete error message for a filter expression.</param>
     public static bool TryCompile(string pattern, out GoRegex? regex, out string error)
     {
         if (TryParse(pattern, out regex, out error, out bool exceedsLimit)) return true;
@@ -41,10 +41,10 @@ public sealed class GoRegex
         return false;
     }
 
-    /// <param name="error">What is wrong with the pattern.</param>
+    /// <param name="error">The parse error.</param>
     public static bool TryParse(string pattern, out GoRegex? regex, out string error) => TryParse(pattern, out regex, out error, out _);
 
-    /// <param name="exceedsLimit">The error is about a limit that Go does not have, not about syntax.</param>
+    /// <param name="exceedsLimit">True if the error is caused by a limit that Go does not have, rather than by syntax.</param>
     public static bool TryParse(string pattern, out GoRegex? regex, out string error, out bool exceedsLimit)
     {
         (error, exceedsLimit) = ("", false);
@@ -62,12 +62,12 @@ public sealed class GoRegex
         return true;
     }
 
-    /// <summary>Matches without a budget, for short texts.</summary>
+    /// <summary>Matches without a budget. Use only for short inputs.</summary>
     public bool IsMatch(string text) => RegexMatcher.IsMatch(_program.Value, text, budget: null);
 
     public bool IsMatch(string text, IMatchBudget budget) => RegexMatcher.IsMatch(_program.Value, text, budget);
 
     /// <summary>Finds the leftmost match.</summary>
-    /// <returns>The range of the match, then of each group; an empty range for a group that took no part. Null without a match.</returns>
+    /// <returns>The range of the match, then of each group (empty if the group did not participate). Null if there is no match.</returns>
     public Range[]? Match(string text, IMatchBudget? budget = null) => RegexMatcher.Match(_program.Value, text, budget);
 }

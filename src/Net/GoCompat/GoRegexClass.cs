@@ -40,7 +40,7 @@ internal sealed class GoRegexClass
         "Pc", "Pd", "Ps", "Pe", "Pi", "Pf", "Po", "Sm", "Sc", "Sk", "So",
     ];
 
-    /// <summary>Sorted and disjoint once the class is read.</summary>
+    /// <summary>Sorted and disjoint once the class is parsed.</summary>
     private readonly List<(int Low, int High)> _ranges = [];
 
     /// <summary>One bit for each <see cref="UnicodeCategory"/>.</summary>
@@ -58,7 +58,7 @@ internal sealed class GoRegexClass
     /// <summary>The number of ranges as written.</summary>
     public int Size { get; private set; }
 
-    /// <param name="position">At <c>[</c> or the backslash of a named class; moved behind it.</param>
+    /// <param name="position">Points at <c>[</c> or the backslash of a named class; advanced past the class.</param>
     /// <param name="maxSize">Reading stops early once <see cref="Size"/> exceeds this; the caller then rejects the pattern.</param>
     /// <returns>Null, or the syntax error.</returns>
     public static string? TryRead(string pattern, ref int position, int maxSize, out GoRegexClass read)
@@ -164,7 +164,7 @@ internal sealed class GoRegexClass
         return null;
     }
 
-    /// <summary><c>\d \s \w \p</c> and their negations.</summary>
+    /// <summary>Parses <c>\d \s \w \p</c> and their negations.</summary>
     private string? ReadNamed(string pattern, ref int position)
     {
         char kind = pattern[position + 1];
@@ -232,11 +232,11 @@ internal sealed class GoRegexClass
         return true;
     }
 
-    /// <param name="pairs">First and last characters of ranges, in order.</param>
+    /// <param name="pairs">The first and last character of each range, sorted.</param>
     private void Add(string pairs, bool negated) =>
         Add(Enumerable.Range(0, pairs.Length / 2).Select(i => ((int)pairs[2 * i], (int)pairs[(2 * i) + 1])), negated);
 
-    /// <param name="ranges">In order.</param>
+    /// <param name="ranges">The ranges, sorted.</param>
     private void Add(IEnumerable<(int Low, int High)> ranges, bool negated)
     {
         int next = 0;

@@ -4,11 +4,11 @@ using System.Text;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Backslash escapes that stand for one character.</summary>
+/// <summary>Parses backslash escapes that denote a single character.</summary>
 internal static class GoRegexEscape
 {
-    /// <param name="position">At the backslash; moved behind the escape.</param>
-    /// <returns>Null, or the fault.</returns>
+    /// <param name="position">Points at the backslash; advanced past the escape.</param>
+    /// <returns>Null, or the syntax error.</returns>
     public static string? TryRead(string pattern, ref int position, out Rune c)
     {
         int start = position++;
@@ -35,7 +35,7 @@ internal static class GoRegexEscape
         return null;
     }
 
-    /// <summary>Up to three octal digits; a first digit other than 0 standing alone would be a back reference.</summary>
+    /// <summary>Reads up to three octal digits. A single nonzero digit would be a backreference and is invalid.</summary>
     private static int ReadOctal(string pattern, int first, ref int position)
     {
         bool more = position < pattern.Length && pattern[position] is >= '0' and <= '7';

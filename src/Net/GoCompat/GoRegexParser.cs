@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Parses a regular expression in RE2 syntax, with Go's error texts. Groups keep their numbers and lose their names.</summary>
+/// <summary>Parses a regular expression in RE2 syntax, with Go's error messages. Groups are numbered; their names are discarded.</summary>
 internal sealed class GoRegexParser(string pattern)
 {
     private const int MaxRepeat = 1000;
@@ -15,7 +15,7 @@ internal sealed class GoRegexParser(string pattern)
     private int _position;
     private int _stackedRepeats;
 
-    /// <summary>Where the repetition directly before the current position began, or -1.</summary>
+    /// <summary>Start of the repetition operator that immediately precedes the current position, or -1.</summary>
     private int _repeatAt = -1;
 
     public string? Error { get; private set; }
@@ -111,7 +111,9 @@ internal sealed class GoRegexParser(string pattern)
         Grow(GroupSize, 1);
     }
 
-    /// <summary>Reads a group name or flags. False if no group begins, because of an error or because the flags stand alone.</summary>
+    /// <summary>
+    /// Reads a group name or flags. Returns false if no group is opened, because of an error or because the flags stand alone.
+    /// </summary>
     private bool ReadFlags(ref Flags flags)
     {
         int start = _position;
@@ -236,7 +238,9 @@ internal sealed class GoRegexParser(string pattern)
         if (Size > GoRegex.MaxSize) FailLimit($"expression too large: the limit is {GoRegex.MaxSize} characters, counting repetitions");
     }
 
-    /// <summary><c>{n}</c>, <c>{n,}</c> or <c>{n,m}</c>; anything else is no count but plain text. No upper bound is -1.</summary>
+    /// <summary>
+    /// Parses <c>{n}</c>, <c>{n,}</c> or <c>{n,m}</c>; anything else is literal text. A missing upper bound is returned as -1.
+    /// </summary>
     private bool TryReadCount(out int min, out int max, out int length)
     {
         length = 1;
@@ -293,7 +297,7 @@ internal sealed class GoRegexParser(string pattern)
         if (Error is null) Atom(CreateLiteral(c), 0);
     }
 
-    /// <summary><c>\Q…\E</c>: plain characters up to the end mark or the end of the pattern.</summary>
+    /// <summary>Parses <c>\Q…\E</c>: literal characters up to <c>\E</c> or the end of the pattern.</summary>
     private void QuotedRun()
     {
         _position += 2;

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Texts in error messages, quoted as the reference's formatter does.</summary>
+/// <summary>Quotes values for error messages like Go's <c>%q</c>.</summary>
 public static class GoText
 {
     public static string Quote(ReadOnlySpan<byte> utf8) => Quote(Encoding.UTF8.GetString(utf8));
@@ -28,7 +28,7 @@ public static class GoText
         return quoted.Append('"').ToString();
     }
 
-    /// <summary>A number as the reference's formatter quotes it: as the character of that number.</summary>
+    /// <summary>Quotes a number as a character literal, like Go's <c>%q</c>.</summary>
     public static string QuoteRune(long number)
     {
         Rune rune = number is >= 0 and <= int.MaxValue && Rune.IsValid((int)number) ? new Rune((int)number) : Rune.ReplacementChar;
@@ -51,7 +51,7 @@ public static class GoText
         return $"'{text}'";
     }
 
-    /// <summary>Letters, marks, numbers, punctuation, symbols, and of the spaces only the ordinary one.</summary>
+    /// <summary>Returns true for letters, marks, numbers, punctuation, symbols and the ASCII space.</summary>
     private static bool IsPrintable(Rune rune) => rune.Value == ' ' || Rune.GetUnicodeCategory(rune) is not (
         UnicodeCategory.SpaceSeparator or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator
         or UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.Surrogate or UnicodeCategory.PrivateUse

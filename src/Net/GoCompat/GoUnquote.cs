@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Go's escapes inside double quotes.</summary>
+/// <summary>Decodes the escapes in a Go double-quoted string.</summary>
 public static class GoUnquote
 {
-    /// <param name="content">What stands between the quotes.</param>
+    /// <param name="content">The text between the quotes.</param>
     public static bool TryUnquote(string content, out string unquoted)
     {
         unquoted = content;

@@ -10,7 +10,7 @@ public static class JsonBase64
 {
     private static ReadOnlySpan<byte> Digits => "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"u8;
 
-    /// <param name="error"><c>illegal base64 data at input byte N</c>.</param>
+    /// <param name="error">Go's error message: <c>illegal base64 data at input byte N</c>.</param>
     public static bool TryDecode(string text, out byte[] bytes, out string error)
     {
         error = "";
@@ -29,7 +29,7 @@ public static class JsonBase64
         return fault < 0;
     }
 
-    /// <summary>The framework refuses texts whose last digit has bits that belong to no byte; Consul does not.</summary>
+    /// <summary>Decodes base64 whose last digit has nonzero padding bits, which .NET rejects but Consul accepts.</summary>
     private static byte[] DecodeIgnoringUnusedBits(ReadOnlySpan<byte> source)
     {
         var bytes = new List<byte>(source.Length);
@@ -48,7 +48,7 @@ public static class JsonBase64
         return [.. bytes];
     }
 
-    /// <summary>Offset of the first byte that cannot belong to the encoding, of the unfinished group at the end, or -1.</summary>
+    /// <summary>Returns the offset of the first invalid byte or of an incomplete final group, or -1 if the input is valid.</summary>
     private static int FaultOffset(ReadOnlySpan<byte> source)
     {
         int digits = 0;

@@ -3,11 +3,11 @@ using System.Text;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>What the scanner found wrong in a text that a person wrote: the place, and the usual mistakes by their names.</summary>
+/// <summary>Describes a syntax error in hand-written JSON: gives its position and explains common mistakes.</summary>
 public static class JsonFault
 {
-    /// <param name="scanner">Where it stopped.</param>
-    /// <param name="error">What it returned. A text that is merely cut has no place to point at.</param>
+    /// <param name="scanner">The scanner, positioned at the error.</param>
+    /// <param name="error">The scanner's error. It is returned without a position if the input is just truncated.</param>
     public static string Describe(ReadOnlySpan<byte> text, JsonScanner scanner, string error)
     {
         int position = scanner.Position;

@@ -5,8 +5,8 @@ using System.Text;
 namespace Consul.Fast.Net.GoCompat;
 
 /// <summary>
-/// Replaces what no UTF-8 text may hold by U+FFFD, as Consul's decoder does silently: invalid bytes, and <c>\u</c> escapes
-/// that are half of a surrogate pair. Works on texts that the scanner has accepted.
+/// Replaces invalid UTF-8 bytes and unpaired surrogate <c>\u</c> escapes with U+FFFD, as Consul's decoder silently does. The input must
+/// already have passed the scanner.
 /// </summary>
 public static class JsonRepair
 {
@@ -46,7 +46,7 @@ public static class JsonRepair
         return repaired.WrittenSpan.ToArray();
     }
 
-    /// <summary>Reads a <c>\uXXXX</c> escape at the start.</summary>
+    /// <summary>Reads a leading <c>\uXXXX</c> escape.</summary>
     public static bool TryReadEscape(ReadOnlySpan<byte> text, out int unit)
     {
         unit = 0;

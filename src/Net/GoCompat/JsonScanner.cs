@@ -4,14 +4,14 @@ using System.Text;
 namespace Consul.Fast.Net.GoCompat;
 
 /// <summary>
-/// Scans the first JSON value of a text for its end, or gives the error in Go's words. It builds nothing; it only decides whether a
-/// parser can take the value.
+/// Validates the first JSON value in the input and finds its end, reporting errors in Go's wording. Builds no tree; it only determines
+/// whether a parser can accept the value.
 /// </summary>
-/// <param name="finalCommas">A comma may follow the last item of an object or array, as in HCL.</param>
-/// <param name="maxDepth">Objects and arrays allowed inside each other; less for readers that need a call for each.</param>
+/// <param name="finalCommas">Whether to allow trailing commas in objects and arrays, as in HCL.</param>
+/// <param name="maxDepth">Maximum nesting depth. Recursive readers should pass a lower value.</param>
 public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false, int maxDepth = JsonScanner.MaxDepth)
 {
-    /// <summary>Where Consul stops as well.</summary>
+    /// <summary>The same depth limit as Consul's.</summary>
     public const int MaxDepth = 10_000;
 
     private const string UnexpectedEnd = "unexpected EOF";
@@ -19,10 +19,10 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
     private readonly ReadOnlySpan<byte> _text = text;
     private string? _error;
 
-    /// <summary>Where the scan stands; after success, just behind the value.</summary>
+    /// <summary>The current offset; after a successful scan, just past the value.</summary>
     public int Position { get; private set; }
 
-    /// <summary>A text holds invalid UTF-8 or half a surrogate pair, which readers take as U+FFFD.</summary>
+    /// <summary>True if a string contains invalid UTF-8 or an unpaired surrogate, which readers must treat as U+FFFD.</summary>
     public bool NeedsRepair { get; private set; }
 
     /// <summary>The number of values scanned, including objects and arrays.</summary>
@@ -34,7 +34,7 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
     /// <summary>The deepest nesting scanned.</summary>
     public int Depth { get; private set; }
 
-    /// <returns>Null when a whole value was found, otherwise the error.</returns>
+    /// <returns>Null if a complete value was found, otherwise the error.</returns>
     public string? Scan()
     {
         SkipSpace();
@@ -42,7 +42,7 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
         return Value() ? null : _error;
     }
 
-    /// <summary>As <see cref="Scan"/>, but nothing may follow the value.</summary>
+    /// <summary>Like <see cref="Scan"/>, but rejects trailing data after the value.</summary>
     public string? ScanWhole()
     {
         if (Scan() is { } error) return error.EndsWith("EOF", StringComparison.Ordinal) ? "unexpected end of JSON input" : error;
@@ -52,10 +52,10 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
         return _error;
     }
 
-    /// <summary>One value with all it contains.</summary>
+    /// <summary>Scans one value, including nested values.</summary>
     private bool Value()
     {
-        // Which of the open levels are objects.
+        // One bit per open nesting level, set if the level is an object.
         Span<ulong> objects = stackalloc ulong[(MaxDepth / 64) + 1];
         int depth = 0;
         while (true)
@@ -91,7 +91,7 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
         }
     }
 
-    /// <summary>Goes from the end of a value to the beginning of the next, out of all levels that end in between.</summary>
+    /// <summary>Advances from the end of a value to the start of the next, closing any objects and arrays in between.</summary>
     private bool EndLevels(scoped ReadOnlySpan<ulong> objects, ref int depth)
     {
         while (depth > 0)
@@ -114,7 +114,7 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
         return true;
     }
 
-    /// <summary>A key with its colon.</summary>
+    /// <summary>Scans an object key and its colon.</summary>
     private bool Key(byte c)
     {
         if (c != '"') return Unexpected(c, "looking for beginning of object key string");
@@ -247,7 +247,7 @@ public ref struct JsonScanner(ReadOnlySpan<byte> text, bool finalCommas = false,
         return Advance();
     }
 
-    /// <summary>Skips white space and looks at the next byte without taking it.</summary>
+    /// <summary>Skips whitespace and peeks at the next byte.</summary>
     private bool Next(out byte c)
     {
         SkipSpace();

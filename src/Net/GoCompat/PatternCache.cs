@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Caches compiled patterns up to a total weight, and starts over when it is full. Thread safe.</summary>
+/// <summary>Caches compiled patterns up to a total weight. The cache is cleared when it is full. Thread safe.</summary>
 internal sealed class PatternCache
 {
     /// <summary>A unit of weight takes about 16 bytes.</summary>

@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Line and column of a place in a text.</summary>
+/// <summary>Converts a text offset to a line and column.</summary>
 public static class TextPlace
 {
-    /// <summary><c>line 2, column 5</c>, both counted from 1 and the column in characters.</summary>
+    /// <summary>Formats a position as <c>line 2, column 5</c>. Both are 1-based, and the column counts characters.</summary>
     public static string Of(ReadOnlySpan<byte> text, int position)
     {
         ReadOnlySpan<byte> before = text[..position];

@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>Characters that word processors and web pages put in the place of plain ones.</summary>
+/// <summary>Recognizes typographic quotes and spaces that word processors and web pages substitute for ASCII characters.</summary>
 public static class TypedMarks
 {
     private const string Quotes = "\u201c\u201d\u201e\u2018\u2019\u201a\u00ab\u00bb";
 
-    /// <summary>What to type instead; null for other characters.</summary>
+    /// <summary>Returns a hint on what to type instead, or null for any other character.</summary>
     public static string? Explain(char found)
     {
         if (Quotes.Contains(found, StringComparison.Ordinal)) return $"texts stand in straight double quotes (\"), not in {found}";

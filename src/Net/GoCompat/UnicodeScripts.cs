@@ -2,14 +2,15 @@ using System.Collections.Frozen;
 
 namespace Consul.Fast.Net.GoCompat;
 
-/// <summary>The characters of each script, such as <c>Greek</c> (Unicode 13).</summary>
+/// <summary>The code point ranges of each Unicode script, such as <c>Greek</c> (Unicode 13).</summary>
 internal static class UnicodeScripts
 {
     private const string Digits = "0123456789abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ-_";
 
     /// <summary>
-    /// Each name with its ranges: how far the first character is from the last one before, and how far the last is from the first.
-    /// Numbers have their lowest five bits first; a digit from 32 on has more behind it.
+    /// Script names, each followed by its delta-encoded ranges: the gap from the previous range's end, then the distance from the first to
+    /// the last code point. Numbers are varints with five bits per digit, least significant first; a digit of 32 or more is followed by
+    /// another.
     /// </summary>
     private const string Encoded =
         "Adlam wEW3H25951 Ahom wUB2q3e5f Anatolian_Hieroglyphs wwN2Ci Arabic wM14252d20202v29cp2H32x1N2L1x9k2hce2sNOY1N3iGbj_13R1F1dP" +
@@ -52,7 +53,7 @@ internal static class UnicodeScripts
     private static readonly FrozenDictionary<string, string> s_scripts = Encoded.Split(' ').Chunk(2)
         .ToFrozenDictionary(static pair => pair[0], static pair => pair[1], StringComparer.Ordinal);
 
-    /// <returns>Null for a name that is no script's.</returns>
+    /// <returns>Null if the script name is unknown.</returns>
     public static List<(int Low, int High)>? RangesOf(string name)
     {
         if (!s_scripts.TryGetValue(name, out string? encoded)) return null;

@@ -2,10 +2,10 @@ using System.Text;
 
 namespace Consul.Fast.Net.Http2;
 
-/// <summary>Reads the headers that a peer sends on one connection (RFC 7541). One thread.</summary>
+/// <summary>HPACK decoder (RFC 7541) for one connection. Not thread safe.</summary>
 internal sealed class HeaderDecoder
 {
-    /// <summary>Of all fields of a request, as the table counts them; requests have a few short ones.</summary>
+    /// <summary>Maximum size of a request's header list, in HPACK's accounting. Real requests have only a few short fields.</summary>
     public const int ListMax = 16 * 1024;
 
     private const byte Indexed = 0x80;
@@ -13,13 +13,13 @@ internal sealed class HeaderDecoder
     private const byte Resize = 0x20;
     private const byte Huffman = 0x80;
 
-    /// <summary>More than any length or number that makes sense here.</summary>
+    /// <summary>Larger than any valid length or index.</summary>
     private const int NumberMax = 1 << 20;
 
     private readonly HeaderTable _table = new();
 
-    /// <summary>Decodes a whole block of headers.</summary>
-    /// <returns>False when it is none; what follows on the connection cannot be read then either.</returns>
+    /// <summary>Decodes a complete header block.</summary>
+    /// <returns>False if the block is malformed, in which case later blocks on the connection cannot be decoded either.</returns>
     public bool TryDecode(ReadOnlySpan<byte> block, List<HeaderField> fields)
     {
         int size = 0;
@@ -64,7 +64,7 @@ internal sealed class HeaderDecoder
         return true;
     }
 
-    /// <summary>A number that begins in the lower bits of a byte.</summary>
+    /// <summary>Reads an HPACK integer with a prefix of the given number of bits.</summary>
     private static bool TryNumber(ref ReadOnlySpan<byte> block, int bits, out int number)
     {
         number = 0;

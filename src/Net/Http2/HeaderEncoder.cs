@@ -2,13 +2,13 @@ using System.Text;
 
 namespace Consul.Fast.Net.Http2;
 
-/// <summary>Writes headers as they are: no table and no code, so nothing has to be remembered for a connection.</summary>
+/// <summary>Stateless HPACK encoder. Writes literal headers, without the dynamic table or Huffman coding.</summary>
 public static class HeaderEncoder
 {
-    /// <summary>The status of every answer, by its number in the table that all know.</summary>
+    /// <summary>The static table entry for <c>:status: 200</c>, which every response uses.</summary>
     private const byte Ok = 0x88;
 
-    /// <summary>The head of an answer.</summary>
+    /// <summary>Encodes response headers with status 200.</summary>
     public static byte[] Answer(params ReadOnlySpan<HeaderField> fields) => [Ok, .. Encode(fields)];
 
     public static byte[] Encode(params ReadOnlySpan<HeaderField> fields)
@@ -16,7 +16,7 @@ public static class HeaderEncoder
         var block = new List<byte>();
         foreach (HeaderField field in fields)
         {
-            // Not to be kept, with a name of its own.
+            // Literal header field without indexing, with a new name.
             block.Add(0);
             Add(block, field.Name);
             Add(block, field.Value);

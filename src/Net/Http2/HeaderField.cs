@@ -1,4 +1,4 @@
 namespace Consul.Fast.Net.Http2;
 
-/// <summary>A name in lower case and its value.</summary>
+/// <summary>A header field with a lowercase name.</summary>
 public readonly record struct HeaderField(string Name, string Value);

@@ -1,15 +1,15 @@
 namespace Consul.Fast.Net.Http2;
 
 /// <summary>
-/// The fields that a peer may name by number: those of RFC 7541, appendix A, and behind them the ones it has sent lately, the last
-/// one first. Empty, the latter take no memory. One thread.
+/// The HPACK index space: the static table (RFC 7541, appendix A), followed by the dynamic table with the newest entry first. An empty
+/// dynamic table uses no memory. Not thread safe.
 /// </summary>
 internal sealed class HeaderTable
 {
-    /// <summary>What both sides begin with, and what is never announced otherwise.</summary>
+    /// <summary>The default dynamic table size. No other size is ever advertised.</summary>
     public const int SizeMax = 4096;
 
-    /// <summary>What the rules count for a field besides its bytes.</summary>
+    /// <summary>HPACK's per-entry size overhead.</summary>
     public const int FieldCost = 32;
 
     private static readonly HeaderField[] s_known =
@@ -33,12 +33,12 @@ internal sealed class HeaderTable
     private int _size;
     private int _limit = SizeMax;
 
-    /// <summary>Bytes as the rules count them.</summary>
+    /// <summary>Size of the dynamic table, in HPACK's accounting.</summary>
     public int Size => _size;
 
     public static int SizeOf(in HeaderField field) => field.Name.Length + field.Value.Length + FieldCost;
 
-    /// <param name="number">Counts from 1.</param>
+    /// <param name="number">The 1-based index.</param>
     public bool TryGet(int number, out HeaderField field)
     {
         int place = number - 1 - s_known.Length;
@@ -48,7 +48,7 @@ internal sealed class HeaderTable
         return true;
     }
 
-    /// <summary>One that is larger than all room empties the table.</summary>
+    /// <summary>Adds an entry to the dynamic table. An entry larger than the table's limit empties the table.</summary>
     public void Add(in HeaderField field)
     {
         int size = SizeOf(field);
@@ -58,8 +58,8 @@ internal sealed class HeaderTable
         _size += size;
     }
 
-    /// <summary>The peer says how much of the table it uses.</summary>
-    /// <returns>False when that is more than there is.</returns>
+    /// <summary>Applies a dynamic table size update from the peer.</summary>
+    /// <returns>False if the size exceeds the maximum.</returns>
     public bool TryLimit(int limit)
     {
         if (limit > SizeMax) return false;

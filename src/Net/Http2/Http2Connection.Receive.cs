@@ -3,19 +3,19 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Net.Http2;
 
-/// <content>Frames of the peer, on the read loop.</content>
+/// <content>Handling of incoming frames. Runs on the read loop.</content>
 public sealed partial class Http2Connection
 {
-    /// <summary>Of all streams together: many long requests may be on their way side by side.</summary>
+    /// <summary>The connection's receive window, sized for many large concurrent requests.</summary>
     private const int ReceiveWindow = 1024 * 1024;
 
-    /// <summary>Of one stream: more than any request has, so that none needs more room while it comes.</summary>
+    /// <summary>A stream's receive window. Larger than any request, so streams never need a WINDOW_UPDATE.</summary>
     private const int StreamReceiveWindow = 128 * 1024;
 
-    /// <summary>What both sides begin with when nobody announces anything.</summary>
+    /// <summary>The protocol's default initial window size.</summary>
     private const int FirstWindow = 65_535;
 
-    /// <summary>A block of headers may come in pieces, but not for ever.</summary>
+    /// <summary>Maximum size of a header block that is split across CONTINUATION frames.</summary>
     private const int BlockMax = HeaderDecoder.ListMax;
 
     private const int SettingSize = 6;
@@ -23,7 +23,7 @@ public sealed partial class Http2Connection
 
     private readonly HeaderDecoder _headers = new();
 
-    /// <summary>The pieces of a block of headers, and the frame that began it.</summary>
+    /// <summary>The header block received so far, and the HEADERS frame that started it.</summary>
     private byte[]? _block;
     private Http2FrameHeader _blockBegin;
     private int _lastId;
@@ -32,7 +32,7 @@ public sealed partial class Http2Connection
     private volatile bool _hasHeard;
     private bool _hasSettings;
 
-    /// <summary>Handles all whole frames and takes them off the input.</summary>
+    /// <summary>Processes and consumes all complete frames in the input.</summary>
     private Http2Fault? TakeFrames(ref ReadOnlySequence<byte> input)
     {
         _hasHeard = true;
@@ -49,7 +49,7 @@ public sealed partial class Http2Connection
             input = input.Slice(payload.End);
         }
 
-        // Answers to many frames leave together.
+        // Flush the replies to all of these frames in one write.
         Flush();
         return fault;
     }
@@ -70,7 +70,7 @@ public sealed partial class Http2Connection
             Http2FrameType.PushPromise => Wrong("a push from a client"),
             Http2FrameType.Ping => TakePing(header, payload),
             Http2FrameType.WindowUpdate => TakeWindowUpdate(header, payload),
-            // The peer will ask for nothing more, or it is something of a later time.
+            // Ignore GOAWAY, which only means that no more requests will come, and unknown frame types.
             _ => null,
         };
     }
@@ -80,7 +80,7 @@ public sealed partial class Http2Connection
     private static Http2Fault WrongSize(in Http2FrameHeader header) =>
         new(Http2Error.FrameSize, $"a frame of type {header.Type} with {header.Length} bytes");
 
-    /// <summary>Takes the padding off.</summary>
+    /// <summary>Strips a frame's padding.</summary>
     private static bool TryUnpad(in Http2FrameHeader header, ref ReadOnlySpan<byte> payload)
     {
         if (!header.Has(Http2Flags.Padded)) return true;
@@ -125,7 +125,7 @@ public sealed partial class Http2Connection
         int id = _blockBegin.Stream;
         if (id <= _lastId)
         {
-            // Trailers, which no request here has a use for; or they crossed the end of the answer.
+            // Either trailers, which are unused here, or headers that raced with the end of the response.
             if (Find(id) is { } known && isOver) TakeEnd(known);
             return null;
         }
@@ -152,7 +152,7 @@ public sealed partial class Http2Connection
             return null;
         }
 
-        // What is kept counts against the window until the answer begins; padding and empty frames are gone at once.
+        // Buffered body bytes count against the window until the response starts; padding is credited immediately.
         Credit(header.Length - payload.Length);
         stream.AddBody(payload);
         if (header.Has(Http2Flags.EndStream)) TakeEnd(stream);
@@ -160,7 +160,7 @@ public sealed partial class Http2Connection
         return null;
     }
 
-    /// <summary>The request has no more bytes.</summary>
+    /// <summary>Handles the end of a request.</summary>
     private void TakeEnd(Http2Stream stream)
     {
         stream.IsRequestOver = true;
@@ -200,7 +200,7 @@ public sealed partial class Http2Connection
         if (header.Has(Http2Flags.Ack)) return null;
         for (; !payload.IsEmpty; payload = payload[SettingSize..])
         {
-            // Of all that a client can ask for, only this concerns what is sent here: no tables, no pushes, short frames.
+            // Only the initial window size affects the server, which uses no dynamic table, no push and only small frames.
             if (BinaryPrimitives.ReadUInt16BigEndian(payload) != (int)Http2Setting.InitialWindowSize) continue;
             uint window = BinaryPrimitives.ReadUInt32BigEndian(payload[2..]);
             if (window > int.MaxValue || !TryChangeWindows((int)window))
@@ -234,7 +234,7 @@ public sealed partial class Http2Connection
         lock (_gate) return _streams.GetValueOrDefault(id);
     }
 
-    /// <summary>Null when there are too many.</summary>
+    /// <summary>Registers a stream. Returns null if the stream limit is reached.</summary>
     private Http2Stream? Add(Http2Stream stream)
     {
         lock (_gate)
@@ -246,7 +246,7 @@ public sealed partial class Http2Connection
         }
     }
 
-    /// <summary>Bytes that are not kept any more. The peer is told when they are worth a frame.</summary>
+    /// <summary>Credits released bytes to the receive window. Sends a WINDOW_UPDATE once half the window has accumulated.</summary>
     private void Credit(int count)
     {
         _credit += count;
