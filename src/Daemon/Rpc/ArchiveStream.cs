@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Snapshots;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>The archive that follows the response on a snapshot connection; disposing it closes the connection.</summary>
+/// <summary>The snapshot data that follows the response on a snapshot connection. Disposing the stream closes the connection.</summary>
 internal sealed class ArchiveStream(TcpConnection connection) : ForwardStream
 {
     private readonly Stream _input = connection.Input.AsStream(leaveOpen: true);

@@ -3,18 +3,21 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>What a token must allow for a configuration entry.</summary>
+/// <summary>The ACL permissions required to read and write config entries.</summary>
 internal static class ConfigEntryAuthorization
 {
     public static bool MayRead(Authorizer rights, string kind, string name) => kind switch
     {
-        // They are for everybody who runs a proxy.
+        // Every proxy needs these entries, so any token may read them.
         ConfigEntryKinds.ProxyDefaults or ConfigEntryKinds.Mesh => true,
         ConfigEntryKinds.ServiceIntentions => rights.MayRead(AccessResource.Intention, name),
         _ => rights.MayRead(AccessResource.Service, name),
     };
 
-    /// <summary>Whoever leads calls of a service elsewhere needs to know the services there.</summary>
+    /// <summary>
+    /// Returns whether the entry may be written. Routing a service's traffic to other services also requires read permission on those
+    /// services.
+    /// </summary>
     public static bool MayWrite(Authorizer rights, IConfigEntry entry) => entry.EntryKind switch
     {
         ConfigEntryKinds.ServiceDefaults => rights.MayWrite(AccessResource.Service, entry.Name),

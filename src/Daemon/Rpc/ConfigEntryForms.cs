@@ -4,13 +4,14 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Replies that hold configuration entries: byte strings in which the kinds come first, by which a reader knows what to expect.
+/// Reply encodings for config entries. Each reply is a byte string in which the kind precedes the entries, so that the decoder knows which
+/// type to read.
 /// </summary>
 internal static class ConfigEntryForms
 {
     private static readonly ReplyForm<bool> s_metadata = ReplyForm.Metadata;
 
-    /// <summary>One entry; an empty kind for none.</summary>
+    /// <summary>A single entry. An empty kind means that there is no entry.</summary>
     public static readonly ReplyForm<IConfigEntry?> One = Wrapped<IConfigEntry?>(
         static (writer, reply) =>
         {
@@ -25,7 +26,7 @@ internal static class ConfigEntryForms
             return RpcResult<IConfigEntry?>.Ok(entry, s_metadata.Read(ref reader).Meta);
         });
 
-    /// <summary>Entries of any kinds.</summary>
+    /// <summary>A list of entries of mixed kinds.</summary>
     public static readonly ReplyForm<IReadOnlyList<IConfigEntry>> OfAllKinds = Wrapped<IReadOnlyList<IConfigEntry>>(
         static (writer, reply) =>
         {
@@ -50,10 +51,10 @@ internal static class ConfigEntryForms
             return RpcResult<IReadOnlyList<IConfigEntry>>.Ok(entries, s_metadata.Read(ref reader).Meta);
         });
 
-    /// <summary>Entries of one kind, which an empty list names as well.</summary>
+    /// <summary>A list of entries of one kind. The kind is encoded even if the list is empty.</summary>
     public static readonly ReplyForm<ConfigEntryList> OfOneKind = Wrapped<ConfigEntryList>(WriteList, ReadList);
 
-    /// <summary>A reply inside a byte string.</summary>
+    /// <summary>Wraps a reply in a byte string.</summary>
     public static ReplyForm<T> Wrapped<T>(RpcEncoder<RpcResult<T>> write, RpcDecoder<RpcResult<T>> read) => new(
         (writer, reply) => ConfigEntryCodec.WriteWrapped(writer, inner => write(inner, reply)),
         (ref reader) =>
@@ -108,5 +109,5 @@ internal static class ConfigEntryForms
     }
 }
 
-/// <summary>Configuration entries of one kind, by name.</summary>
+/// <summary>Config entries of one kind, sorted by name.</summary>
 internal sealed record ConfigEntryList(string Kind, IReadOnlyList<IConfigEntry> Entries);

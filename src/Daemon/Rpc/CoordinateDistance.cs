@@ -2,10 +2,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>Estimated round trips between places in the network.</summary>
+/// <summary>Estimates round-trip times between network coordinates.</summary>
 internal static class CoordinateDistance
 {
-    /// <summary>Seconds from one place to another, cut to whole nanoseconds as peers do; infinite when they cannot be compared.</summary>
+    /// <summary>
+    /// Returns the round-trip time in seconds, truncated to whole nanoseconds as in Consul. Returns infinity if the coordinates are missing
+    /// or incompatible.
+    /// </summary>
     public static double Seconds(CoordinatePoint? from, CoordinatePoint? to)
     {
         if (from is null || to is null || (from.Vec?.Count ?? 0) != (to.Vec?.Count ?? 0)) return double.PositiveInfinity;
@@ -19,16 +22,16 @@ internal static class CoordinateDistance
         double raw = Math.Sqrt(sum) + from.Height + to.Height;
         double adjusted = raw + from.Adjustment + to.Adjustment;
         long nanoseconds = (long)((adjusted > 0 ? adjusted : raw) * 1e9);
-        // Whole seconds apart from the rest, as peers convert: above one second the rounding differs otherwise.
+        // Convert whole seconds and the remainder separately, as Consul does. Otherwise the rounding differs above one second.
         return (nanoseconds / 1_000_000_000) + (nanoseconds % 1_000_000_000 / 1e9);
     }
 
     /// <summary>
-    /// The places of two nodes in a segment that both are in. A node with one place is taken to be in that segment alone, one
-    /// with several is a server, which is in all of them. Null for a node that is not in the segment.
+    /// Returns the coordinates of two nodes in a segment that they share. A node with one coordinate is assumed to be in only that segment;
+    /// a node with several is a server, which is in all segments. A result is null if that node is not in the segment.
     /// </summary>
-    /// <param name="from">The places of one node.</param>
-    /// <param name="to">Those of the other.</param>
+    /// <param name="from">The coordinates of the first node.</param>
+    /// <param name="to">The coordinates of the second node.</param>
     public static (CoordinatePoint? From, CoordinatePoint? To) Intersect(IReadOnlyList<Coordinate> from, IReadOnlyList<Coordinate> to)
     {
         string segment = from.Count == 1 ? from[0].Segment : "";

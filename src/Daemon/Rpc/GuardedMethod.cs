@@ -42,7 +42,10 @@ internal sealed class GuardedMethod<TRequest, TReply>(
         return _access.Filter is null ? running : FilterLaterAsync(running, caller);
     }
 
-    /// <summary>A service that decides itself cannot be asked twice, so what it asks for is noted while it runs.</summary>
+    /// <summary>
+    /// Runs a write whose service checks permissions itself. The write cannot be rerun to explain a denial, so its permission checks are
+    /// recorded as it runs.
+    /// </summary>
     private async ValueTask<RpcResult<TReply>> WriteAsync(TRequest request, ResolvedToken caller)
     {
         var denial = new Denial();

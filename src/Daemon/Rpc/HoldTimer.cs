@@ -1,14 +1,19 @@
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// For how long a call that cannot be made now is made again and again. Starts when it is made; a value of its own for each call.
+/// Tracks the RPC hold timeout, during which an RPC that cannot be served yet is retried. The timer starts on construction; each RPC has
+/// its own.
 /// </summary>
 internal readonly struct HoldTimer(TimeSpan hold, TimeProvider time)
 {
-    /// <summary>A pause is a random part of this share of the hold time, so that callers do not come back as one.</summary>
+    /// <summary>
+    /// The backoff is a random duration of up to the hold timeout divided by this value, so that callers do not retry in lockstep.
+    /// </summary>
     private const int Steps = 16;
 
-    /// <summary>What each call that pauses adds to the pauses of all: a crowd must not keep a server from its election.</summary>
+    /// <summary>
+    /// Each RPC in backoff raises the maximum backoff by this much, so that a flood of retries cannot starve a leader election.
+    /// </summary>
     private static readonly TimeSpan s_crowding = TimeSpan.FromMicroseconds(100);
 
     private static int s_pausing;
@@ -17,7 +22,9 @@ internal readonly struct HoldTimer(TimeSpan hold, TimeProvider time)
 
     public bool IsOver => time.GetElapsedTime(_start) >= hold;
 
-    /// <summary>Waits before the next try, within the hold time. Ends early, without an exception, when it is given up.</summary>
+    /// <summary>
+    /// Backs off before the next attempt, without exceeding the hold timeout. Returns early, without throwing, if canceled.
+    /// </summary>
     public async ValueTask PauseAsync(CancellationToken cancellation)
     {
         TimeSpan pause = LongestPause(hold, Interlocked.Increment(ref s_pausing)) * Random.Shared.NextDouble();
@@ -27,7 +34,7 @@ internal readonly struct HoldTimer(TimeSpan hold, TimeProvider time)
         Interlocked.Decrement(ref s_pausing);
     }
 
-    /// <param name="pausing">Calls of this process that pause now.</param>
+    /// <param name="pausing">The number of RPCs in this process that are currently backing off.</param>
     internal static TimeSpan LongestPause(TimeSpan hold, int pausing) =>
         TimeSpan.FromTicks(Math.Min(Math.Max(s_crowding.Ticks * pausing, hold.Ticks / Steps), hold.Ticks / 2));
 }

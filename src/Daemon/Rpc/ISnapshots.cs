@@ -2,12 +2,12 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>The cluster's state as an archive. Thread safe.</summary>
+/// <summary>Saves and restores snapshots of the cluster state. Thread safe.</summary>
 public interface ISnapshots
 {
-    /// <summary>The archive, read to its end or disposed by the caller.</summary>
+    /// <summary>Takes a snapshot. The caller must read the stream to its end or dispose it.</summary>
     ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request);
 
-    /// <returns>What was left out because this version does not know it, a sentence for each kind.</returns>
+    /// <returns>One message for each record type that was skipped because this version does not support it.</returns>
     ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(DcSpecificRequest request, Stream archive);
 }

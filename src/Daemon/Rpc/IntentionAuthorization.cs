@@ -4,13 +4,16 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>What a token must allow for intentions. Both sides may know why something does or does not work.</summary>
+/// <summary>
+/// The ACL permissions required for intentions. Both the source and the destination may read an intention, so that either can see why a
+/// connection is allowed or denied.
+/// </summary>
 internal static class IntentionAuthorization
 {
     public static bool MayRead(Authorizer rights, Intention intention) =>
         MayReadSide(rights, intention.SourceName) || MayReadSide(rights, intention.DestinationName);
 
-    /// <summary>Who may be called is the matter of who is called.</summary>
+    /// <summary>Returns whether the intention may be written. The destination controls who may connect to it.</summary>
     public static bool MayWrite(Authorizer rights, Intention intention) =>
         rights.MayWrite(AccessResource.Intention, intention.DestinationName);
 

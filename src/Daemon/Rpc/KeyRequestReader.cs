@@ -5,12 +5,12 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Reads requests for keys, the most frequent of all, into objects that have served before: the object is reset, but a text that
-/// comes again keeps its string, and the key stays in the body, so that the calls of one caller allocate nothing.
+/// Decodes KV read requests, the most frequent RPC, into reused objects. The object is reset, but unchanged strings are reused and the key
+/// points into the body, so repeated RPCs from one caller do not allocate.
 /// </summary>
 internal static class KeyRequestReader
 {
-    /// <summary>Reads a whole body. The key lies in it.</summary>
+    /// <summary>Decodes a complete request body. The decoded key points into the body.</summary>
     /// <returns>False for a malformed body.</returns>
     public static bool TryReadInto(ReadOnlyMemory<byte> body, KeyRequest target)
     {
@@ -31,8 +31,8 @@ internal static class KeyRequestReader
         return !reader.Failed;
     }
 
-    /// <summary>Reads the value of an option.</summary>
-    /// <returns>False for another key; nothing is read then.</returns>
+    /// <summary>Decodes the value of a query option.</summary>
+    /// <returns>False if the key is not a query option, in which case nothing is consumed.</returns>
     private static bool TryReadOption(ref MsgPackReader reader, scoped ReadOnlySpan<byte> key, KeyRequest target)
     {
         if (key.SequenceEqual("AllowNotModifiedResponse"u8)) target.AllowNotModified = reader.ReadBool();
@@ -49,7 +49,7 @@ internal static class KeyRequestReader
         return true;
     }
 
-    /// <summary>A text, as <paramref name="known"/> when it is the same.</summary>
+    /// <summary>Decodes a string, reusing <paramref name="known"/> if it is equal.</summary>
     private static string ReadText(ref MsgPackReader reader, string known)
     {
         ReadOnlySpan<byte> raw = reader.ReadKey();

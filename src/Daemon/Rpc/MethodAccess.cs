@@ -3,10 +3,10 @@ using Consul.Fast.Daemon.Acl;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// What a caller's token must allow. Every call declares it, and does not compile without; the server that answers asks before and
-/// after the answer, so that services need not think of it.
+/// The ACL requirements of an RPC method. Every method must declare them in order to compile. The server enforces them before and after
+/// running the method, so that services do not have to.
 /// </summary>
-/// <param name="rights">In words: <c>key:read</c>.</param>
+/// <param name="rights">A description of the required permissions, such as <c>key:read</c>.</param>
 internal sealed class MethodAccess<TRequest, TReply>(string rights) : IMethodAccess
 {
     public string Rights => rights;
@@ -17,23 +17,27 @@ internal sealed class MethodAccess<TRequest, TReply>(string rights) : IMethodAcc
 
     public bool IsDeclared => IsOpen || IsByService || Allows is not null || Shows is not null || Filter is not null;
 
-    /// <summary>
-    /// Requests that carry their right in themselves, so that nobody looks at the token; null when there are none.
-    /// </summary>
+    /// <summary>Selects requests that carry their own authorization, so that the token is not checked; null if there are none.</summary>
     public Func<TRequest, bool>? Exempts { get; init; }
 
-    /// <summary>Whether the request may be made at all; null when it always may.</summary>
+    /// <summary>Decides whether the request is allowed; null if it always is.</summary>
     public Func<Authorizer, TRequest, bool>? Allows { get; init; }
 
-    /// <summary>The error when it may not.</summary>
+    /// <summary>The error returned if the request is denied.</summary>
     public string Refusal { get; init; } = AccessErrors.PermissionDenied;
 
-    /// <summary>Whether there is anything to see; otherwise the answer is <see cref="Nothing"/>, without an index and at once.</summary>
+    /// <summary>
+    /// Decides whether the caller may see any result. If not, the reply is <see cref="Nothing"/>, returned immediately and without an
+    /// index.
+    /// </summary>
     public Func<Authorizer, TRequest, bool>? Shows { get; init; }
 
     public TReply Nothing { get; init; } = default!;
 
-    /// <summary>Leaves out of an answer what the caller may not see. Answers are shared: it makes a new one or returns the same.</summary>
+    /// <summary>
+    /// Removes what the caller may not read from a reply. Replies are shared, so the filter must return either a copy or the unchanged
+    /// reply.
+    /// </summary>
     public Func<ReplyFilter, TReply, TReply>? Filter { get; init; }
 }
 
@@ -43,13 +47,13 @@ internal interface IMethodAccess
     string Rights { get; }
 
     /// <summary>
-    /// Nobody looks at the token, be it known or not: anybody may call it, or the service finds out itself whose rights count.
+    /// The token is not checked, and need not be valid: either anyone may call the method, or the service determines which token applies.
     /// </summary>
     bool IsOpen { get; }
 
-    /// <summary>The service decides, since it takes what is stored to do so. It is handed the caller.</summary>
+    /// <summary>The service checks permissions itself, because the check depends on stored state. It receives the resolved token.</summary>
     bool IsByService { get; }
 
-    /// <summary>Says something; an empty declaration is a mistake.</summary>
+    /// <summary>Whether any requirement is declared. An empty declaration is a bug.</summary>
     bool IsDeclared { get; }
 }

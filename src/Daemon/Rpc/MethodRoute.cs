@@ -1,20 +1,20 @@
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>Where a call may be answered.</summary>
+/// <summary>Which servers may handle an RPC.</summary>
 internal enum MethodRoute
 {
-    /// <summary>Changes something: by the leader alone, and repeated only when it certainly had no effect.</summary>
+    /// <summary>A write. Handled only by the leader, and retried only if it definitely had no effect.</summary>
     Write,
 
-    /// <summary>By the leader, or by any server when a stale answer will do.</summary>
+    /// <summary>Handled by the leader, or by any server if stale reads are allowed.</summary>
     Read,
 
-    /// <summary>By the leader even when a stale answer would do: no other server knows it.</summary>
+    /// <summary>Handled by the leader even if stale reads are allowed, because only the leader has the data.</summary>
     ReadOfLeader,
 
-    /// <summary>By any server of the datacenter.</summary>
+    /// <summary>Handled by any server in the target datacenter.</summary>
     Datacenter,
 
-    /// <summary>By any server, whatever datacenter is named.</summary>
+    /// <summary>Handled by any server, regardless of the target datacenter.</summary>
     Anywhere,
 }

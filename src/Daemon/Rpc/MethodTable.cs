@@ -6,9 +6,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// The methods that are answered in this process, with their answers behind the rights that they declare. Filled before it is used.
+/// The RPC methods served by this process, with each handler wrapped in the ACL checks that its method declares. Must be fully populated
+/// before use.
 /// </summary>
-/// <param name="tokens">Finds out what callers may do; null where everybody may do everything.</param>
+/// <param name="tokens">Resolves tokens to their permissions; null to allow everything.</param>
 internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger = null) : IMethodBinder
 {
     private readonly ITokenResolver _tokens = tokens ?? OpenAccess.Instance;
@@ -30,7 +31,7 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
         return Guard(method, (request, _) => answer(request));
     }
 
-    /// <summary>For methods whose service decides what the caller may do.</summary>
+    /// <summary>Registers a method whose service checks the caller's permissions itself.</summary>
     public MethodTable Serve<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, ResolvedToken, ValueTask<RpcResult<TReply>>> answer)
     {
@@ -40,7 +41,7 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
         return this;
     }
 
-    /// <summary>For methods whose service narrows the result, and therefore has to apply the declared ACL filter first.</summary>
+    /// <summary>Registers a method whose service narrows the result, and therefore has to apply the declared ACL filter first.</summary>
     public MethodTable ServeNarrowed<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, Func<TRequest, AclFilter<TReply>, ValueTask<RpcResult<TReply>>> answer)
     {
@@ -49,8 +50,8 @@ internal sealed class MethodTable(ITokenResolver? tokens = null, ILogger? logger
         return Serve(method, (request, caller) => answer(request, new AclFilter<TReply>(filter, caller, _logger)));
     }
 
-    /// <summary>What all of these answer on the wire, through <paramref name="services"/>.</summary>
-    /// <param name="watch">Counts the calls while somebody looks; null for none.</param>
+    /// <summary>Builds the registry that serves these methods over the network, dispatching through <paramref name="services"/>.</summary>
+    /// <param name="watch">Counts RPCs while a <c>/v1/agent/top</c> request is active; null to disable counting.</param>
     public RpcRegistry OnWire(RpcServices services, RequestWatch? watch = null)
     {
         var registry = new RpcRegistry();

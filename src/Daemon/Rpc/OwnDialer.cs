@@ -5,12 +5,14 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>How this agent opens connections to servers.</summary>
+/// <summary>Creates the dialers that this agent uses to connect to servers.</summary>
 internal static class OwnDialer
 {
     public static RpcDialer Create(AgentConfig config, TlsContext tls) => new(CreateTcp(config, tls));
 
-    /// <summary>Calls leave from the address that the agent listens on, so that the servers see where they come from.</summary>
+    /// <summary>
+    /// Creates a dialer that uses the agent's bind address as the source address, so that servers can tell where RPCs come from.
+    /// </summary>
     public static TcpDialer CreateTcp(AgentConfig config, TlsContext tls)
     {
         IPAddress bind = config.Addresses.RpcBind.Address;

@@ -4,15 +4,15 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// What a caller sees of prepared queries. Those without a name belong to who knows their id; whoever manages access control sees all,
-/// and alone the tokens in them.
+/// ACL checks for prepared queries. An unnamed query is accessible to anyone who knows its ID. Callers with <c>acl:write</c> see all
+/// queries, and only they see the tokens stored in queries.
 /// </summary>
 internal static class PreparedQueryAuthorization
 {
-    /// <summary>Whether rules speak of the query: it has a name, or takes names in as a template.</summary>
+    /// <summary>Returns whether ACL rules apply to the query, which is the case if it has a name or is a template.</summary>
     public static bool IsNamed(PreparedQuery query) => query.Name.Length > 0 || query.Template.Type.Length > 0;
 
-    /// <summary>Whether the query may be changed into this one, or from it.</summary>
+    /// <summary>Returns whether the caller may write the query. Applies to both the old and the new version in an update.</summary>
     public static bool MayWrite(Authorizer rights, PreparedQuery query) =>
         !IsNamed(query) || rights.MayWrite(AccessResource.Query, query.Name);
 

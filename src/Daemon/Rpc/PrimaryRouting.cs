@@ -4,20 +4,22 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Where the objects live that all datacenters share, as a server sees it. By this it decides about calls for them before they go
-/// anywhere: policies, roles and global tokens belong to the primary datacenter, and so do all tokens where none are kept; so do
-/// configuration entries and intentions. Thread safe.
+/// Tells a server which datacenter owns the objects that all datacenters share, so that it can route RPCs before forwarding them. The
+/// primary datacenter owns policies, roles, global tokens, config entries and intentions. It also serves all token RPCs for datacenters
+/// that store no tokens. Thread safe.
 /// </summary>
-/// <param name="isEnabled">Access control is on.</param>
-/// <param name="datacenter">The server's own.</param>
-/// <param name="primary">The datacenter that all others copy from.</param>
-/// <param name="copiesTokens">Whether a secondary datacenter has copies of the global tokens, and so may have tokens of its own.</param>
+/// <param name="isEnabled">Whether ACLs are enabled.</param>
+/// <param name="datacenter">The local datacenter.</param>
+/// <param name="primary">The primary datacenter, from which the others replicate.</param>
+/// <param name="copiesTokens">
+/// Returns whether token replication is enabled, which also lets a secondary datacenter have local tokens.
+/// </param>
 internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string primary, Func<bool> copiesTokens)
 {
-    /// <summary>Refuses calls about the service mesh where there is none.</summary>
+    /// <summary>The error for Connect RPCs when Connect is disabled.</summary>
     public const string MeshDisabled = "Connect must be enabled in order to use this endpoint";
 
-    /// <summary>The place of a server without access control.</summary>
+    /// <summary>The routing for a server with ACLs disabled.</summary>
     public static readonly PrimaryRouting None = new(isEnabled: false, "", "", static () => false);
 
     public bool IsEnabled => isEnabled;
@@ -28,21 +30,21 @@ internal sealed class PrimaryRouting(bool isEnabled, string datacenter, string p
 
     public bool IsPrimary => datacenter == primary;
 
-    /// <summary>There is a service mesh.</summary>
+    /// <summary>Whether Connect is enabled.</summary>
     public bool HasMesh { get; init; }
 
-    /// <summary>Whether tokens are stored here.</summary>
+    /// <summary>Whether this datacenter stores tokens.</summary>
     public bool KeepsTokens => IsPrimary || copiesTokens();
 
-    /// <summary>A call that is answered where it is sent.</summary>
+    /// <summary>Routes an ACL RPC to the requested datacenter. Fails if ACLs are disabled.</summary>
     public static RpcResult<T> Asked<T>(T request, PrimaryRouting here)
         where T : IDatacenterRequest => here.IsEnabled ? request : RpcResult<T>.Fail(AccessErrors.Disabled);
 
-    /// <summary>A call about the service mesh, answered where it is sent.</summary>
+    /// <summary>Routes a Connect RPC to the requested datacenter. Fails if Connect is disabled.</summary>
     public static RpcResult<T> Mesh<T>(T request, PrimaryRouting here)
         where T : IDatacenterRequest => here.HasMesh ? request : RpcResult<T>.Fail(MeshDisabled);
 
-    /// <summary>A read of tokens, which goes to the primary where none are kept.</summary>
+    /// <summary>Routes a token read, redirecting it to the primary datacenter if this datacenter stores no tokens.</summary>
     public static RpcResult<T> Tokens<T>(T request, PrimaryRouting here)
         where T : QueryRequest
     {

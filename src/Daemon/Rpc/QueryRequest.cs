@@ -4,73 +4,73 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// What every read carries: where it goes, how fresh it must be, and how long it may wait. A request is a class of its own with
-/// <c>[ConsulStruct]</c> and its fields; these stand among them on the wire.
+/// The options common to all reads: the target datacenter, the consistency mode and the blocking parameters. Each request is a subclass
+/// with <c>[ConsulStruct]</c>; on the wire, these options are inlined among its own fields.
 /// </summary>
 public abstract class QueryRequest : IDatacenterRequest
 {
-    /// <summary>Empty means the agent's own datacenter.</summary>
+    /// <summary>The target datacenter; empty for the local one.</summary>
     public virtual string Datacenter { get; set; } = "";
 
     public string Token { get; set; } = "";
 
-    /// <summary>Wait until the result's index is greater; 0 answers at once.</summary>
+    /// <summary>Blocks until the result's index exceeds this value; 0 returns immediately.</summary>
     public ulong MinQueryIndex { get; set; }
 
-    /// <summary>How long to wait; zero means the default. The server caps it and adds its jitter.</summary>
+    /// <summary>The maximum time to block; zero means the default. The server caps it and adds jitter.</summary>
     public TimeSpan MaxQueryTime { get; set; }
 
     public bool AllowStale { get; set; }
 
     public bool RequireConsistent { get; set; }
 
-    /// <summary>A stale answer older than this is refused and the leader asked instead; zero for no bound.</summary>
+    /// <summary>If a stale result is older than this, the read is retried on the leader; zero for no limit.</summary>
     [Field("MaxStaleDuration")]
     public TimeSpan MaxStale { get; set; }
 
     /// <summary>
-    /// A wait that ends without a change may be answered without data, marked <see cref="QueryMeta.NotModified"/>. Only the
-    /// lists of nodes and of services do so.
+    /// Allows a blocking query that ends without a change to omit its data and set <see cref="QueryMeta.NotModified"/>. Only the node list
+    /// and service list queries support this.
     /// </summary>
     [Field("AllowNotModifiedResponse")]
     public bool AllowNotModified { get; set; }
 
-    /// <summary>A filter expression, empty for none.</summary>
+    /// <summary>A filter expression; empty for none.</summary>
     public string Filter { get; set; } = "";
 
-    /// <summary>Pairs of node metadata that must all match; null for none. On the wire only in requests that override it.</summary>
+    /// <summary>Node metadata pairs that must all match; null for none. Encoded only by requests that override this property.</summary>
     [Field(Internal = true)]
     public virtual SortedMap<string>? NodeMetaFilters { get; set; }
 
-    /// <summary>From where results are sorted by distance. On the wire only in requests that override it.</summary>
+    /// <summary>The origin for sorting results by network distance. Encoded only by requests that override this property.</summary>
     [Field(Internal = true)]
     public virtual QuerySource Source { get; set; } = QuerySource.None;
 
-    /// <summary>The caching agent may answer; servers look at none of the cache settings.</summary>
+    /// <summary>Allows the agent cache to serve the request. Servers ignore all cache options.</summary>
     public bool UseCache { get; set; }
 
-    /// <summary>How old a cached answer may be; zero for no bound.</summary>
+    /// <summary>The maximum age of a cached result; zero for no limit.</summary>
     public TimeSpan MaxAge { get; set; }
 
-    /// <summary>A cached answer is asked for again in any case.</summary>
+    /// <summary>Forces a cached result to be revalidated.</summary>
     public bool MustRevalidate { get; set; }
 
-    /// <summary>How much older than <see cref="MaxAge"/> a cached answer may be while servers fail.</summary>
+    /// <summary>How far past <see cref="MaxAge"/> a cached result may be used while the servers return errors.</summary>
     public TimeSpan StaleIfError { get; set; }
 
-    /// <summary>Ends a waiting call whose caller has gone.</summary>
+    /// <summary>Cancels a blocking query when its caller disconnects.</summary>
     [Field(Internal = true)]
     public CancellationToken Cancellation { get; set; }
 
-    /// <summary>Set when the result came out of this process's own state, whose rows stay the same objects until they change.</summary>
+    /// <summary>Set if the result came from this process's state store, whose rows keep their object identity until they change.</summary>
     [Field(Internal = true)]
     public bool IsAnsweredHere { get; set; }
 
-    /// <summary>Even a long read runs on the caller's thread.</summary>
+    /// <summary>Runs the read on the caller's thread, even if it is expensive.</summary>
     [Field(Internal = true)]
     public bool StaysOnThread { get; set; }
 
-    /// <summary>Whether a result with this index may be left out because the caller has it already.</summary>
+    /// <summary>Returns whether a result with this index may be omitted because the caller already has it.</summary>
     public bool IsUnmodified(ulong index) => AllowNotModified && MinQueryIndex > 0 && MinQueryIndex == index;
 
     IDatacenterRequest IDatacenterRequest.WithoutToken()
@@ -79,10 +79,10 @@ public abstract class QueryRequest : IDatacenterRequest
         return this;
     }
 
-    /// <summary>Another request for the same; what it holds is shared.</summary>
+    /// <summary>Returns a shallow copy.</summary>
     internal QueryRequest Copy() => (QueryRequest)MemberwiseClone();
 
-    /// <summary>A copy that returns the current result immediately.</summary>
+    /// <summary>Returns a non-blocking copy of the request.</summary>
     internal QueryRequest CopyWithoutBlocking()
     {
         QueryRequest copy = Copy();
@@ -90,7 +90,7 @@ public abstract class QueryRequest : IDatacenterRequest
         return copy;
     }
 
-    /// <summary>Makes the request as new, so that one object can serve call after call.</summary>
+    /// <summary>Resets the request to its defaults, so that the object can be reused.</summary>
     public virtual void Reset()
     {
         Datacenter = "";
@@ -114,10 +114,10 @@ public abstract class QueryRequest : IDatacenterRequest
     }
 }
 
-/// <summary>The place that distances are measured from.</summary>
-/// <param name="Node">A node of <paramref name="Datacenter"/>; empty for no sorting.</param>
-/// <param name="Segment">Its network segment, always empty in this edition.</param>
-/// <param name="Ip">An address to find the node by.</param>
+/// <summary>The origin from which network distances are measured.</summary>
+/// <param name="Node">A node in <paramref name="Datacenter"/>; empty to disable sorting.</param>
+/// <param name="Segment">The node's network segment; always empty, because segments are an Enterprise feature.</param>
+/// <param name="Ip">An IP address by which to look up the node.</param>
 [ConsulStruct]
 public sealed record QuerySource(string Datacenter, string Segment, string Node, string Ip)
 {

@@ -5,26 +5,26 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Leaves out of lists what a caller may not see. A list of which nothing is left out stays the same object, and so do the rows that
-/// are kept, by which kept answers know that they still hold.
+/// Removes the rows that a caller may not read from lists. An unfiltered list is returned as is, and the remaining rows keep their object
+/// identity, which cached responses rely on to detect that they are still valid.
 /// </summary>
 internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
 {
     private readonly bool _allNodes = rights.ReadsNodes;
     private readonly bool _allServices = rights.ReadsServices;
 
-    // Rows of one service stand together and share its name.
+    // Caches the last decision, because the rows of a service are adjacent and share one name string.
     private string? _lastService;
     private bool _mayReadLast;
 
     public Authorizer Rights => rights;
 
-    /// <summary>Something was left out.</summary>
+    /// <summary>Whether any row was filtered out.</summary>
     public bool HasHidden { get; private set; }
 
     public bool Node(string name) => _allNodes || MayRead(AccessResource.Node, name);
 
-    /// <summary>An empty name is that of no service, as checks of nodes have it.</summary>
+    /// <summary>Returns whether the service may be read. An empty name, as in a node check, is always allowed.</summary>
     public bool Service(string name)
     {
         if (_allServices || name.Length == 0) return true;
@@ -56,7 +56,7 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
     public IReadOnlyList<Session> Sessions(IReadOnlyList<Session> rows) => Keep(
         rows, static (filter, row) => filter.Rights.MayRead(AccessResource.Session, row.Node), "session", static row => row.Id);
 
-    /// <summary>Null when the node itself may not be seen.</summary>
+    /// <summary>Filters a node's services and checks. Returns null if the node itself may not be read.</summary>
     public NodeInfo? Info(NodeInfo? node)
     {
         if (node is null || rights.ReadsCatalog) return node;
@@ -78,7 +78,7 @@ internal sealed class ReplyFilter(Authorizer rights, ILogger logger)
     public IReadOnlyList<NodeService> ServicesByName(IReadOnlyList<NodeService> rows) => _allServices
         ? rows : Keep(rows, static (filter, row) => filter.Service(row.Service), "service", static row => row.Id);
 
-    /// <summary>The rows to show, in their order.</summary>
+    /// <summary>Returns the visible rows, in their original order.</summary>
     public IReadOnlyList<T> Keep<T>(IReadOnlyList<T> rows, Func<ReplyFilter, T, bool> isShown, string kind, Func<T, string> nameOf)
     {
         List<T>? kept = null;

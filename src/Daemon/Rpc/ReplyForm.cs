@@ -5,19 +5,19 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// The forms that replies have. Most reads answer with one value under a key, and their metadata around it: <see cref="List"/>,
-/// <see cref="Row"/> and <see cref="Value"/>. A reply with more fields is a structure with <c>IsReply</c>.
+/// The wire encodings of RPC replies. Most reads reply with one value under a key, alongside the query metadata: see <see cref="List"/>,
+/// <see cref="Row"/> and <see cref="Value"/>. A reply with more fields is a struct marked <c>IsReply</c>.
 /// </summary>
 internal static class ReplyForm
 {
-    /// <summary>Nothing but that the call succeeded: an empty map. Whatever comes is taken as one.</summary>
+    /// <summary>An empty map, which only signals success. The decoder accepts any value.</summary>
     public static readonly ReplyForm<bool> Empty = new(static (writer, _) => writer.WriteMapHeader(0), static (ref reader) =>
     {
         reader.Skip();
         return true;
     });
 
-    /// <summary>Nothing at all. Whatever comes is taken as that.</summary>
+    /// <summary>A nil reply. The decoder accepts any value.</summary>
     public static readonly ReplyForm<bool> Nil = new(static (writer, _) => writer.WriteNil(), static (ref reader) =>
     {
         reader.Skip();
@@ -30,11 +30,11 @@ internal static class ReplyForm
     public static readonly ReplyForm<string> Text =
         Plain(static (writer, value) => writer.WriteString(value), static (ref reader) => reader.ReadString());
 
-    /// <summary>A list, which Consul cannot read as nil.</summary>
+    /// <summary>A list of strings. It is never encoded as nil, which Consul cannot decode here.</summary>
     public static readonly ReplyForm<IReadOnlyList<string>> Texts = Plain<IReadOnlyList<string>>(
         MsgPackCollections.WriteStrings, static (ref reader) => MsgPackCollections.ReadStrings(ref reader) ?? []);
 
-    /// <summary>The metadata of a read and nothing else. The value is true.</summary>
+    /// <summary>Only the query metadata. The decoded value is always true.</summary>
     public static readonly ReplyForm<bool> Metadata = new(
         static (writer, reply) =>
         {
@@ -43,11 +43,11 @@ internal static class ReplyForm
         },
         static (ref reader) => RpcResult<bool>.Ok(true, ReadMeta(ref reader)));
 
-    /// <summary>The value alone.</summary>
+    /// <summary>Creates an encoding for a bare value, without query metadata.</summary>
     public static ReplyForm<T> Plain<T>(MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read) => new(
         (writer, reply) => write(writer, reply.Value), (ref reader) => RpcResult<T>.Ok(read(ref reader)));
 
-    /// <summary>A list; <see cref="Unset"/> is nil.</summary>
+    /// <summary>Creates an encoding for a list. <see cref="Unset"/> is encoded as nil.</summary>
     public static ReplyForm<IReadOnlyList<T>> List<T>(
         string key, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read) => Value<IReadOnlyList<T>>(
             key,
@@ -55,7 +55,9 @@ internal static class ReplyForm
             (ref reader) => MsgPackCollections.ReadList(ref reader, read) ?? Unset.List<T>(),
             Unset.List<T>());
 
-    /// <summary>A <see cref="List"/> of the state's own rows, for which many may wait.</summary>
+    /// <summary>
+    /// Like <see cref="List"/>, for state store rows that many blocking queries may return. The encoded bytes are shared between replies.
+    /// </summary>
     public static ReplyForm<IReadOnlyList<T>> SharedList<T>(
         string key, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read)
         where T : class => Value<IReadOnlyList<T>>(
@@ -64,7 +66,7 @@ internal static class ReplyForm
             (ref reader) => MsgPackCollections.ReadList(ref reader, read) ?? Unset.List<T>(),
             Unset.List<T>());
 
-    /// <summary>A list of the one row that was found; nil for null.</summary>
+    /// <summary>Creates an encoding for a single row, sent as a one-element list. Null is encoded as nil.</summary>
     public static ReplyForm<T?> Row<T>(string key, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read)
         where T : class => Value<T?>(
             key,
@@ -82,11 +84,11 @@ internal static class ReplyForm
             (ref reader) => ReadFirst(ref reader, read),
             missing: null);
 
-    /// <summary>One value that may be missing, which is nil.</summary>
+    /// <summary>Creates an encoding for an optional value. A missing value is encoded as nil.</summary>
     public static ReplyForm<T?> Optional<T>(string key, MsgPackCollections.ItemWriter<T?> write, MsgPackCollections.ItemReader<T> read)
         where T : class => Value<T?>(key, write, (ref reader) => reader.TryReadNil() ? null : read(ref reader), missing: null);
 
-    /// <param name="missing">The value of a reply without one.</param>
+    /// <param name="missing">The value to use if the reply lacks the key.</param>
     public static ReplyForm<T> Value<T>(
         string key, MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read, T missing)
     {

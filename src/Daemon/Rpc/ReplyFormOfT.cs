@@ -1,9 +1,9 @@
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>How a reply is written and read. Written replies are successful ones; errors travel in the response header.</summary>
+/// <summary>The encoder and decoder of a reply. Only successful replies are encoded; errors are sent in the response header.</summary>
 internal sealed record ReplyForm<T>(RpcEncoder<RpcResult<T>> Write, RpcDecoder<RpcResult<T>> Read)
 {
-    /// <summary>The same on the wire, but another type to its users.</summary>
+    /// <summary>Adapts the encoding to another type, without changing the wire format.</summary>
     public ReplyForm<TOther> As<TOther>(Func<T, TOther> from, Func<TOther, T> to) => new(
         (writer, reply) => Write(writer, RpcResult<T>.Ok(to(reply.Value), reply.Meta)),
         (ref reader) =>

@@ -3,8 +3,7 @@ using Consul.Fast.Net.Metrics;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Counts and bounds the calls that an agent starts itself, whether it is a server or not; those that it passes on for others are
-/// none of them. Thread safe.
+/// Counts and rate limits the RPCs that this agent originates, on both clients and servers. Forwarded RPCs are not included. Thread safe.
 /// </summary>
 internal sealed class RpcLimiter(RateLimiter limiter, IMetrics metrics)
 {
@@ -13,7 +12,9 @@ internal sealed class RpcLimiter(RateLimiter limiter, IMetrics metrics)
     private readonly IMetricSeries _made = metrics.Series(MetricKind.Counter, "client.rpc");
     private readonly IMetricSeries _exceeded = metrics.Series(MetricKind.Counter, "client.rpc.exceeded");
 
-    /// <summary>Whether a call may start; else it fails with <see cref="RpcErrors.RateLimited"/>. Every try counts.</summary>
+    /// <summary>
+    /// Returns whether an RPC may start; if not, it fails with <see cref="RpcErrors.RateLimited"/>. Every attempt is counted.
+    /// </summary>
     public bool TryStart()
     {
         _made.Record(1);
@@ -22,7 +23,7 @@ internal sealed class RpcLimiter(RateLimiter limiter, IMetrics metrics)
         return false;
     }
 
-    /// <summary>A server did not answer a call, or answered with an error.</summary>
+    /// <summary>Records that a server did not reply to an RPC, or replied with an error.</summary>
     public void NoteFailed(RpcServerAddress server) =>
         metrics.Series(MetricKind.Counter, FailedName, new MetricLabel("server", server.Node)).Record(1);
 

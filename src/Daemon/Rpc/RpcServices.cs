@@ -3,11 +3,11 @@ using System.Runtime.CompilerServices;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// The calls of the cluster as the rest of the agent makes them. On a server they are answered in place, without encoding, or go to
-/// the leader; on a client agent they go to a server. Thread safe.
+/// The entry point through which the rest of the agent makes RPCs. On a server, an RPC is handled in process without encoding, or forwarded
+/// to the leader; on a client, it is sent to a server. Thread safe.
 /// </summary>
-/// <param name="binder">Where calls go.</param>
-/// <param name="snapshots">Archives, which do not travel as calls.</param>
+/// <param name="binder">Routes each method's RPCs.</param>
+/// <param name="snapshots">Handles snapshots, which are not transferred as RPCs.</param>
 internal sealed class RpcServices(IMethodBinder binder, ISnapshots snapshots)
 {
     private readonly Lock _gate = new();
@@ -15,11 +15,11 @@ internal sealed class RpcServices(IMethodBinder binder, ISnapshots snapshots)
 
     public ISnapshots Snapshots => snapshots;
 
-    /// <summary>Completes in place and allocates nothing where the answer is at hand.</summary>
+    /// <summary>Makes an RPC. Completes synchronously, without allocating, if the result is available locally.</summary>
     public ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         Delegate?[] bound = _bound;
-        // The slot belongs to the method, so that the type is known.
+        // The cast is safe: each slot belongs to one method, which determines the delegate type.
         return method.Slot < bound.Length && bound[method.Slot] is { } call
             ? Unsafe.As<Func<TRequest, ValueTask<RpcResult<TReply>>>>(call)(request)
             : Bind(method)(request);
@@ -40,7 +40,7 @@ internal sealed class RpcServices(IMethodBinder binder, ISnapshots snapshots)
     }
 }
 
-/// <summary>Decides for each method where its calls go.</summary>
+/// <summary>Decides where each method's RPCs are sent.</summary>
 internal interface IMethodBinder
 {
     Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method);

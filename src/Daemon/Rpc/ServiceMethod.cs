@@ -3,8 +3,8 @@ using Consul.Fast.Storage.Commands;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// One method of Consul's RPC services, declared once: its name, which server answers it, and the codecs of both sides. Servers
-/// serve it with <see cref="MethodTable"/>; <see cref="RpcServices.CallAsync"/> calls it.
+/// The declaration of one Consul RPC method: its name, its routing, and its request and reply codecs. Servers serve it through
+/// <see cref="MethodTable"/>, and callers invoke it with <see cref="RpcServices.CallAsync"/>.
 /// </summary>
 internal abstract class ServiceMethod(string name, MethodRoute route)
 {
@@ -15,24 +15,24 @@ internal abstract class ServiceMethod(string name, MethodRoute route)
 
     public MethodRoute Route => route;
 
-    /// <summary>What a caller's token must allow.</summary>
+    /// <summary>The ACL requirements of the method.</summary>
     public abstract IMethodAccess Permission { get; }
 
-    /// <summary>Why client agents do not send it; null when they do.</summary>
+    /// <summary>The error that client agents return instead of sending the RPC; null if they send it.</summary>
     public string? ClientError { get; init; }
 
-    /// <summary>A fenced server still serves it, because it diagnoses or recovers the cluster.</summary>
+    /// <summary>Whether a fenced server still serves the method, because it diagnoses or recovers the cluster.</summary>
     public bool IsServedWhileFenced { get; init; }
 
-    /// <summary>Its place in tables of methods.</summary>
+    /// <summary>The method's index in dispatch tables.</summary>
     public int Slot { get; } = Interlocked.Increment(ref s_count) - 1;
 
-    /// <summary>The server's side on the wire, answered by <paramref name="services"/>.</summary>
+    /// <summary>Creates the server's network handler, which dispatches to <paramref name="services"/>.</summary>
     public abstract RpcMethod OnWire(RpcServices services);
 }
 
 /// <inheritdoc cref="ServiceMethod"/>
-/// <param name="scheduling">Where a server runs it.</param>
+/// <param name="scheduling">The thread on which a server runs the handler.</param>
 internal sealed class ServiceMethod<TRequest, TReply>(
     string name,
     MethodRoute route,
@@ -66,31 +66,31 @@ internal sealed class ServiceMethod<TRequest, TReply>(
 
     public RpcDecoder<RpcResult<TReply>> ReadReply => readReply;
 
-    /// <summary>The caller's side.</summary>
+    /// <summary>The client stub.</summary>
     public RpcMethodCall<TRequest, RpcResult<TReply>> Call { get; } = new(name, writeRequest, readReply);
 
-    /// <summary>Refuses a request before it is sent anywhere; null when all are allowed.</summary>
+    /// <summary>Validates a request before it is sent, returning an error or null. Null if the method has no validation.</summary>
     public Func<TRequest, string?>? Check { get; init; }
 
     /// <summary>
-    /// For calls about access control: the request as a server passes it on, to the datacenter where its object lives, or why it
-    /// does not. Null for all other calls.
+    /// Lets a server redirect a request, such as an ACL RPC, to the datacenter that owns its object, or reject it. Null for methods that
+    /// need neither.
     /// </summary>
     public Func<TRequest, PrimaryRouting, RpcResult<TRequest>>? Place { get; init; }
 
-    /// <summary>Goes by the route of a read but does something each time it runs.</summary>
+    /// <summary>Whether the method has side effects, even though it is routed like a read.</summary>
     public bool HasEffect { get; init; }
 
-    /// <summary>Takes the place of the usual way from the wire to the answer.</summary>
+    /// <summary>Creates a custom network handler that replaces the default one.</summary>
     public Func<Func<TRequest, ValueTask<RpcResult<TReply>>>, RpcMethod>? Special { get; init; }
 
-    /// <summary>The call as a read, which may be repeated and cancelled; null for all others.</summary>
+    /// <summary>Returns the request as a read, which can be retried and canceled, or null if it is not a read.</summary>
     public QueryRequest? AsRead(TRequest request) => Route == MethodRoute.Write ? null : request as QueryRequest;
 
-    /// <summary>Whether a call may run again when it is unknown whether it ran.</summary>
+    /// <summary>Returns whether the RPC may be retried when it is unknown whether it ran.</summary>
     public bool IsRepeatable(TRequest request) => !HasEffect && AsRead(request) is not null;
 
-    /// <summary>The datacenter that a request is meant for, empty for the own one.</summary>
+    /// <summary>Returns a request's target datacenter; empty for the local one.</summary>
     public string DatacenterOf(TRequest request) => Route == MethodRoute.Anywhere ? "" : ((IDatacenterRequest)request!).Datacenter;
 
     public override RpcMethod OnWire(RpcServices services) => Special?.Invoke(request => services.CallAsync(this, request))

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>Services with their tags: a map of names to lists.</summary>
+/// <summary>Encodes services and their tags as a map from service name to tag list.</summary>
 internal static class ServiceTagsCodec
 {
     public static void Write(MsgPackWriter writer, IReadOnlyList<ServiceTags> services)
@@ -22,7 +22,7 @@ internal static class ServiceTagsCodec
         }
     }
 
-    /// <summary>Ordered by name, whatever the order on the wire.</summary>
+    /// <summary>Decodes the services, sorted by name regardless of their order on the wire.</summary>
     public static IReadOnlyList<ServiceTags> Read(ref MsgPackReader reader) =>
         MsgPackCollections.ReadMap(ref reader, MsgPackCollections.ReadStrings) is { } services
             ? [.. services.Select(static pair => new ServiceTags(pair.Key, pair.Value ?? []))]

@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// Writes lists of immutable rows. The queries that one change wakes come one after the other with the same rows: from the second on
-/// they get a copy of the same bytes. Nothing is kept beyond the next garbage collection. Thread safe.
+/// Encodes lists of immutable rows. The blocking queries woken by one change reply in succession with the same rows, so from the second
+/// query on, the encoded bytes are reused. The cache is weak and does not survive a GC. Thread safe.
 /// </summary>
 internal sealed class SharedListWriter<T>(MsgPackCollections.ItemWriter<T> write)
     where T : class

@@ -4,8 +4,10 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>Saves and restores archives at another server: one connection each, never repeated. Thread safe.</summary>
-/// <param name="datacenter">The agent's own; a snapshot request has to name one.</param>
+/// <summary>
+/// Saves and restores snapshots on a remote server. Each operation uses its own connection and is never retried. Thread safe.
+/// </summary>
+/// <param name="datacenter">The local datacenter, used by default because a snapshot request must name one.</param>
 internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
 {
     private const int ResponseBytesMax = 1024 * 1024;
@@ -26,11 +28,13 @@ internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
             : RpcResult<IReadOnlyList<string>>.Fail(dialed.Error!);
     }
 
-    /// <summary>Opens a connection for one archive. Until it is used, no server knows of the operation.</summary>
+    /// <summary>Opens a connection for one snapshot operation. Dialing alone does not start the operation on the server.</summary>
     public ValueTask<DialResult> DialAsync(RpcServerAddress server, CancellationToken cancellation) =>
         dialer.DialAsync(server, ProtocolMode.Snapshot, cancellation);
 
-    /// <summary>Saves over a connection of <see cref="DialAsync"/>, which belongs to the archive from here on.</summary>
+    /// <summary>
+    /// Saves a snapshot over a connection from <see cref="DialAsync"/>. The returned stream takes ownership of the connection.
+    /// </summary>
     public async ValueTask<RpcResult<Stream>> SaveAsync(TcpConnection dialed, DcSpecificRequest request)
     {
         (TcpConnection? connection, RpcResult<IReadOnlyList<string>> response) =
@@ -39,7 +43,7 @@ internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
         return RpcResult<Stream>.Ok(new ArchiveStream(connection), response.Meta);
     }
 
-    /// <summary>Restores over a connection of <see cref="DialAsync"/>, and closes it.</summary>
+    /// <summary>Restores a snapshot over a connection from <see cref="DialAsync"/>, and closes the connection.</summary>
     public async ValueTask<RpcResult<IReadOnlyList<string>>> RestoreAsync(TcpConnection dialed, DcSpecificRequest request, Stream archive)
     {
         (TcpConnection? connection, RpcResult<IReadOnlyList<string>> response) =
@@ -48,7 +52,10 @@ internal sealed class SnapshotCaller(RpcDialer dialer, string datacenter)
         return response;
     }
 
-    /// <summary>The connection is open behind the response when that is no error, and closed otherwise.</summary>
+    /// <summary>
+    /// Sends the request and reads the response. On success the connection is left open, positioned after the response; on error it is
+    /// closed.
+    /// </summary>
     private async ValueTask<(TcpConnection? Connection, RpcResult<IReadOnlyList<string>> Response)> ExchangeAsync(
         TcpConnection connection, DcSpecificRequest request, SnapshotOperation operation, Stream archive)
     {

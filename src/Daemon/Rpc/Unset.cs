@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Rpc;
 
 /// <summary>
-/// The empty list of an answer that found nothing. On the wire it differs from one that nothing was left of (nil and an empty
-/// array); for readers of the list there is no difference.
+/// A sentinel empty list for a query that found nothing. It is encoded as nil, whereas a list emptied by filtering is encoded as an empty
+/// array. Code that reads the list sees no difference.
 /// </summary>
 internal static class Unset
 {
@@ -12,12 +12,12 @@ internal static class Unset
 
     public static IReadOnlyList<T> IfEmpty<T>(IReadOnlyList<T> list) => list.Count == 0 ? Holder<T>.Value : list;
 
-    /// <summary>For a reply field that represents an unset list as null.</summary>
+    /// <summary>Converts an unset list to null, for reply fields that represent it that way.</summary>
     public static IReadOnlyList<T>? AsNull<T>(IReadOnlyList<T>? list) => list is null || Is(list) ? null : list;
 
     private static class Holder<T>
     {
-        /// <summary>Not the shared empty array, which is what an empty collection expression gives.</summary>
+        /// <summary>Must be a distinct instance. An empty collection expression would return the shared empty array.</summary>
         public static readonly IReadOnlyList<T> Value = new List<T>(0);
     }
 }

@@ -5,7 +5,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc;
 
-/// <summary>A method whose calls are counted while somebody looks; otherwise it costs one comparison.</summary>
+/// <summary>
+/// Wraps a method to count its RPCs while a <c>/v1/agent/top</c> request is active. Otherwise the overhead is one comparison.
+/// </summary>
 internal sealed class WatchedMethod(RpcMethod method, RequestWatch watch) : RpcMethod(method.Name, method.Scheduling)
 {
     public override ValueTask InvokeAsync(RpcCall call) => watch.IsActive ? CountAsync(call) : method.InvokeAsync(call);
@@ -25,6 +27,6 @@ internal sealed class WatchedMethod(RpcMethod method, RequestWatch watch) : RpcM
     }
 }
 
-/// <summary>All requests have it among their own fields.</summary>
+/// <summary>Decodes only the <c>Token</c> field, which every request has.</summary>
 [ConsulStruct]
 public sealed record CallerToken(string Token);

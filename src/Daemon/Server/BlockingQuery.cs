@@ -8,12 +8,14 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// Runs reads against the published state in the asked consistency mode, and again and again while they wait for a change.
-/// A short read that need not wait completes in place and allocates nothing of its own. Thread safe.
+/// Runs reads against the published state in the requested consistency mode, and reevaluates blocking queries until their result changes. A
+/// short, non-blocking read completes synchronously, with no allocation here. Thread safe.
 /// </summary>
 internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 {
-    /// <summary>A wait is lengthened by a random part of this share of it, so that waiters do not come back as one.</summary>
+    /// <summary>
+    /// The wait time is extended by random jitter of up to the wait time divided by this value, so that queries do not return in lockstep.
+    /// </summary>
     private const int JitterFraction = 16;
 
     [ThreadStatic]
@@ -22,11 +24,11 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
     private readonly IMetricSeries _queries = server.Metrics.Series(MetricKind.Counter, "rpc.query");
     private readonly IMetricSeries _confirmations = server.Metrics.Series(MetricKind.Sample, "rpc.consistentRead");
 
-    /// <summary>Answers a read.</summary>
-    /// <param name="request">Mode, minimum index and time limit.</param>
-    /// <param name="argument">Handed to <paramref name="run"/>, so that it can be static.</param>
-    /// <param name="run">One evaluation. It gets a watch set when the read may have to wait.</param>
-    /// <param name="isShort">Whether an evaluation may hold up a thread that serves connections; without it none may.</param>
+    /// <summary>Runs a read.</summary>
+    /// <param name="request">Supplies the consistency mode, minimum index and wait time.</param>
+    /// <param name="argument">Passed to <paramref name="run"/>, so that the callback can be static.</param>
+    /// <param name="run">Evaluates the query once. It receives a watch set if the query may block.</param>
+    /// <param name="isShort">Decides whether an evaluation is short enough to run on a connection thread; if null, none is.</param>
     public ValueTask<RpcResult<T>> RunAsync<TArgument, T>(
         QueryRequest request,
         TArgument argument,
@@ -42,7 +44,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             : new ValueTask<RpcResult<T>>(Result(run(state, argument, null)));
     }
 
-    /// <summary>For a read of one row, or of those of one node.</summary>
+    /// <summary>An <c>isShort</c> callback for reads of a single row, or of one node's rows.</summary>
     public static bool AlwaysShort<TArgument>(ClusterState state, TArgument argument) => true;
 
     private async ValueTask<RpcResult<T>> RunSlowAsync<TArgument, T>(
@@ -60,7 +62,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         {
             if (request.RequireConsistent)
             {
-                // The gate's confirmation in its two steps: each method between would allocate for each read.
+                // Inlines LeaderGate.ConfirmAsync, because each extra async method would allocate on every read.
                 long asked = Stopwatch.GetTimestamp();
                 string? unconfirmed =
                     await server.Consensus.VerifyLeaderAsync(request.Cancellation) ?? await gate.AwaitReadyAsync(request.Cancellation);
@@ -74,10 +76,10 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             ClusterState state = server.Store.Current;
             QueryOutcome<T> outcome = await EvaluateAsync(request, state, argument, watches, run);
             if (watches is null || outcome.Error is not null) return Result(outcome);
-            // A table-wide index moves with every write; while the object stays missing, the answer is unchanged.
+            // A table-wide index advances with every write, but the result is unchanged while the object stays missing.
             if (outcome.NotFound && wasNotFound) minimum = Math.Max(minimum, outcome.Index);
             wasNotFound = outcome.NotFound;
-            // So it is with an answer that has stayed what it was.
+            // Likewise, keep blocking if the index advanced but the result is the same.
             if (before is { } last && outcome.IsSame?.Invoke(last.Value, outcome.Value) == true)
                 minimum = Math.Max(minimum, outcome.Index);
             before = outcome;
@@ -89,7 +91,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
             TimeSpan left = limit - server.Time.GetElapsedTime(start);
             if (left <= TimeSpan.Zero) return Result(outcome);
             WakeReason reason = await server.Store.Watches.WaitAsync(watches, state.Version, left, request.Cancellation);
-            // A restored snapshot replaced everything: answer from the new state once it is settled, whatever its index is.
+            // A snapshot restore replaced the state. Once it has settled, return the new result regardless of its index.
             if (reason == WakeReason.Abandoned)
             {
                 request.AllowNotModified = false;
@@ -102,7 +104,9 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         }
     }
 
-    /// <summary>Completes synchronously without a filter. An expensive filter moves to another thread, and may time out.</summary>
+    /// <summary>
+    /// Evaluates the query, synchronously if it has no filter. An expensive filter moves to another thread, and may time out.
+    /// </summary>
     private static async ValueTask<QueryOutcome<T>> EvaluateAsync<TArgument, T>(
         QueryRequest request, ClusterState state, TArgument argument, WatchSet? watches,
         Func<ClusterState, TArgument, WatchSet?, QueryOutcome<T>> run)
@@ -117,7 +121,7 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         QueryRequest request, ClusterState state, TArgument argument, Func<ClusterState, TArgument, bool>? isShort) =>
         request.StaysOnThread || Thread.CurrentThread.IsThreadPoolThread || isShort?.Invoke(state, argument) == true;
 
-    /// <summary>The thread's own: good until the next await.</summary>
+    /// <summary>Returns the thread's reusable watch set, which is valid only until the next await.</summary>
     private static WatchSet EmptyWatchSet()
     {
         WatchSet watches = _watches ??= new WatchSet();
@@ -139,13 +143,13 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 }
 
 /// <summary>The result of one evaluation of a read.</summary>
-/// <param name="Index">As computed by the index rules; 0 is reported as 1.</param>
-/// <param name="Value">The answer.</param>
-/// <param name="NotFound">The asked object is missing: changes elsewhere in its table do not end the wait.</param>
+/// <param name="Index">The query index; 0 is reported as 1.</param>
+/// <param name="Value">The query result.</param>
+/// <param name="NotFound">Whether the requested object is missing, in which case other changes in its table do not end the wait.</param>
 /// <param name="Error">Null on success.</param>
-/// <param name="NotModified">The caller has the answer already and allowed to leave it out.</param>
+/// <param name="NotModified">Whether the result is omitted because the caller already has it and allowed that.</param>
 /// <param name="IsSame">
-/// Compares the answer with one from before, where changes elsewhere move the index; null where the index tells enough.
+/// Compares two results, for queries whose index also advances on unrelated changes; null if the index is sufficient.
 /// </param>
 internal readonly record struct QueryOutcome<T>(
     ulong Index, T Value, bool NotFound = false, string? Error = null, bool NotModified = false, Func<T, T, bool>? IsSame = null)

@@ -7,20 +7,20 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Asks a server for the addresses of its Raft peers; ends soon after the cancellation.</summary>
+/// <summary>Queries a server for the addresses of its Raft peers. Returns promptly when canceled.</summary>
 internal delegate ValueTask<RpcResult<IReadOnlyList<string>>> PeersCall(ServerTags server, CancellationToken cancellation);
 
-/// <param name="Expect">Number of voters that make a cluster.</param>
-/// <param name="Datacenter">The own one.</param>
-/// <param name="IsReadReplica">This server has no vote.</param>
+/// <param name="Expect">The number of voters needed to bootstrap the cluster.</param>
+/// <param name="Datacenter">The local datacenter.</param>
+/// <param name="IsReadReplica">Whether this server is a non-voter.</param>
 internal sealed record BootstrapSettings(int Expect, string Datacenter, bool IsReadReplica = false);
 
 /// <summary>
-/// Founds a cluster once the LAN pool shows as many servers as are expected, unless one of them already belongs to a cluster:
-/// then its leader adds this server. Stops for good when either has happened. Thread safe.
+/// Bootstraps a cluster once the LAN pool contains the expected number of servers. If one of them already belongs to a cluster, that
+/// cluster's leader adds this server instead. Stops permanently in either case. Thread safe.
 /// </summary>
-/// <param name="hasState">Whether Raft has anything on disk or in memory.</param>
-/// <param name="bootstrap">Gives Raft its first configuration; null when done, otherwise why not.</param>
+/// <param name="hasState">Returns whether Raft has any state, on disk or in memory.</param>
+/// <param name="bootstrap">Gives Raft its initial configuration. Returns the error, or null on success.</param>
 internal sealed class Bootstrapper(
     BootstrapSettings settings,
     IMembership pool,
@@ -30,12 +30,12 @@ internal sealed class Bootstrapper(
     TimeProvider time,
     ILogger logger) : IAsyncDisposable
 {
-    /// <summary>Times that a server is asked which does not answer; the pauses double from the first.</summary>
+    /// <summary>The number of attempts to query an unresponsive server. The backoff doubles after each attempt.</summary>
     private const int Attempts = 6;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>For one answer.</summary>
+    /// <summary>The timeout for a single attempt.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Channel<bool> _news =
@@ -43,14 +43,14 @@ internal sealed class Bootstrapper(
     private readonly CancellationTokenSource _stop = new();
     private Task _loop = Task.CompletedTask;
 
-    /// <summary>Begins to check, first the pool as it is now.</summary>
+    /// <summary>Starts the bootstrap loop, beginning with the pool's current members.</summary>
     public void Start()
     {
         OnServerNews();
         _loop = RunAsync();
     }
 
-    /// <summary>A server has joined the pool or changed. Does not wait.</summary>
+    /// <summary>Signals that a server has joined the pool or was updated. Does not block.</summary>
     public void OnServerNews() => _news.Writer.TryWrite(true);
 
     public async ValueTask DisposeAsync()
@@ -73,11 +73,11 @@ internal sealed class Bootstrapper(
         }
         catch (OperationCanceledException)
         {
-            // The server stops.
+            // The server is shutting down.
         }
     }
 
-    /// <summary>Returns true when there is nothing left to do, ever.</summary>
+    /// <summary>Attempts to bootstrap. Returns true if no further attempts are needed.</summary>
     private async ValueTask<bool> TryFinishAsync()
     {
         if (hasState())
@@ -116,7 +116,7 @@ internal sealed class Bootstrapper(
 
     private bool HasExpectedVoters(List<ServerTags> servers) => servers.Count(static server => !server.ReadReplica) >= settings.Expect;
 
-    /// <summary>The servers of the pool, or null when one of them does not fit.</summary>
+    /// <summary>Returns the servers in the pool, or null if one of them has conflicting bootstrap settings.</summary>
     private List<ServerTags>? Candidates()
     {
         var servers = new List<ServerTags>();
@@ -149,7 +149,7 @@ internal sealed class Bootstrapper(
         return servers;
     }
 
-    /// <summary>Null if the server does not respond to any attempt.</summary>
+    /// <summary>Returns whether the server has Raft peers, or null if it does not respond to any attempt.</summary>
     private async ValueTask<bool?> HasPeersAsync(ServerTags server)
     {
         TimeSpan pause = FirstPause;

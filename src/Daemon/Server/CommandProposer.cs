@@ -6,11 +6,11 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Encodes a command once, in the form of wire and log, and proposes it. Thread safe.</summary>
-/// <param name="unchanged">Answers what needs no place in the log; null where everything gets one.</param>
+/// <summary>Encodes a command once, in the format shared by the wire and the log, and proposes it to Raft. Thread safe.</summary>
+/// <param name="unchanged">Completes no-op writes without a log entry; null to log every write.</param>
 internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unchanged = null)
 {
-    /// <summary>A thread's buffer that grew larger is not kept.</summary>
+    /// <summary>A per-thread scratch buffer is discarded if it grows beyond this size.</summary>
     private const int KeptScratch = 1 << 20;
 
     [ThreadStatic]
@@ -45,7 +45,7 @@ internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unc
 
     public ValueTask<ProposalResult> ProposeAsync(IReadOnlyList<Coordinate> batch) => ProposeAsync(batch, CommandCodec.Encode);
 
-    /// <summary>Any command, with the encoder for it.</summary>
+    /// <summary>Proposes any command, using the given encoder.</summary>
     public ValueTask<ProposalResult> ProposeAsync<T>(T request, Action<T, IBufferWriter<byte>> encode) =>
         consensus.ProposeAsync(Encode(request, encode));
 
@@ -55,7 +55,7 @@ internal sealed class CommandProposer(IConsensus consensus, UnchangedWrites? unc
         scratch.ResetWrittenCount();
         encode(request, scratch);
         if (scratch.Capacity > KeptScratch) _scratch = null;
-        // The log entry keeps its bytes, so they are copied out once, at their exact size.
+        // The log entry retains its bytes, so copy them once into an array of the exact size.
         return scratch.WrittenSpan.ToArray();
     }
 }

@@ -6,14 +6,13 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// Writes the configuration entries that the configuration names and that are missing, when this server begins to lead. What is there
-/// is never touched.
+/// Writes the bootstrap config entries from the agent configuration when this server gains leadership. Existing entries are never modified.
 /// </summary>
 internal sealed class ConfigEntryBootstrap(IServerContext server, CommandProposer commands) : ILeaderRoutine
 {
     private volatile IReadOnlyList<IConfigEntry> _entries = [];
 
-    /// <summary>In their normal form. Those of a secondary datacenter come from the primary.</summary>
+    /// <summary>The normalized entries. A secondary datacenter ignores them, because it replicates entries from the primary.</summary>
     public IReadOnlyList<IConfigEntry> Entries
     {
         get => _entries;
@@ -47,7 +46,7 @@ internal sealed class ConfigEntryBootstrap(IServerContext server, CommandPropose
             return $"Refusing to apply configuration entry {name} {reason}";
         }
 
-        // Only if there still is none.
+        // Use check-and-set, so that the entry is only written if it still does not exist.
         var request = new ConfigEntryRequest { Datacenter = server.Datacenter, Op = ConfigEntryRequest.UpsertCas, Entry = entry };
         ProposalResult result = await commands.ProposeAsync(request, CommandCodec.Encode);
         return ProposalError.Of(result) is { } error ? $"Failed to apply configuration entry {name}: {error}" : null;

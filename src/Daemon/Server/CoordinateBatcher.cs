@@ -6,16 +6,16 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// Collects the places that nodes report and writes them into the state now and then, many at a time: the newest of each node
-/// and segment, so many in a period at most. Thread safe.
+/// Collects the nodes' coordinate updates and periodically writes them in batches. Only the newest update for each node and segment is
+/// written, and the number per period is limited. Thread safe.
 /// </summary>
-/// <param name="period">From the first report that waits to the writing.</param>
+/// <param name="period">The delay between the first pending update and the write.</param>
 internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan period, TimeProvider time, ILogger logger) : IAsyncDisposable
 {
-    /// <summary>In one command, which keeps log entries small.</summary>
+    /// <summary>The maximum number of coordinates per command, which keeps log entries small.</summary>
     public const int BatchSize = 128;
 
-    /// <summary>Commands in a period; what is more is dropped, agents report again soon.</summary>
+    /// <summary>The maximum number of commands per period. Excess updates are dropped; agents soon send new ones.</summary>
     public const int BatchesMax = 5;
 
     private readonly Lock _gate = new();
@@ -25,7 +25,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
     private int _discarded;
     private Task _loop = Task.CompletedTask;
 
-    /// <summary>Takes a report; it replaces an older one that waits.</summary>
+    /// <summary>Queues an update, replacing any pending update for the same node and segment.</summary>
     public void Add(Coordinate coordinate)
     {
         (string Node, string Segment) key = (coordinate.Node, coordinate.Segment);
@@ -39,7 +39,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
 
     public void Start() => _loop = RunAsync();
 
-    /// <summary>Writes what waits.</summary>
+    /// <summary>Writes the pending updates.</summary>
     internal async Task FlushAsync()
     {
         Dictionary<(string Node, string Segment), Coordinate> taken;
@@ -81,7 +81,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         }
         catch (OperationCanceledException)
         {
-            // The server stops; what waits is reported again to another one.
+            // The server is shutting down. Agents will send their coordinates to another server.
         }
     }
 }

@@ -2,13 +2,13 @@ using Consul.Fast.Consensus.Autopilot;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>The autopilot as operators reach it. Thread safe.</summary>
+/// <summary>The autopilot operations that the operator endpoints use. Thread safe.</summary>
 internal interface IAutopilot
 {
-    /// <summary>The last look at the servers; <see cref="AutopilotState.None"/> on a server that does not lead.</summary>
+    /// <summary>The latest autopilot state; <see cref="AutopilotState.None"/> if this server is not the leader.</summary>
     AutopilotState State { get; }
 
-    /// <summary>Takes a server out of the Raft configuration; one that is not in it is no fault.</summary>
+    /// <summary>Removes a server from the Raft configuration. Removing an absent server is not an error.</summary>
     /// <returns>Null on success, otherwise the error.</returns>
     ValueTask<string?> RemoveServerAsync(string serverId);
 }

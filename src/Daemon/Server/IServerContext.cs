@@ -6,7 +6,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>What the RPC services of a server need to know of it. Thread safe.</summary>
+/// <summary>The server state and dependencies that the RPC services need. Thread safe.</summary>
 internal interface IServerContext
 {
     StateStore Store { get; }
@@ -17,60 +17,60 @@ internal interface IServerContext
 
     TimeProvider Time { get; }
 
-    /// <summary>What callers may do.</summary>
+    /// <summary>Resolves tokens to their permissions.</summary>
     ITokenResolver Tokens => OpenAccess.Instance;
 
-    /// <summary>Where the services report their measurements.</summary>
+    /// <summary>The sink for the services' metrics.</summary>
     IMetrics Metrics => NoMetrics.Instance;
 
     string Datacenter { get; }
 
-    /// <summary>Where the objects of access control live.</summary>
+    /// <summary>Determines which datacenter owns ACL objects.</summary>
     PrimaryRouting Acl => PrimaryRouting.None;
 
-    /// <summary>All datacenters with servers, the own one first.</summary>
+    /// <summary>All datacenters that have servers, the local one first.</summary>
     IReadOnlyList<string> Datacenters => [Datacenter];
 
-    /// <summary>The same, nearest first.</summary>
+    /// <summary>Returns all datacenters that have servers, nearest first.</summary>
     ValueTask<IReadOnlyList<string>> DatacentersByDistanceAsync() => new(Datacenters);
 
     string NodeName { get; }
 
-    /// <summary>True while this server leads and has finished taking over; consistent reads wait for it.</summary>
+    /// <summary>True while this server is the leader and has established leadership. Consistent reads wait for this.</summary>
     bool ConsistentReadReady { get; }
 
-    /// <summary>True once the server has begun to leave: calls for the leader are refused at once.</summary>
+    /// <summary>True once the server has started to leave. RPCs that need the leader are then rejected immediately.</summary>
     bool IsLeaving { get; }
 
     /// <inheritdoc cref="Admission.ServerFence.Reason"/>
     string? FenceReason => null;
 
-    /// <summary>A server of the LAN pool by its Raft id, null when the pool does not know it.</summary>
+    /// <summary>Finds a server in the LAN pool by Raft ID. Returns null if the pool does not know it.</summary>
     ServerIdentity? FindServer(string raftId);
 }
 
-/// <param name="Node">Its node name.</param>
-/// <param name="RaftProtocol">The Raft protocol version it announces.</param>
+/// <param name="Node">The server's node name.</param>
+/// <param name="RaftProtocol">The Raft protocol version that the server advertises.</param>
 internal sealed record ServerIdentity(string Node, string RaftProtocol);
 
-/// <summary>Settings of the RPC services.</summary>
+/// <summary>Options for the RPC services.</summary>
 internal sealed record ServerOptions
 {
-    /// <summary>How long a call is held while no leader is known.</summary>
+    /// <summary>How long an RPC waits for a leader to be elected.</summary>
     public TimeSpan RpcHoldTimeout { get; init; } = TimeSpan.FromSeconds(7);
 
-    /// <summary>How long a blocking query waits when it names no time.</summary>
+    /// <summary>The wait time of a blocking query that does not specify one.</summary>
     public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);
 
-    /// <summary>How long it may wait at most.</summary>
+    /// <summary>The maximum wait time of a blocking query.</summary>
     public TimeSpan MaxQueryTime { get; init; } = TimeSpan.FromSeconds(600);
 
-    /// <summary>Lists of keys need a permission of their own.</summary>
+    /// <summary>Whether listing keys requires the <c>list</c> permission.</summary>
     public bool EnableKeyListPolicy { get; init; }
 
-    /// <summary>How long clients of the old system may keep what a token may do.</summary>
+    /// <summary>How long legacy ACL clients may cache a token's policy.</summary>
     public TimeSpan AclTokenTtl { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>The smallest TTL of a session.</summary>
+    /// <summary>The minimum session TTL.</summary>
     public TimeSpan SessionTtlMin { get; init; } = TimeSpan.FromSeconds(10);
 }

@@ -2,12 +2,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>The leader's time limits of sessions. Thread safe.</summary>
+/// <summary>The leader's session TTL timers. Thread safe.</summary>
 internal interface ISessionTimers
 {
-    /// <summary>Starts or restarts the limit of a session; nothing for one without a TTL.</summary>
+    /// <summary>Starts or restarts a session's timer. Does nothing if the session has no TTL.</summary>
     void Reset(Session session);
 
-    /// <summary>Forgets a session that was destroyed.</summary>
+    /// <summary>Removes the timer of a destroyed session.</summary>
     void Clear(string sessionId);
 }

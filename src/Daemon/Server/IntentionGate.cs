@@ -4,12 +4,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Whether intentions may be changed now: the mesh has to be on, and a leader must have left their old form behind.</summary>
+/// <summary>
+/// Decides whether intentions may be written. Connect must be enabled, and a leader must have migrated legacy intentions to config entries.
+/// </summary>
 internal static class IntentionGate
 {
     public const string NotMigrated = "Intentions are read only while being upgraded to config entries";
 
-    /// <returns>Null when they may, otherwise the error.</returns>
+    /// <returns>The error, or null if writes are allowed.</returns>
     public static string? Refusal(IServerContext server)
     {
         if (!server.Acl.HasMesh) return PrimaryRouting.MeshDisabled;
@@ -17,7 +19,7 @@ internal static class IntentionGate
         return format == SystemMetadataEntry.IntentionsAreConfigEntries ? null : NotMigrated;
     }
 
-    /// <summary>The same for an entry, of which only one kind holds intentions.</summary>
+    /// <summary>Checks a config entry write. Only <c>service-intentions</c> entries are restricted.</summary>
     public static string? Refusal(IServerContext server, string kind) =>
         kind == ConfigEntryKinds.ServiceIntentions ? Refusal(server) : null;
 }

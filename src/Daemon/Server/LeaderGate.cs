@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Decides whether this server may serve a call now, and gives the leader's data for its answers. Thread safe.</summary>
+/// <summary>Decides whether this server may currently serve an RPC, and supplies the leader metadata for replies. Thread safe.</summary>
 internal sealed class LeaderGate(IServerContext server)
 {
     private volatile bool _wasComplete;
@@ -11,8 +11,8 @@ internal sealed class LeaderGate(IServerContext server)
     public bool IsLeader => server.Consensus.Status.Role == RaftRole.Leader;
 
     /// <summary>
-    /// Whether this server leads and has applied everything from before it led. Sooner a read could go back behind what was
-    /// acknowledged, after a restart even to nothing.
+    /// Whether this server is the leader and has applied all entries from before its term. Until then, a read could miss acknowledged
+    /// writes, or even see an empty state after a restart.
     /// </summary>
     public bool IsCurrent
     {
@@ -25,8 +25,8 @@ internal sealed class LeaderGate(IServerContext server)
     }
 
     /// <summary>
-    /// Whether a stale read may be served: any server may that was up to date once since it started. Before, it could show a state
-    /// older than the one it showed in its last life, or none at all.
+    /// Whether this server may serve stale reads, which it may once it has caught up at least once since startup. Until then, it could
+    /// return an empty state, or one older than it returned before the restart.
     /// </summary>
     public bool CanServeStale
     {
@@ -37,24 +37,24 @@ internal sealed class LeaderGate(IServerContext server)
         }
     }
 
-    /// <summary>Confirms leadership with a quorum and waits until this leader has taken over.</summary>
-    /// <returns>Null when a read now is linearizable, otherwise the error text.</returns>
+    /// <summary>Confirms leadership with a quorum, and waits until this server has established leadership.</summary>
+    /// <returns>Null if a read is now linearizable; otherwise the error.</returns>
     public async ValueTask<string?> ConfirmAsync(CancellationToken cancellation = default) =>
         await server.Consensus.VerifyLeaderAsync(cancellation) ?? await AwaitReadyAsync(cancellation);
 
-    /// <summary>The second half of <see cref="ConfirmAsync"/>.</summary>
+    /// <summary>Waits until this server has established leadership. This is the second step of <see cref="ConfirmAsync"/>.</summary>
     public ValueTask<string?> AwaitReadyAsync(CancellationToken cancellation) =>
         server.ConsistentReadReady ? default : AwaitCurrentAsync(cancellation);
 
     /// <summary>
-    /// Waits while this leader takes over or its state is being replaced; a server that does not lead has nothing to settle.
+    /// Waits while this server is establishing leadership or restoring a snapshot. Returns immediately if it is not the leader.
     /// </summary>
-    /// <returns>Null when the state may be read, otherwise the error text.</returns>
+    /// <returns>Null if the state may be read; otherwise the error.</returns>
     public ValueTask<string?> AwaitSettledAsync(CancellationToken cancellation) =>
         IsLeader ? AwaitReadyAsync(cancellation) : default;
 
-    /// <summary>Waits until a stale read may be served; a server that has just started would tell of a state long gone.</summary>
-    /// <returns>Null when the state may be read, otherwise the error text.</returns>
+    /// <summary>Waits until a stale read may be served. A server that has just started would return badly outdated state.</summary>
+    /// <returns>Null if the state may be read; otherwise the error.</returns>
     public async ValueTask<string?> AwaitStaleAsync(CancellationToken cancellation)
     {
         if (server.FenceReason is { } fenced) return fenced;
@@ -68,7 +68,9 @@ internal sealed class LeaderGate(IServerContext server)
         return null;
     }
 
-    /// <summary>Metadata of an answer with this index. Its last contact is the age of the state, not of the last heartbeat.</summary>
+    /// <summary>
+    /// Builds the query metadata for a result with this index. The last contact is the age of the state, not of the last heartbeat.
+    /// </summary>
     public QueryMeta Meta(ulong index)
     {
         RaftStatus status = server.Consensus.Status;

@@ -5,13 +5,13 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// How a server leaves its cluster for good without taking its vote along: the quorum shrinks before the server stops. Used once,
-/// by one caller.
+/// Permanently removes a leaving server from its cluster, so that the quorum size shrinks before the server stops. Used once, by a single
+/// caller.
 /// </summary>
-/// <param name="id">Of this server.</param>
+/// <param name="id">This server's Raft ID.</param>
 internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, string id, TimeProvider time, ILogger logger)
 {
-    /// <summary>Older servers do not understand that leadership is handed to them.</summary>
+    /// <summary>Older servers do not support leadership transfer.</summary>
     private static readonly Version s_handOverSince = new(1, 6, 0);
 
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(5);
@@ -22,8 +22,8 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
     private ClusterConfiguration Configuration => consensus.Configuration.Configuration;
 
     /// <summary>
-    /// Before the pools are left: a leader with other voters transfers leadership, or removes itself from the cluster when that
-    /// fails.
+    /// If this server is the leader and there are other voters, transfers leadership, or removes this server from the cluster if the
+    /// transfer fails. Call before leaving the gossip pools.
     /// </summary>
     public async Task HandOverAsync()
     {
@@ -40,8 +40,8 @@ internal sealed class LeaveSequence(IConsensus consensus, ServerLookup servers, 
     }
 
     /// <summary>
-    /// After the pools were left: waits until the leader has taken this server out of the cluster and this server has learned
-    /// of it. Stopping sooner could cost the others their quorum.
+    /// Waits until this server sees that the leader has removed it from the cluster. Stopping earlier could cost the remaining servers
+    /// their quorum. Call after leaving the gossip pools.
     /// </summary>
     public async Task AwaitRemovalAsync()
     {

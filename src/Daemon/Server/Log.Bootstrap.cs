@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Messages about the founding of a cluster, in the words operators know.</summary>
+/// <summary>Log messages for cluster bootstrap, worded as in Consul.</summary>
 internal static partial class BootstrapLog
 {
     [LoggerMessage(5450, LogLevel.Information, "Raft data found, disabling bootstrap mode")]

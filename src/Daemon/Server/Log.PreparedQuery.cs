@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Log messages about prepared queries. Ids 5490 to 5499.</summary>
+/// <summary>Log messages for prepared queries. Event IDs 5490 to 5499.</summary>
 internal static partial class PreparedQueryLog
 {
     [LoggerMessage(

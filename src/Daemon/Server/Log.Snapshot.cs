@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Log messages about snapshots of newer Consul versions. Ids 5595 to 5599.</summary>
+/// <summary>Log messages for snapshots from newer Consul versions. Event IDs 5595 to 5599.</summary>
 internal static partial class SnapshotLog
 {
     [LoggerMessage(5595, LogLevel.Warning, "restored a snapshot of a newer version in part: {Warning}")]

@@ -2,9 +2,9 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>The two ways in which a proposal fails, as one text.</summary>
+/// <summary>Reduces the two ways in which a proposal can fail to a single error message.</summary>
 internal static class ProposalError
 {
-    /// <summary>The error of Raft or of the state machine; null for success.</summary>
+    /// <summary>Returns the error from Raft or from the state machine, or null on success.</summary>
     public static string? Of(in ProposalResult result) => result.Error ?? (result.Value as ApplyError)?.Message;
 }

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Raft's settings out of the agent's configuration.</summary>
+/// <summary>Derives the Raft options from the agent configuration.</summary>
 internal static class RaftSettings
 {
     public static RaftOptions From(AgentConfig config) => new()
@@ -18,7 +18,7 @@ internal static class RaftSettings
     public static SnapshotPolicy Snapshots(AgentConfig config) =>
         new(config.Raft.SnapshotInterval, (ulong)config.Raft.SnapshotThreshold, (ulong)config.Raft.TrailingLogs);
 
-    /// <summary>The configuration with which a server begins alone, or null when it waits for others.</summary>
+    /// <summary>Returns the initial configuration of a server that bootstraps alone, or null if the server waits for others.</summary>
     public static ClusterConfiguration? Bootstrap(AgentConfig config) => config.Server.Bootstrap || config.Node.DevMode
         ? new ClusterConfiguration([new RaftServer(Suffrage.Voter, config.Node.Id, config.Addresses.RpcAdvertise.ToString())])
         : null;

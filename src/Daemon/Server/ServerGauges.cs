@@ -8,10 +8,12 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Reports how far a server has come every second, and how much it holds every few of them.</summary>
+/// <summary>Emits a server's progress gauges every second, and its state usage gauges every few seconds.</summary>
 internal sealed class ServerGauges : IDisposable
 {
-    /// <summary>Counting may group what has changed; each interval of the metrics still gets two looks.</summary>
+    /// <summary>
+    /// Counting is less frequent because it may have to regroup changed rows. Each metrics interval still gets two samples.
+    /// </summary>
     private const int SecondsPerCount = 5;
 
     private readonly Lock _gate = new();
@@ -59,7 +61,7 @@ internal sealed class ServerGauges : IDisposable
     public void Start() => _timer = _server.Time.CreateTimer(
         static state => ((ServerGauges)state!).Emit(), this, TimeSpan.Zero, TimeSpan.FromSeconds(1));
 
-    /// <summary>Afterwards the server is not used any more.</summary>
+    /// <summary>Stops the gauges. The server is not accessed after this returns.</summary>
     public void Dispose()
     {
         _timer?.Dispose();
@@ -73,7 +75,7 @@ internal sealed class ServerGauges : IDisposable
 
     private void Emit()
     {
-        // On a host that is short of processors the last second may not be over.
+        // On an overloaded host, the previous tick may still be running.
         if (!_gate.TryEnter()) return;
         try
         {
@@ -112,12 +114,12 @@ internal sealed class ServerGauges : IDisposable
         _servers.Record(_members.Members.Count(static member => IsAlive(member, "consul")));
     }
 
-    /// <summary>In milliseconds; 0 when the entry has no time, or cannot be read.</summary>
+    /// <summary>Returns the age of the oldest log entry in milliseconds; 0 if the entry has no timestamp or cannot be read.</summary>
     private double OldestLogAge()
     {
         ulong first = _log.FirstIndex;
         if (first != _oldest.Index) _oldest = (first, AppendedAt(first));
-        // As Raft stamps its entries: what becomes of the time of day after the start does not count.
+        // Use the same clock as Raft's entry timestamps, which ignores wall clock changes after startup.
         DateTime now = _startedAt + _server.Time.GetElapsedTime(_start);
         return _oldest.AppendedAt == default ? 0 : (now - _oldest.AppendedAt).TotalMilliseconds;
     }
@@ -130,7 +132,7 @@ internal sealed class ServerGauges : IDisposable
         }
         catch (Exception e) when (e is IOException or InvalidDataException)
         {
-            // The damage is reported where the entry is needed.
+            // The corruption is reported by the code that actually needs the entry.
             return default;
         }
     }

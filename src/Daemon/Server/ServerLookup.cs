@@ -6,32 +6,32 @@ using Consul.Fast.Gossip.Node;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// The servers of this datacenter that the LAN pool knows and that have not left, found by their Raft id or by their address.
-/// Kept up to date by the events of the pool: asking it walks over nothing. Thread safe; what it returns never changes.
+/// An index, by Raft ID and by address, of this datacenter's servers that are in the LAN pool and have not left. It is updated from pool
+/// events, so lookups do not scan the members. Thread safe; returned values are immutable.
 /// </summary>
-/// <param name="datacenter">The own one.</param>
+/// <param name="datacenter">The local datacenter.</param>
 internal sealed class ServerLookup(string datacenter)
 {
     private readonly Lock _gate = new();
     private readonly SortedDictionary<string, Entry> _byName = new(StringComparer.Ordinal);
     private volatile Snapshot _known = Snapshot.Empty;
 
-    /// <summary>All of them, this server included, in the order of their names.</summary>
+    /// <summary>All servers, including this one, sorted by name.</summary>
     public IReadOnlyList<ServerTags> All => _known.All;
 
-    /// <summary>How addresses show in the Raft configuration: <c>ip:port</c>, an IPv6 address in brackets.</summary>
+    /// <summary>Formats an address as in the Raft configuration: <c>ip:port</c>, with an IPv6 address in brackets.</summary>
     public static string AddressText(IPEndPoint address) => address.ToString();
 
-    /// <summary>The server of this Raft id, or null.</summary>
+    /// <summary>Returns the server with this Raft ID, or null.</summary>
     public ServerTags? ById(string id) => _known.ById.GetValueOrDefault(id);
 
-    /// <summary>The server that takes calls at this <c>ip:port</c>, or null.</summary>
+    /// <summary>Returns the server whose RPC address is this <c>ip:port</c>, or null.</summary>
     public ServerTags? ByAddress(string ipPort) => _known.ByAddress.GetValueOrDefault(ipPort);
 
-    /// <summary>Where the server of this Raft id takes calls, as text; null when the pool does not know it.</summary>
+    /// <summary>Returns the RPC address of the server with this Raft ID, or null if the pool does not know the server.</summary>
     public string? AddressOf(string id) => _known.AddressById.GetValueOrDefault(id);
 
-    /// <summary>Replaces the known servers by those of the pool.</summary>
+    /// <summary>Rebuilds the index from the pool's members.</summary>
     public void Refresh(IMembership pool)
     {
         lock (_gate)
@@ -42,7 +42,7 @@ internal sealed class ServerLookup(string datacenter)
         }
     }
 
-    /// <summary>Something happened in the LAN pool. Does not wait.</summary>
+    /// <summary>Applies a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent happened)
     {
         lock (_gate)
@@ -54,7 +54,7 @@ internal sealed class ServerLookup(string datacenter)
         }
     }
 
-    /// <summary>Returns false when nothing changed.</summary>
+    /// <summary>Adds, updates or removes a member's entry. Returns false if nothing changed.</summary>
     private bool Put(Member member)
     {
         if (member.Status == MemberStatus.Left || !ServerTags.TryRead(member, out ServerTags server)
@@ -84,7 +84,7 @@ internal sealed class ServerLookup(string datacenter)
             var byId = new Dictionary<string, ServerTags>(StringComparer.Ordinal);
             var addressById = new Dictionary<string, string>(StringComparer.Ordinal);
             var byAddress = new Dictionary<string, ServerTags>(StringComparer.Ordinal);
-            // Of two with the same id or address the one that is alive counts.
+            // If two servers share an ID or address, the live one wins.
             foreach (Entry entry in entries.OrderByDescending(static entry => entry.Failed))
             {
                 string address = AddressText(entry.Server.Address);

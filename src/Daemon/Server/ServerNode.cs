@@ -39,26 +39,28 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server;
 
 /// <summary>
-/// The server part of an agent: log, state, consensus, the leader's duties and the RPC services on top. Wired here, in one
-/// place; started once, disposed once.
+/// The server part of an agent: the Raft log, state store, consensus, leader routines and RPC services, all wired together here. Started
+/// once and disposed once.
 /// </summary>
 internal sealed class ServerNode : IServerContext, IAsyncDisposable
 {
-    /// <summary>For the calls that run when a leaving server closes its port; waiting queries would take minutes.</summary>
+    /// <summary>
+    /// How long in-flight RPCs may run when a leaving server closes its port. Waiting for blocking queries would take minutes.
+    /// </summary>
     private static readonly TimeSpan PortDrainTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>How long a connection to another server stays without a call, and how many streams wait in it.</summary>
+    /// <summary>How long an idle connection to another server stays open, and how many idle streams it retains.</summary>
     private static readonly TimeSpan PoolIdleTime = TimeSpan.FromSeconds(120);
     private const int PoolIdleStreams = 64;
 
     /// <summary>
-    /// Calls to other servers wait without a limit, and those of clients wait behind them: a server that is cut off has to be noticed
-    /// before its clients lose patience.
+    /// RPCs to other servers have no timeout, and forwarded client RPCs wait on them. Keepalives must therefore detect a partitioned server
+    /// before the clients time out.
     /// </summary>
     private static readonly YamuxSettings PoolYamux =
         new() { KeepAliveInterval = TimeSpan.FromSeconds(5), PingTimeout = TimeSpan.FromSeconds(5) };
 
-    /// <summary>How often reported coordinates are written.</summary>
+    /// <summary>How often coordinate updates are written.</summary>
     private static readonly TimeSpan CoordinatePeriod = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan CoordinatePeriodDev = TimeSpan.FromMilliseconds(100);
 
@@ -89,10 +91,10 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
     private SnapshotSchedule? _schedule;
     private volatile bool _leaving;
 
-    /// <summary>Opens what is on disk; the node takes no part in anything before <see cref="StartAsync"/>.</summary>
-    /// <param name="masterToken">The agent master token, empty for none.</param>
-    /// <param name="replicationToken">By which the primary datacenter is asked for what is copied; empty for nothing.</param>
-    /// <exception cref="IOException">The data directory is damaged, in use, unwritable, or from a newer version.</exception>
+    /// <summary>Opens the on-disk state. The node does not participate in the cluster until <see cref="StartAsync"/> is called.</summary>
+    /// <param name="masterToken">Returns the agent master token; empty if unset.</param>
+    /// <param name="replicationToken">Returns the token for replicating from the primary datacenter; empty if unset.</param>
+    /// <exception cref="IOException">The data directory is corrupt, in use, unwritable, or from a newer version.</exception>
     public ServerNode(
         AgentConfig config,
         OwnPool lan,
@@ -161,14 +163,20 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         if (config.Server.BootstrapExpect > 0) _bootstrapper = BootstrapperOf(config.Server.BootstrapExpect);
     }
 
-    /// <summary>Whoever founds a cluster alone names it before anybody can meet it without a name.</summary>
+    /// <summary>
+    /// Resets the cluster ID for an empty log. A server that bootstraps alone creates a new ID immediately, so that no peer ever sees it
+    /// without one.
+    /// </summary>
     private static void NameAnew(ClusterIdentity cluster, AgentConfig config)
     {
         cluster.Forget();
         if (RaftSettings.Bootstrap(config) is not null) cluster.Learn(ClusterId.Create());
     }
 
-    /// <summary>What the leader does for the mesh and its federation, once all servers know of it.</summary>
+    /// <summary>
+    /// Creates the leader routines for federation states, intentions and config entries. The federation and intention routines wait until
+    /// all servers support their feature.
+    /// </summary>
     private IEnumerable<ILeaderRoutine> MeshDuties(
         AclContext acl, CommandProposer commands, DatacenterCaller others, Func<string> replicationToken, ReplicationFailures failures,
         ILoggerFactory loggers) =>
@@ -206,7 +214,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         return (guard, admission);
     }
 
-    /// <summary>What works without a leader.</summary>
+    /// <summary>Registers the diagnostic and recovery RPCs, which work without a leader.</summary>
     private void AddRecovery(MethodTable local, ClusterIdentity cluster, TlsContext tls, CertificateAuthority authority, ILogger logger)
     {
         var survey = new ServerSurvey(this, _config, _lan, Pool, tls, cluster, authority, () => _schedule?.Failure ?? "");
@@ -297,7 +305,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         Metrics = Metrics,
     });
 
-    /// <summary>Raised when this server begins to lead.</summary>
+    /// <summary>Raised when this server gains leadership.</summary>
     public event Action? Elected
     {
         add => _leader.Elected += value;
@@ -316,16 +324,16 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
 
     public IMetrics Metrics { get; }
 
-    /// <summary>The services for this agent's own calls.</summary>
+    /// <summary>The RPC services for requests that this agent originates.</summary>
     public RpcServices Services => _routes.Own;
 
-    /// <summary>Counts what is asked here, over the network and by HTTP.</summary>
+    /// <summary>Counts this agent's RPC and HTTP requests.</summary>
     public RequestWatch Watch { get; } = new();
 
     /// <summary>Connections to the other servers.</summary>
     public RpcPool Pool { get; }
 
-    /// <summary>The ways to other datacenters, for what does not travel as a call.</summary>
+    /// <summary>The routes to other datacenters, for traffic other than RPCs.</summary>
     public IDatacenterRoutes Routes => _datacenters;
 
     public string Datacenter => _config.Node.Datacenter;
@@ -346,14 +354,16 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
 
     private ServerProbe Probe => new(Pool);
 
-    /// <summary>Version of the state when this server may answer reads from it now; else 0.</summary>
-    /// <param name="allowStale">An older state will do.</param>
+    /// <summary>Returns the state version if this server may currently serve reads from it; otherwise 0.</summary>
+    /// <param name="allowStale">Whether a stale read is acceptable.</param>
     public ulong VersionToRead(bool allowStale) => _routes.ServesReadNow(allowStale) ? Store.Current.Version : 0;
 
     public ServerIdentity? FindServer(string raftId) => (_servers.ById(raftId) ?? FindDeparted(raftId)) is { } server
         ? new ServerIdentity(server.Name, server.RaftVersion.ToString(CultureInfo.InvariantCulture)) : null;
 
-    /// <summary>A server that has left stays in the configuration until the leader has removed it.</summary>
+    /// <summary>
+    /// Finds a server among all LAN members, because a server that has left stays in the Raft configuration until the leader removes it.
+    /// </summary>
     private ServerTags? FindDeparted(string raftId)
     {
         foreach (Member member in _lan.Members)
@@ -364,11 +374,11 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         return null;
     }
 
-    /// <summary>Opens the port; returns it, with what the system made of port 0.</summary>
-    /// <exception cref="IOException">The address cannot be listened on.</exception>
+    /// <summary>Opens the RPC port. Returns the port number, which the OS assigns if port 0 is configured.</summary>
+    /// <exception cref="IOException">The address cannot be bound.</exception>
     public int Listen() => _port.Start();
 
-    /// <summary>Takes part, after <see cref="Listen"/> and once the pools are entered.</summary>
+    /// <summary>Starts participating in the cluster. Call after <see cref="Listen"/>, once the gossip pools have started.</summary>
     public async Task StartAsync()
     {
         _fence.Raised += EndOpenQueries;
@@ -384,7 +394,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _schedule = new SnapshotSchedule(this, _config, _snapshots, _storage.TemporaryDirectory, _logger);
     }
 
-    /// <summary>Something happened in the LAN pool. Does not wait.</summary>
+    /// <summary>Handles a LAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent happened)
     {
         _servers.OnMemberEvent(happened);
@@ -400,17 +410,17 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _leader.OnMemberChanged(happened.Member, happened.Kind == MemberEventKind.Reap);
     }
 
-    /// <summary>Something happened in the WAN pool. Does not wait.</summary>
+    /// <summary>Handles a WAN member event. Does not block.</summary>
     public void OnWanEvent(MemberEvent happened) => _datacenters.OnMemberEvent(happened);
 
     private void OnServerNews(Member member, ServerTags server)
     {
         _bootstrapper?.OnServerNews();
-        // 1 is the present system, 2 the one from before it.
+        // "1" means the current ACL system, and "2" the legacy one.
         if (!_config.Acl.Enabled && member.Tag("acls") is ("1" or "2")) ServerLog.AccessNotControlled(_logger, server.ToString());
     }
 
-    /// <summary>Applies what may change while running.</summary>
+    /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config)
     {
         _raft.SnapshotPolicy = RaftSettings.Snapshots(config);
@@ -420,12 +430,12 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _schedule?.Reload(config);
     }
 
-    /// <summary>Hands leadership over, before the pools are left.</summary>
+    /// <summary>Transfers leadership. Call before leaving the gossip pools.</summary>
     public Task PrepareLeaveAsync() => _leave.HandOverAsync();
 
     /// <summary>
-    /// Refuses new calls, gives those under way the drain time to end, and waits until the others have taken this server out of
-    /// their cluster. The pools have been left.
+    /// Rejects new RPCs, gives in-flight RPCs the drain time to finish, and waits until this server has been removed from the cluster. Call
+    /// after leaving the gossip pools.
     /// </summary>
     public async Task LeaveAsync()
     {
@@ -442,7 +452,9 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         return status.LastLogIndex != 0 || status.LastSnapshotIndex != 0;
     }
 
-    /// <summary>Blocking queries and subscriptions on a fenced server would never see another change. Does not wait.</summary>
+    /// <summary>
+    /// Ends all blocking queries and subscriptions, which would never see another change on a fenced server. Does not block.
+    /// </summary>
     private void EndOpenQueries() => ThreadPool.QueueUserWorkItem(_ =>
     {
         Store.Watches.TimeOutAll();
@@ -465,20 +477,20 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         await _naming.DisposeAsync();
         await _raft.DisposeAsync();
         await _transport.DisposeAsync();
-        // An operator's call may have waited for its turn until now.
+        // Dispose these late, because an operator RPC may have been queued on them until now.
         _autopilot.Dispose();
         _snapshots.Dispose();
         _keyrings.Dispose();
         _storage.Dispose();
-        // Queries that wait over HTTP get what they last saw, before their connections end.
+        // Let blocking HTTP queries return their last result before their connections close.
         Store.Watches.TimeOutAll();
     }
 
-    /// <summary>Whether a token is known to this datacenter alone.</summary>
+    /// <summary>Returns whether a token is local to this datacenter.</summary>
     private bool IsLocalToken(string secret) =>
         _config.Acl.Enabled && secret.Length > 0 && Store.Current.AclTokenBySecret(secret, watches: null).Value is { Local: true };
 
-    /// <summary>Null when a server answers, else why not.</summary>
+    /// <summary>Pings a server. Returns the error, or null if it responds.</summary>
     private async ValueTask<string?> PingAsync(RpcServerAddress server, CancellationToken cancellation) =>
         (await Pool.CallAsync(server, StatusMethods.Ping.Call, default(RpcNothing), cancellation)).Error;
 }

@@ -6,7 +6,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>The figures a server shows of itself: the groups <c>consul</c> and <c>raft</c>.</summary>
+/// <summary>A server's statistics: the <c>consul</c> and <c>raft</c> groups.</summary>
 internal static class ServerStats
 {
     public static IEnumerable<StatGroup> Of(ServerNode server, AgentConfig config)
@@ -45,14 +45,16 @@ internal static class ServerStats
         ]);
     }
 
-    /// <summary>Time since the last contact with the leader, as text: a duration, <c>never</c>, or <c>0</c> on the leader itself.</summary>
+    /// <summary>
+    /// Formats the time since the last contact with the leader: a duration, <c>never</c>, or <c>0</c> on the leader itself.
+    /// </summary>
     public static string LastContact(RaftStatus status, TimeProvider time)
     {
         if (status.Role == RaftRole.Leader) return "0";
         return status.LastContact is { } heard ? GoDuration.Format(time.GetElapsedTime(heard)) : "never";
     }
 
-    /// <summary>The other voters; none for a server without vote.</summary>
+    /// <summary>Counts the other voters. Returns 0 if this server is not a voter.</summary>
     private static ulong Peers(ClusterConfiguration configuration, string id) => configuration.IsVoter(id)
         ? (ulong)configuration.Servers.Count(server => server.Suffrage == Suffrage.Voter && server.Id != id) : 0;
 

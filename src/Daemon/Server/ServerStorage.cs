@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Where a server keeps its Raft log and snapshots: below the data directory, or in memory in development mode.</summary>
+/// <summary>A server's Raft log and snapshot stores: under the data directory, or in memory in dev mode.</summary>
 internal sealed class ServerStorage : IDisposable
 {
     private readonly DataDirectoryLock? _lock;
@@ -23,17 +23,19 @@ internal sealed class ServerStorage : IDisposable
 
     public ISnapshotStore Snapshots { get; }
 
-    /// <summary>There is nothing of any cluster here.</summary>
+    /// <summary>Whether there is no Raft state at all.</summary>
     public bool IsEmpty => Log.LastIndex == 0 && Log.HardState.Term == 0 && Snapshots.List().Count == 0;
 
-    /// <summary>Where archives are unpacked: beside the data, so that they may be as large as it.</summary>
+    /// <summary>Where snapshots are unpacked. It is on the data volume, so that a snapshot can be as large as the data.</summary>
     public string TemporaryDirectory { get; }
 
-    /// <summary>The path of a file beside the log; null in development mode.</summary>
+    /// <summary>Returns the path of a file in the Raft directory, or null in dev mode.</summary>
     public static string? FilePath(AgentConfig config, string name) => IsOnDisk(config) ? Path.Combine(RaftDirectory(config), name) : null;
 
-    /// <summary>Refuses the data directory of a Consul server before anything is written to it.</summary>
-    /// <exception cref="ConfigException">It is one; the message explains how to migrate its state.</exception>
+    /// <summary>Rejects a Consul server's data directory before anything is written to it.</summary>
+    /// <exception cref="ConfigException">
+    /// The directory belongs to a Consul server. The message explains how to migrate its state.
+    /// </exception>
     public static void CheckOwner(AgentConfig config)
     {
         if (!IsOnDisk(config) || ForeignData.Find(RaftDirectory(config)) is not { } found) return;
@@ -46,8 +48,9 @@ internal sealed class ServerStorage : IDisposable
             + "and run \"consul-fast snapshot restore backup.snap\"");
     }
 
-    /// <exception cref="IOException"> The directory is damaged, in use, unwritable, or from a newer version; the message has the
-    /// cause. </exception>
+    /// <exception cref="IOException">
+    /// The directory is corrupt, in use, unwritable, or from a newer version. The message gives the cause.
+    /// </exception>
     public static ServerStorage Open(AgentConfig config, TimeProvider time, ILoggerFactory loggers)
     {
         if (!IsOnDisk(config))

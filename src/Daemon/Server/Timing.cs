@@ -2,10 +2,10 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Server;
 
-/// <summary>Measures the calls of a service.</summary>
+/// <summary>Measures the duration of service calls.</summary>
 internal static class Timing
 {
-    /// <summary>Records how long a call took, whatever it answered.</summary>
+    /// <summary>Records the duration of a call, whether it succeeds or fails.</summary>
     public static async ValueTask<T> MeasuredAsync<T>(this ValueTask<T> call, IMetricSeries series, long startTimestamp)
     {
         try

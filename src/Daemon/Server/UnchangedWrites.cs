@@ -25,7 +25,10 @@ internal sealed class UnchangedWrites(IServerContext server, LeaderGate gate)
             : server.Consensus.ProposeAsync(command);
     }
 
-    /// <summary>The result is valid only if no other leader could have committed a write before it was computed.</summary>
+    /// <summary>
+    /// Confirms leadership before returning a no-op result, which is valid only if no other leader could have committed a write before it
+    /// was computed.
+    /// </summary>
     private async ValueTask<ProposalResult> ConfirmAsync(ulong term, object? result)
     {
         string? error = await server.Consensus.VerifyLeaderAsync() ?? (server.Consensus.Status.Term == term ? null : RaftErrors.NotLeader);

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>One policy, by its id or else by its name.</summary>
+/// <summary>Reads a policy by ID, or by name if no ID is given.</summary>
 [ConsulStruct("ACLPolicyGetRequest")]
 public sealed class PolicyGetRequest : QueryRequest
 {
@@ -13,7 +13,7 @@ public sealed class PolicyGetRequest : QueryRequest
     public string PolicyName { get; set; } = "";
 }
 
-/// <summary>A policy to change, or without an id to create.</summary>
+/// <summary>Updates a policy, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLPolicySetRequest")]
 public sealed record PolicySetRequest : IDatacenterRequest
 {
@@ -38,7 +38,7 @@ public sealed record PolicyDeleteRequest : IDatacenterRequest
 [ConsulStruct("ACLPolicyListRequest")]
 public sealed class PolicyListRequest : QueryRequest;
 
-/// <summary>A policy in a list: without its rules.</summary>
+/// <summary>A policy list entry, which omits the rules.</summary>
 [ConsulStruct("ACLPolicyListStub")]
 public sealed record PolicyStub
 {
@@ -69,7 +69,7 @@ public sealed record PolicyStub
     };
 }
 
-/// <summary>Several policies: for the datacenters that copy them, or for the agents that resolve the caller's token.</summary>
+/// <summary>Reads several policies. Used for ACL replication and token resolution.</summary>
 [ConsulStruct("ACLPolicyBatchGetRequest")]
 public sealed class PolicyBatchGetRequest : QueryRequest
 {
@@ -77,7 +77,7 @@ public sealed class PolicyBatchGetRequest : QueryRequest
     public IReadOnlyList<string>? PolicyIds { get; set; }
 }
 
-/// <summary>One role, by its id or else by its name.</summary>
+/// <summary>Reads a role by ID, or by name if no ID is given.</summary>
 [ConsulStruct("ACLRoleGetRequest")]
 public sealed class RoleGetRequest : QueryRequest
 {
@@ -87,7 +87,7 @@ public sealed class RoleGetRequest : QueryRequest
     public string RoleName { get; set; } = "";
 }
 
-/// <summary>A role to change, or without an id to create.</summary>
+/// <summary>Updates a role, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLRoleSetRequest")]
 public sealed record RoleSetRequest : IDatacenterRequest
 {
@@ -109,14 +109,14 @@ public sealed record RoleDeleteRequest : IDatacenterRequest
     public string Token { get; init; } = "";
 }
 
-/// <summary>Roles, those with a link to one policy alone when its id is given.</summary>
+/// <summary>Lists roles, optionally only those linked to the given policy ID.</summary>
 [ConsulStruct("ACLRoleListRequest")]
 public sealed class RoleListRequest : QueryRequest
 {
     public string Policy { get; set; } = "";
 }
 
-/// <summary>Several roles: for the datacenters that copy them, or for the agents that resolve the caller's token.</summary>
+/// <summary>Reads several roles. Used for ACL replication and token resolution.</summary>
 [ConsulStruct("ACLRoleBatchGetRequest")]
 public sealed class RoleBatchGetRequest : QueryRequest
 {

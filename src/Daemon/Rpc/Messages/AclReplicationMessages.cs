@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>How far a datacenter has copied access control from the primary one. Indexes are those of the primary.</summary>
+/// <summary>The status of ACL replication from the primary datacenter. The indexes are the primary's.</summary>
 [ConsulStruct("ACLReplicationStatus")]
 public sealed record AclReplicationStatus
 {
@@ -12,17 +12,17 @@ public sealed record AclReplicationStatus
 
     public string SourceDatacenter { get; init; } = "";
 
-    /// <summary><c>policies</c>, or <c>tokens</c> where they are copied too.</summary>
+    /// <summary><c>policies</c>, or <c>tokens</c> if tokens are replicated too.</summary>
     public string ReplicationType { get; init; } = "";
 
-    /// <summary>Of policies.</summary>
+    /// <summary>The replicated policy index.</summary>
     public ulong ReplicatedIndex { get; init; }
 
     public ulong ReplicatedRoleIndex { get; init; }
 
     public ulong ReplicatedTokenIndex { get; init; }
 
-    /// <summary>Of any kind.</summary>
+    /// <summary>The time of the last successful replication of any object type.</summary>
     public GoTime LastSuccess { get; init; }
 
     public GoTime LastError { get; init; }

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>Asks for the first token of a cluster.</summary>
+/// <summary>Requests the cluster's initial management token.</summary>
 [ConsulStruct("ACLInitialTokenBootstrapRequest")]
 public sealed class TokenBootstrapRequest : QueryRequest
 {
@@ -11,16 +11,16 @@ public sealed class TokenBootstrapRequest : QueryRequest
 
     public override QuerySource Source { get => base.Source; set => base.Source = value; }
 
-    /// <summary>The secret that it is to have, as newer callers may choose it; empty for any.</summary>
+    /// <summary>The secret for the new token, which newer callers may choose; empty to generate one.</summary>
     [Field(OmitEmptyInMsgPack = true)]
     public string BootstrapSecret { get; set; } = "";
 }
 
-/// <summary>One token, by its accessor or by its secret.</summary>
+/// <summary>Reads a token by accessor ID or secret ID.</summary>
 [ConsulStruct("ACLTokenGetRequest")]
 public sealed class TokenGetRequest : QueryRequest
 {
-    /// <summary>The kinds of id. Whoever knows a secret may read its token.</summary>
+    /// <summary>The token ID types. Anyone who knows a token's secret may read that token.</summary>
     public const string Accessor = "accessor";
     public const string Secret = "secret";
 
@@ -37,10 +37,10 @@ public sealed record TokenResponse
     /// <summary>Null for a token that does not exist or has expired.</summary>
     public AclToken? Token { get; init; }
 
-    /// <summary>The secret is not shown.</summary>
+    /// <summary>Whether the secret has been redacted.</summary>
     public bool Redacted { get; init; }
 
-    /// <summary>Where it was read.</summary>
+    /// <summary>The datacenter that served the read.</summary>
     public string SourceDatacenter { get; init; } = "";
 }
 
@@ -53,10 +53,10 @@ public sealed record TokenSetRequest : IDatacenterRequest
     [Field("ACLToken")]
     public AclToken AclToken { get; init; } = new();
 
-    /// <summary>It is a new one even if it brings its accessor.</summary>
+    /// <summary>Whether to create a new token, even if it has an accessor ID.</summary>
     public bool Create { get; init; }
 
-    /// <summary>The secret of the caller.</summary>
+    /// <summary>The caller's token secret.</summary>
     public string Token { get; init; } = "";
 }
 
@@ -65,33 +65,33 @@ public sealed record TokenDeleteRequest : IDatacenterRequest
 {
     public string Datacenter { get; init; } = "";
 
-    /// <summary>The accessor.</summary>
+    /// <summary>The accessor ID.</summary>
     [Field("TokenID")]
     public string TokenId { get; init; } = "";
 
     public string Token { get; init; } = "";
 }
 
-/// <summary>Tokens, those with a link to one policy, role or auth method alone when it is given.</summary>
+/// <summary>Lists tokens, optionally only those linked to a given policy, role or auth method.</summary>
 [ConsulStruct("ACLTokenListRequest")]
 public sealed class TokenListRequest : QueryRequest
 {
-    /// <summary>Neither kind asked for means both.</summary>
+    /// <summary>Whether to include local tokens. If neither this nor <c>IncludeGlobal</c> is set, both kinds are included.</summary>
     public bool IncludeLocal { get; set; }
 
     public bool IncludeGlobal { get; set; }
 
-    /// <summary>An id.</summary>
+    /// <summary>The policy ID to filter by.</summary>
     public string Policy { get; set; } = "";
 
-    /// <summary>An id.</summary>
+    /// <summary>The role ID to filter by.</summary>
     public string Role { get; set; } = "";
 
-    /// <summary>A name.</summary>
+    /// <summary>The auth method name to filter by.</summary>
     public string AuthMethod { get; set; } = "";
 }
 
-/// <summary>A token in a list: without its rules.</summary>
+/// <summary>A token list entry, which omits the rules.</summary>
 [ConsulStruct("ACLTokenListStub")]
 public sealed record TokenStub
 {
@@ -131,7 +131,7 @@ public sealed record TokenStub
 
     public ulong ModifyIndex { get; init; }
 
-    /// <summary>It has rules of its own, as tokens of the old system.</summary>
+    /// <summary>Whether this is a legacy token with embedded rules.</summary>
     [Field(OmitEmpty = true)]
     public bool Legacy { get; init; }
 
@@ -155,7 +155,7 @@ public sealed record TokenStub
     };
 }
 
-/// <summary>Several tokens by accessor, for the datacenters that copy them.</summary>
+/// <summary>Reads several tokens by accessor ID. Used for token replication.</summary>
 [ConsulStruct("ACLTokenBatchGetRequest")]
 public sealed class TokenBatchGetRequest : QueryRequest
 {
@@ -168,15 +168,15 @@ public sealed record TokenBatchResponse
 {
     public IReadOnlyList<AclToken>? Tokens { get; init; }
 
-    /// <summary>Secrets are not shown.</summary>
+    /// <summary>Whether the secrets have been redacted.</summary>
     public bool Redacted { get; init; }
 
-    /// <summary>Some were left out that the caller may not read.</summary>
+    /// <summary>Whether tokens that the caller may not read have been removed.</summary>
     public bool Removed { get; init; }
 }
 
-/// <summary>One question whether something is allowed.</summary>
-/// <param name="Segment">What it is about; empty for what there is only one of.</param>
+/// <summary>A request to check one permission.</summary>
+/// <param name="Segment">The resource name; empty for resources that have no names.</param>
 [ConsulStruct("ACLAuthorizationRequest")]
 public sealed record AclQuestion(string Resource, [property: Field(OmitEmpty = true)] string Segment, string Access);
 

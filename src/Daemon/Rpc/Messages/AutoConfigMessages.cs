@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>A client agent asks for its settings.</summary>
+/// <summary>A client agent's request for its initial configuration.</summary>
 [ConsulStruct]
 public sealed class AutoConfigRequest
 {
@@ -19,26 +19,26 @@ public sealed class AutoConfigRequest
     [Field("JWT", Number = 5)]
     public string Jwt { get; init; } = "";
 
-    /// <summary>In PEM, or empty when no certificate is wanted.</summary>
+    /// <summary>The PEM certificate signing request; empty if no certificate is needed.</summary>
     [Field("CSR", Number = 7)]
     public string Csr { get; init; } = "";
 }
 
-/// <summary>All that a client agent needs to take part.</summary>
+/// <summary>Everything that a client agent needs to join the cluster.</summary>
 [ConsulStruct(Lenient = true)]
 public sealed record AutoConfigResponse
 {
     [Field(Number = 1)]
     public AutoConfigValues? Config { get; init; }
 
-    /// <summary>Null without the mesh.</summary>
+    /// <summary>Null if Connect is disabled.</summary>
     [Field("CARoots", Number = 2)]
     public AutoConfigRoots? CaRoots { get; init; }
 
     [Field(Number = 3)]
     public IssuedCert? Certificate { get; init; }
 
-    /// <summary>The authorities of the servers' own certificates.</summary>
+    /// <summary>The CA certificates that verify the servers' own certificates.</summary>
     [Field("ExtraCACertificates", Number = 4)]
     public IReadOnlyList<string> ExtraCaCertificates { get; init; } = [];
 }
@@ -93,7 +93,7 @@ public sealed class AutoConfigAcl
     public AutoConfigTokens? Tokens { get; init; }
 }
 
-/// <summary>Of the tokens that the message has room for, servers give this one alone.</summary>
+/// <summary>Consul's message has fields for several tokens, but servers only set the agent token.</summary>
 [ConsulStruct(Lenient = true)]
 public sealed class AutoConfigTokens
 {
@@ -133,7 +133,7 @@ public sealed class AutoConfigTls
     [Field(Number = 2)]
     public bool VerifyServerHostname { get; init; }
 
-    /// <summary>Names with commas between them.</summary>
+    /// <summary>A comma-separated list of cipher suite names.</summary>
     [Field(Number = 3)]
     public string CipherSuites { get; init; } = "";
 
@@ -144,7 +144,7 @@ public sealed class AutoConfigTls
     public bool PreferServerCipherSuites { get; init; }
 }
 
-/// <summary>The roots of the mesh, with the index from which on the client follows them.</summary>
+/// <summary>The Connect CA roots, and the index from which the client starts watching them.</summary>
 [ConsulStruct(Lenient = true)]
 public sealed class AutoConfigRoots
 {

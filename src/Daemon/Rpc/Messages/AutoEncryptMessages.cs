@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>What a client agent gets that came without a certificate.</summary>
+/// <summary>The auto-encrypt reply to a client agent that has no certificate.</summary>
 [ConsulStruct]
 public sealed record SignedResponse
 {
@@ -11,13 +11,13 @@ public sealed record SignedResponse
     [Field("ConnectCARoots")]
     public IndexedCARoots ConnectCaRoots { get; init; } = IndexedCARoots.None;
 
-    /// <summary>The authorities of the servers' own certificates.</summary>
+    /// <summary>The CA certificates that verify the servers' own certificates.</summary>
     [Field("ManualCARoots")]
     public IReadOnlyList<string>? ManualCaRoots { get; init; }
 
     /// <summary>Always empty.</summary>
     public string GossipKey { get; init; } = "";
 
-    /// <summary>Clients have to check the names of servers.</summary>
+    /// <summary>Whether clients must verify server host names.</summary>
     public bool VerifyServerHostname { get; init; }
 }

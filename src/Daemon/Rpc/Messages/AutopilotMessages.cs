@@ -3,17 +3,17 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>The health of a datacenter's servers, in the older form.</summary>
+/// <summary>The health of a datacenter's servers, in the format that predates the autopilot state.</summary>
 /// <param name="FailureTolerance">How many healthy voters may fail without an outage.</param>
 [ConsulStruct("OperatorHealthReply")]
 public sealed record AutopilotHealth(
     bool Healthy, int FailureTolerance, [property: Field(EmptyAsNil = true)] IReadOnlyList<AutopilotServerHealth> Servers);
 
-/// <param name="SerfStatus">How the gossip pool sees it: 0 not at all, 1 alive, 2 leaving, 3 left, 4 failed.</param>
-/// <param name="LastContactNs">Nanoseconds since its last contact with the leader.</param>
-/// <param name="LastTerm">Of the last entry in its log.</param>
-/// <param name="LastIndex">Of the same entry.</param>
-/// <param name="StableSince">When <paramref name="Healthy"/> changed last.</param>
+/// <param name="SerfStatus">The server's Serf status: 0 none, 1 alive, 2 leaving, 3 left, 4 failed.</param>
+/// <param name="LastContactNs">Nanoseconds since the server's last contact with the leader.</param>
+/// <param name="LastTerm">The term of the server's last log entry.</param>
+/// <param name="LastIndex">The index of the server's last log entry.</param>
+/// <param name="StableSince">When <paramref name="Healthy"/> last changed.</param>
 [ConsulStruct("ServerHealth")]
 public sealed record AutopilotServerHealth(
     [property: Field("ID")] string Id,
@@ -29,7 +29,7 @@ public sealed record AutopilotServerHealth(
     bool Voter,
     GoTime StableSince);
 
-/// <summary>What the autopilot sees. What only Enterprise servers fill is nil.</summary>
+/// <summary>The autopilot state. Enterprise-only fields are nil.</summary>
 [ConsulStruct("State")]
 public sealed record AutopilotReport
 {
@@ -37,10 +37,10 @@ public sealed record AutopilotReport
 
     public int FailureTolerance { get; init; }
 
-    /// <summary>By id.</summary>
+    /// <summary>The servers, keyed by ID.</summary>
     public SortedMap<AutopilotServer>? Servers { get; init; }
 
-    /// <summary>Its id, empty for none.</summary>
+    /// <summary>The leader's ID; empty if there is no leader.</summary>
     public string Leader { get; init; } = "";
 
     [Field(EmptyAsNil = true)]
@@ -49,12 +49,12 @@ public sealed record AutopilotReport
     public FreeMap? Ext { get; init; }
 }
 
-/// <param name="State">What it is in Raft.</param>
+/// <param name="State">The server's Raft state.</param>
 [ConsulStruct("ServerState")]
 public sealed record AutopilotServer(
     AutopilotServerFacts Server, string State, AutopilotServerStats Stats, AutopilotServerVerdict Health);
 
-/// <summary>What the pool and the catalog know of a server.</summary>
+/// <summary>Information about a server from the gossip pool and the catalog.</summary>
 [ConsulStruct("Server")]
 public sealed record AutopilotServerFacts
 {
@@ -71,12 +71,12 @@ public sealed record AutopilotServerFacts
 
     public string Version { get; init; } = "";
 
-    /// <summary>Null while the catalog does not know its node.</summary>
+    /// <summary>The node metadata; null until the node is in the catalog.</summary>
     public SortedMap<string>? Meta { get; init; }
 
     public int RaftVersion { get; init; }
 
-    /// <summary>Never set, by Consul neither: the server's state has the same information.</summary>
+    /// <summary>Never set, as in Consul. The server's state carries the same information.</summary>
     public bool IsLeader { get; init; }
 
     public string NodeType { get; init; } = "";
@@ -87,11 +87,11 @@ public sealed record AutopilotServerFacts
 [ConsulStruct("ServerStats")]
 public readonly record struct AutopilotServerStats([property: Field("LastContact")] long LastContactNs, ulong LastTerm, ulong LastIndex);
 
-/// <param name="StableSince">When the verdict changed last.</param>
+/// <param name="StableSince">When the server's health last changed.</param>
 [ConsulStruct("ServerHealth")]
 public readonly record struct AutopilotServerVerdict(bool Healthy, GoTime StableSince);
 
-/// <summary>Removal of a server from the Raft configuration, by what the method's name says.</summary>
+/// <summary>Removes a server from the Raft configuration, by address or by ID depending on the RPC method.</summary>
 [ConsulStruct]
 public sealed record RaftRemovePeerRequest : IDatacenterRequest
 {

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>One configuration entry, or all of a kind when it is a list.</summary>
+/// <summary>Reads one config entry, or lists all entries of a kind.</summary>
 [ConsulStruct]
 public sealed class ConfigEntryQuery : QueryRequest
 {
@@ -11,22 +11,22 @@ public sealed class ConfigEntryQuery : QueryRequest
     public string Name { get; set; } = "";
 }
 
-/// <summary>Configuration entries of several kinds.</summary>
+/// <summary>Lists the config entries of several kinds.</summary>
 [ConsulStruct]
 public sealed class ConfigEntryListAllRequest : QueryRequest
 {
-    /// <summary>Those that old versions knew when it is empty.</summary>
+    /// <summary>The kinds to list. If empty, defaults to the kinds that older Consul versions support.</summary>
     public IReadOnlyList<string>? Kinds { get; set; }
 }
 
-/// <summary>The central settings of a proxy.</summary>
+/// <summary>Requests the central configuration of a proxy.</summary>
 [ConsulStruct]
 public sealed class ServiceConfigRequest : QueryRequest
 {
-    /// <summary>The service that it stands before; a gateway's own.</summary>
+    /// <summary>The proxy's destination service, or a gateway's own name.</summary>
     public string Name { get; set; } = "";
 
-    /// <summary>As registered. So is the next.</summary>
+    /// <summary>The mesh gateway configuration from the proxy's registration, which also supplies <c>Mode</c>.</summary>
     public MeshGatewayConfig MeshGateway { get; set; } = MeshGatewayConfig.None;
 
     public string Mode { get; set; } = "";
@@ -34,7 +34,7 @@ public sealed class ServiceConfigRequest : QueryRequest
     [Field("UpstreamIDs")]
     public IReadOnlyList<ServiceReference>? UpstreamIds { get; set; }
 
-    /// <summary>From callers that have no ids: names alone. The answer then is in the old form too.</summary>
+    /// <summary>Upstream names, sent by older callers instead of <c>UpstreamIDs</c>. The reply then uses the legacy format too.</summary>
     public IReadOnlyList<string>? Upstreams { get; set; }
 }
 
@@ -44,13 +44,13 @@ public sealed record ServiceReference([property: Field("ID")] string Id)
     public static readonly ServiceReference None = new("");
 }
 
-/// <summary>What the configuration entries say for a proxy.</summary>
+/// <summary>A proxy's configuration, resolved from the config entries.</summary>
 [ConsulStruct(IsReply = true)]
 public sealed record ServiceConfigResponse
 {
     public FreeMap? ProxyConfig { get; init; }
 
-    /// <summary>By the name of the upstream: the old form.</summary>
+    /// <summary>The legacy format, keyed by upstream name.</summary>
     public SortedMap<FreeMap?>? UpstreamConfigs { get; init; }
 
     [Field("UpstreamIDConfigs")]

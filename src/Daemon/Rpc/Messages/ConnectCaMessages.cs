@@ -3,20 +3,20 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>The roots that the mesh trusts.</summary>
-/// <param name="ActiveRootId">Of the one that certificates are signed under; empty before there is one.</param>
-/// <param name="TrustDomain">Part of every name in the mesh.</param>
+/// <summary>The trusted Connect CA roots.</summary>
+/// <param name="ActiveRootId">The ID of the active root; empty until there is one.</param>
+/// <param name="TrustDomain">The trust domain, which is part of every SPIFFE ID in the mesh.</param>
 [ConsulStruct(IsReply = true)]
 public sealed record IndexedCARoots(
     [property: Field("ActiveRootID")] string ActiveRootId, string TrustDomain, IReadOnlyList<CARoot> Roots)
 {
     public static readonly IndexedCARoots None = new("", "", []);
 
-    /// <summary>The root that certificates are signed under; null before there is one.</summary>
+    /// <summary>Returns the active root, or null if there is none yet.</summary>
     public CARoot? FindActive() => Roots.FirstOrDefault(root => root.Active && root.Id == ActiveRootId);
 }
 
-/// <summary>A request for a certificate, in PEM.</summary>
+/// <summary>A request to sign a PEM-encoded CSR.</summary>
 [ConsulStruct]
 public sealed record CASignRequest : IDatacenterRequest
 {
@@ -30,19 +30,19 @@ public sealed record CASignRequest : IDatacenterRequest
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
-/// <summary>A certificate of a service or of an agent.</summary>
+/// <summary>A certificate issued to a service or an agent.</summary>
 [ConsulStruct(Lenient = true, EnterpriseMeta = 10, RaftIndex = 11)]
 public sealed record IssuedCert
 {
-    /// <summary>In hex.</summary>
+    /// <summary>The serial number, in hex.</summary>
     [Field(Number = 1)]
     public string SerialNumber { get; init; } = "";
 
-    /// <summary>With the certificates between it and the root behind it.</summary>
+    /// <summary>The leaf certificate, followed by any intermediates.</summary>
     [Field("CertPEM", Number = 2)]
     public string CertPem { get; init; } = "";
 
-    /// <summary>Known to the agent alone that asked for the certificate.</summary>
+    /// <summary>Known only to the agent that requested the certificate.</summary>
     [Field("PrivateKeyPEM", OmitEmpty = true, Number = 3)]
     public string PrivateKeyPem { get; init; } = "";
 

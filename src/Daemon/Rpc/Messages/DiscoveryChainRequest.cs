@@ -2,20 +2,20 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>Where calls of a service lead.</summary>
+/// <summary>Requests a service's compiled discovery chain.</summary>
 [ConsulStruct]
 public sealed class DiscoveryChainRequest : QueryRequest
 {
-    /// <summary>The service.</summary>
+    /// <summary>The service name.</summary>
     public string Name { get; set; } = "";
 
-    /// <summary>Where services are whose datacenter nothing names; empty for the datacenter that is asked.</summary>
+    /// <summary>The default datacenter for the chain's targets; empty for the request's datacenter.</summary>
     public string EvaluateInDatacenter { get; set; } = "";
 
-    /// <summary>Has no meaning in this edition.</summary>
+    /// <summary>Ignored, because namespaces are an Enterprise feature.</summary>
     public string EvaluateInNamespace { get; set; } = "";
 
-    /// <summary>What counts instead of the entries; so do the next two.</summary>
+    /// <summary>Like the other <c>Override</c> fields, takes precedence over the config entries.</summary>
     public MeshGatewayConfig OverrideMeshGateway { get; set; } = MeshGatewayConfig.None;
 
     public string OverrideProtocol { get; set; } = "";

@@ -2,14 +2,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>What a datacenter tells of its mesh gateways, asked of this or another datacenter.</summary>
+/// <summary>Reads a datacenter's federation state, from that datacenter or any other.</summary>
 [ConsulStruct]
 public sealed class FederationStateQuery : QueryRequest
 {
     [Field("TargetDatacenter")]
     public override string Datacenter { get => base.Datacenter; set => base.Datacenter = value; }
 
-    /// <summary>The datacenter that tells it.</summary>
+    /// <summary>The datacenter whose federation state is read.</summary>
     [Field("Datacenter")]
     public string Subject { get; set; } = "";
 }
@@ -18,7 +18,7 @@ public sealed class FederationStateQuery : QueryRequest
 [ConsulStruct(IsReply = true)]
 public sealed record DatacenterIndexedCheckServiceNodes(SortedMap<IReadOnlyList<FederationGateway>?>? DatacenterNodes)
 {
-    /// <summary>A datacenter of which nothing may be seen is left out.</summary>
+    /// <summary>Applies ACL filtering. Datacenters with no visible gateways are omitted.</summary>
     internal static DatacenterIndexedCheckServiceNodes Shown(ReplyFilter filter, DatacenterIndexedCheckServiceNodes found)
     {
         if (filter.Rights.ReadsCatalog || found.DatacenterNodes is not { } all) return found;

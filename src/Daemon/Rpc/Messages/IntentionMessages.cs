@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>A question about intentions; which of its parts counts is the matter of each read.</summary>
+/// <summary>An intention query. Each RPC method uses a different field.</summary>
 [ConsulStruct]
 public sealed class IntentionQueryRequest : QueryRequest
 {
@@ -17,7 +17,7 @@ public sealed class IntentionQueryRequest : QueryRequest
     public IntentionQueryExact? Exact { get; set; }
 }
 
-/// <summary>Services whose intentions are asked for.</summary>
+/// <summary>The services whose intentions are requested.</summary>
 [ConsulStruct]
 public sealed record IntentionQueryMatch(string Type, IReadOnlyList<IntentionMatchEntry>? Entries)
 {
@@ -30,7 +30,7 @@ public sealed record IntentionQueryMatch(string Type, IReadOnlyList<IntentionMat
 [ConsulStruct]
 public sealed record IntentionMatchEntry(string Namespace, string Name);
 
-/// <summary>Whether a service may call another.</summary>
+/// <summary>Checks whether one service may connect to another.</summary>
 [ConsulStruct]
 public sealed record IntentionQueryCheck(
     [property: Field("SourceNS")] string SourceNamespace,
@@ -39,7 +39,7 @@ public sealed record IntentionQueryCheck(
     string DestinationName,
     string SourceType);
 
-/// <summary>The names of one intention.</summary>
+/// <summary>Identifies one intention by source and destination.</summary>
 [ConsulStruct]
 public sealed record IntentionQueryExact(
     [property: Field("SourceNS")] string SourceNamespace,
@@ -50,15 +50,15 @@ public sealed record IntentionQueryExact(
 [ConsulStruct]
 public sealed record IntentionQueryCheckResponse(bool Allowed);
 
-/// <summary>All intentions.</summary>
+/// <summary>Lists all intentions.</summary>
 [ConsulStruct]
 public sealed class IntentionListRequest : QueryRequest
 {
-    /// <summary>Those of the old table, whatever counts.</summary>
+    /// <summary>Whether to list the legacy intentions table, even if intentions are stored as config entries.</summary>
     public bool Legacy { get; set; }
 }
 
-/// <param name="DataOrigin">Where they are kept: one of the constants; empty for a single one.</param>
+/// <param name="DataOrigin">Where the intentions are stored: one of the constants below, or empty when a single intention is read.</param>
 [ConsulStruct(IsReply = true)]
 public sealed record IndexedIntentions(string DataOrigin, IReadOnlyList<Intention>? Intentions)
 {
@@ -66,11 +66,13 @@ public sealed record IndexedIntentions(string DataOrigin, IReadOnlyList<Intentio
     public const string FromTable = "legacy";
 }
 
-/// <param name="Matches">For each service asked for, in that order; null for none.</param>
+/// <param name="Matches">The matches for each requested service, in request order; null for no matches.</param>
 [ConsulStruct(IsReply = true)]
 public sealed record IndexedIntentionMatches(IReadOnlyList<IReadOnlyList<Intention>?>? Matches)
 {
-    /// <summary>Whether nothing has changed but the index of the table. Intentions change with the index of their entry.</summary>
+    /// <summary>
+    /// Returns whether two results are equal apart from the table index. An intention changes only with its config entry's index.
+    /// </summary>
     internal static bool Same(IndexedIntentionMatches left, IndexedIntentionMatches right)
     {
         if (left.Matches is not { } before || right.Matches is not { } after || before.Count != after.Count) return false;

@@ -2,26 +2,24 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>One token in the form of the old system.</summary>
+/// <summary>Reads one token in the legacy ACL format.</summary>
 [ConsulStruct("ACLSpecificRequest")]
 public sealed class LegacyAclGetRequest : QueryRequest
 {
-    /// <summary>The secret.</summary>
+    /// <summary>The token secret.</summary>
     [Field("ACL")]
     public string Acl { get; set; } = "";
 }
 
-/// <summary>
-/// Asks what a token may do, in the words of the old system. Clients do so until all servers have shown that they know another.
-/// </summary>
+/// <summary>Resolves a token to a legacy policy. Clients use this until all servers advertise the new ACL system.</summary>
 [ConsulStruct("ACLPolicyResolveLegacyRequest")]
 public sealed class LegacyPolicyRequest : QueryRequest
 {
-    /// <summary>The secret.</summary>
+    /// <summary>The token secret.</summary>
     [Field("ACL")]
     public string Acl { get; set; } = "";
 
-    /// <summary>Of the answer that the caller has.</summary>
+    /// <summary>The ETag of the caller's cached policy.</summary>
     public string ETag { get; set; } = "";
 }
 
@@ -30,18 +28,18 @@ public sealed record LegacyPolicyResponse
 {
     public string ETag { get; init; } = "";
 
-    /// <summary>What counts where no rule matches: <c>allow</c>, <c>deny</c> or <c>manage</c>.</summary>
+    /// <summary>The policy that applies if no rule matches: <c>allow</c>, <c>deny</c> or <c>manage</c>.</summary>
     public string Parent { get; init; } = "";
 
-    /// <summary>Null when the caller has it already.</summary>
+    /// <summary>Null if the caller's cached policy is current.</summary>
     public LegacyPolicy? Policy { get; init; }
 
-    /// <summary>How long it may be used.</summary>
+    /// <summary>How long the reply may be cached.</summary>
     [Field("TTL")]
     public TimeSpan Ttl { get; init; }
 }
 
-/// <summary>Rules, each for all names that begin with its own. The fields for rules with a prefix are always nil here.</summary>
+/// <summary>A legacy policy, in which every rule matches by prefix. The <c>…Prefixes</c> fields are always nil.</summary>
 [ConsulStruct("acl.Policy")]
 public sealed record LegacyPolicy
 {
@@ -93,11 +91,11 @@ public sealed record LegacyPolicy
     public string Operator { get; init; } = "";
 }
 
-/// <summary>A rule for agents, or for the sessions of a node.</summary>
+/// <summary>An agent rule or a session rule.</summary>
 [ConsulStruct("acl.AgentRule")]
 public sealed record LegacyAgentRule(string Node, string Policy);
 
-/// <summary>A rule for keys, or for prepared queries.</summary>
+/// <summary>A key rule or a prepared query rule.</summary>
 [ConsulStruct("acl.KeyRule")]
 public sealed record LegacyKeyRule(string Prefix, string Policy);
 

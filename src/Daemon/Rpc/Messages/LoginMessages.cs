@@ -9,7 +9,7 @@ public sealed class AuthMethodGetRequest : QueryRequest
     public string AuthMethodName { get; set; } = "";
 }
 
-/// <summary>An auth method to create or change, by its name.</summary>
+/// <summary>Creates or updates an auth method, identified by name.</summary>
 [ConsulStruct("ACLAuthMethodSetRequest")]
 public sealed record AuthMethodSetRequest : IDatacenterRequest
 {
@@ -33,7 +33,7 @@ public sealed record AuthMethodDeleteRequest : IDatacenterRequest
 [ConsulStruct("ACLAuthMethodListRequest")]
 public sealed class AuthMethodListRequest : QueryRequest;
 
-/// <summary>An auth method in a list: without its settings, which may hold secrets.</summary>
+/// <summary>An auth method list entry. It omits the configuration, which may contain secrets.</summary>
 [ConsulStruct("ACLAuthMethodListStub")]
 public sealed record AuthMethodStub
 {
@@ -77,7 +77,7 @@ public sealed class BindingRuleGetRequest : QueryRequest
     public string BindingRuleId { get; set; } = "";
 }
 
-/// <summary>A binding rule to change, or without an id to create.</summary>
+/// <summary>Updates a binding rule, or creates one if it has no ID.</summary>
 [ConsulStruct("ACLBindingRuleSetRequest")]
 public sealed record BindingRuleSetRequest : IDatacenterRequest
 {
@@ -99,23 +99,23 @@ public sealed record BindingRuleDeleteRequest : IDatacenterRequest
     public string Token { get; init; } = "";
 }
 
-/// <summary>Binding rules, those of one auth method alone when it is named.</summary>
+/// <summary>Lists binding rules, optionally only those of the given auth method.</summary>
 [ConsulStruct("ACLBindingRuleListRequest")]
 public sealed class BindingRuleListRequest : QueryRequest
 {
     public string AuthMethod { get; set; } = "";
 }
 
-/// <summary>What somebody brings who logs in.</summary>
+/// <summary>The parameters of a login request.</summary>
 [ConsulStruct("ACLLoginParams")]
 public sealed record LoginParameters
 {
     public string AuthMethod { get; init; } = "";
 
-    /// <summary>The token of the identity provider.</summary>
+    /// <summary>The bearer token issued by the identity provider.</summary>
     public string BearerToken { get; init; } = "";
 
-    /// <summary>Goes into the description of the token.</summary>
+    /// <summary>Metadata that is added to the new token's description.</summary>
     [Field(OmitEmpty = true)]
     public SortedMap<string>? Meta { get; init; }
 }
@@ -127,11 +127,11 @@ public sealed record LoginRequest : IDatacenterRequest
 
     public LoginParameters? Auth { get; init; }
 
-    /// <summary>Must be empty: who has a token need not log in.</summary>
+    /// <summary>Must be empty, because a caller that has a token does not need to log in.</summary>
     public string Token { get; init; } = "";
 }
 
-/// <summary>Gives a token back that came from a login.</summary>
+/// <summary>Destroys a token that was created by a login.</summary>
 [ConsulStruct("ACLLogoutRequest")]
 public sealed record LogoutRequest : IDatacenterRequest
 {

@@ -3,8 +3,8 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>Who calls a service, and whom it calls.</summary>
-/// <param name="FilteredByAcls">Some of them are not shown.</param>
+/// <summary>The upstreams and downstreams of a service.</summary>
+/// <param name="FilteredByAcls">Whether ACLs hid some of the results.</param>
 [ConsulStruct(IsReply = true)]
 public sealed record IndexedServiceTopology(
     [property: Field("FilteredByACLs")] bool FilteredByAcls, ServiceTopology? ServiceTopology)
@@ -20,7 +20,9 @@ public sealed record IndexedServiceTopology(
     }
 }
 
-/// <summary>A service that a gateway leads to, with one of its instances; without instances only the service.</summary>
+/// <summary>
+/// A service behind a gateway, with one of its instances. If the service has no instances, only <c>GatewayService</c> is set.
+/// </summary>
 [ConsulStruct]
 public sealed record ServiceInfo(
     Node? Node, NodeService? Service, [property: Field(EmptyAsNil = true)] IReadOnlyList<HealthCheck>? Checks,
@@ -33,13 +35,13 @@ public sealed record ServiceInfo(
         static row => row.GatewayService?.Service ?? "");
 }
 
-/// <summary>What a token must allow to see which services gateways lead to.</summary>
+/// <summary>ACL filters for the links between gateways and services.</summary>
 internal static class GatewayLinks
 {
     public static bool MayRead(ReplyFilter filter, GatewayService? link) =>
         link is null || (filter.Service(link.Gateway) && filter.Service(link.Service));
 
-    /// <summary>Who asks for one gateway may read that.</summary>
+    /// <summary>Filters the links of one gateway. The caller is already known to have read permission on the gateway.</summary>
     public static IReadOnlyList<GatewayService> OfOne(ReplyFilter filter, IReadOnlyList<GatewayService> links) => filter.Keep(
         links, static (filter, link) => filter.Rights.MayRead(AccessResource.Service, link.Service), "service",
         static link => link.Service);

@@ -9,7 +9,7 @@ public sealed class PreparedQuerySpecificRequest : QueryRequest
     public string QueryId { get; set; } = "";
 }
 
-/// <summary>Runs a prepared query, or shows what would be run.</summary>
+/// <summary>Executes or explains a prepared query.</summary>
 [ConsulStruct]
 public sealed class PreparedQueryExecuteRequest : QueryRequest
 {
@@ -20,19 +20,19 @@ public sealed class PreparedQueryExecuteRequest : QueryRequest
     [Field("QueryIDOrName")]
     public string QueryIdOrName { get; set; } = "";
 
-    /// <summary>Most instances to answer; 0 for all.</summary>
+    /// <summary>The maximum number of instances to return; 0 for no limit.</summary>
     public int Limit { get; set; }
 
-    /// <summary>Instances that can be reached over the mesh, whatever the query says.</summary>
+    /// <summary>Forces Connect-capable instances, regardless of the query's own setting.</summary>
     public bool Connect { get; set; }
 
     public override QuerySource Source { get; set; } = QuerySource.None;
 
-    /// <summary>The agent that asks.</summary>
+    /// <summary>The agent that sent the request.</summary>
     public QuerySource Agent { get; set; } = QuerySource.None;
 }
 
-/// <summary>Runs a query of another datacenter, which looks for instances elsewhere and has nothing of its own.</summary>
+/// <summary>Executes a query on behalf of another datacenter that has no instances and is failing over.</summary>
 [ConsulStruct]
 public sealed class PreparedQueryExecuteRemoteRequest : QueryRequest
 {
@@ -48,7 +48,7 @@ public sealed record PreparedQueryExecuteResponse
 {
     public static readonly PreparedQueryExecuteResponse None = new();
 
-    /// <summary>The service whose instances these are.</summary>
+    /// <summary>The service that was queried.</summary>
     public string Service { get; init; } = "";
 
     public IReadOnlyList<CheckServiceNode>? Nodes { get; init; }
@@ -56,9 +56,9 @@ public sealed record PreparedQueryExecuteResponse
     [Field("DNS")]
     public QueryDnsOptions Dns { get; init; } = new();
 
-    /// <summary>The datacenter of the instances.</summary>
+    /// <summary>The datacenter that the instances are in.</summary>
     public string Datacenter { get; init; } = "";
 
-    /// <summary>How many other datacenters were asked.</summary>
+    /// <summary>The number of remote datacenters that were queried.</summary>
     public int Failovers { get; init; }
 }

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>A read that needs nothing but its datacenter.</summary>
+/// <summary>A read that is scoped only by datacenter.</summary>
 [ConsulStruct]
 public sealed class DcSpecificRequest : QueryRequest
 {
@@ -12,7 +12,7 @@ public sealed class DcSpecificRequest : QueryRequest
     public override QuerySource Source { get => base.Source; set => base.Source = value; }
 }
 
-/// <summary>The list of datacenters; unlike every other read it is meant for no datacenter.</summary>
+/// <summary>Lists the datacenters. Unlike every other read, it has no target datacenter.</summary>
 [ConsulStruct]
 public sealed class DatacentersRequest : QueryRequest
 {
@@ -23,7 +23,7 @@ public sealed class DatacentersRequest : QueryRequest
 [ConsulStruct]
 public sealed class KeyRequest : QueryRequest
 {
-    /// <summary>Key or prefix, valid until the call completes.</summary>
+    /// <summary>The key or prefix. The memory is only valid until the RPC completes.</summary>
     public ReadOnlyMemory<byte> Key { get; set; }
 
     public override void Reset()
@@ -33,14 +33,17 @@ public sealed class KeyRequest : QueryRequest
     }
 }
 
-/// <summary>Keys without their values, shown like folders when there is a separator.</summary>
+/// <summary>Lists keys without their values. With a separator, keys are grouped like directories.</summary>
 [ConsulStruct]
 public sealed class KeyListRequest : QueryRequest
 {
-    /// <summary>Valid until the call completes.</summary>
+    /// <summary>The key prefix. The memory is only valid until the RPC completes.</summary>
     public ReadOnlyMemory<byte> Prefix { get; set; }
 
-    /// <summary>Keys are cut after its first occurrence beyond the prefix; empty for whole keys. Valid until the call completes.</summary>
+    /// <summary>
+    /// Keys are truncated after the first separator that follows the prefix; empty to return whole keys. The memory is only valid until the
+    /// RPC completes.
+    /// </summary>
     [Field("Seperator")]
     public ReadOnlyMemory<byte> Separator { get; set; }
 }
@@ -51,7 +54,7 @@ public sealed class NodeSpecificRequest : QueryRequest
     public string Node { get; set; } = "";
 }
 
-/// <summary>Instances of one service. Which selector counts when several are given is the matter of each read.</summary>
+/// <summary>Queries the instances of a service. If several selectors are set, their precedence depends on the RPC method.</summary>
 [ConsulStruct]
 public sealed class ServiceSpecificRequest : QueryRequest
 {
@@ -61,37 +64,39 @@ public sealed class ServiceSpecificRequest : QueryRequest
 
     public string ServiceName { get; set; } = "";
 
-    /// <summary>Looked at with <see cref="TagFilter"/> only.</summary>
+    /// <summary>Used only if <see cref="TagFilter"/> is set.</summary>
     public IReadOnlyList<string>? ServiceTags { get; set; }
 
-    /// <summary>The single tag of callers older than 1.3; a non-empty one replaces the list.</summary>
+    /// <summary>The single tag sent by callers older than Consul 1.3. If set, it replaces the tag list.</summary>
     public string ServiceTag { get; set; } = "";
 
     public bool TagFilter { get; set; }
 
-    /// <summary>Instances of any service that listen on this address, instead of those of one service.</summary>
+    /// <summary>Selects the instances of any service at this address, instead of selecting by service name.</summary>
     public string ServiceAddress { get; set; } = "";
 
-    /// <summary>Instances that can be reached over the mesh: native ones and proxies.</summary>
+    /// <summary>Selects Connect-capable instances: native services and proxies.</summary>
     public bool Connect { get; set; }
 
-    /// <summary>Ingress gateways that expose the service.</summary>
+    /// <summary>Selects the ingress gateways that expose the service.</summary>
     public bool Ingress { get; set; }
 
-    /// <summary>The kind of the service itself; only the topology looks at it.</summary>
+    /// <summary>The kind of the service itself. Only used by the topology query.</summary>
     public string ServiceKind { get; set; } = "";
 
-    /// <summary>Newer agents leave it to the server to drop sick instances: 0 none, 1 critical ones, 2 all that are not passing.</summary>
+    /// <summary>
+    /// Set by newer agents to have the server exclude unhealthy instances: 0 excludes none, 1 critical, 2 all that are not passing.
+    /// </summary>
     [Field(OmitEmptyInMsgPack = true)]
     public long HealthFilterType { get; set; }
 
-    /// <summary>Tags that must all be present, compared without case; null for no tag filter.</summary>
+    /// <summary>The tags that must all be present, compared case-insensitively; null if there is no tag filter.</summary>
     public IReadOnlyList<string>? RequiredTags => !TagFilter ? null : ServiceTag.Length > 0 ? [ServiceTag] : ServiceTags ?? [];
 
     /// <summary>Whether the tag filter can exclude an instance. Connect queries ignore the tag filter.</summary>
     internal bool SelectsByTags => !Connect && RequiredTags is { Count: > 0 };
 
-    /// <summary>Whether an instance has all <see cref="RequiredTags"/>.</summary>
+    /// <summary>Returns whether an instance has all <see cref="RequiredTags"/>.</summary>
     internal bool HasRequiredTags(NodeService service) =>
         RequiredTags?.All(tag => service.Tags?.Contains(tag, StringComparer.OrdinalIgnoreCase) == true) ?? true;
 }
@@ -112,7 +117,7 @@ public sealed class SessionSpecificRequest : QueryRequest
     [Field("SessionID")]
     public string SessionId { get; set; } = "";
 
-    /// <summary>Where old callers put the id. Never written.</summary>
+    /// <summary>The field in which older callers send the session ID. Never populated in outgoing requests.</summary>
     [Field("Session")]
     public string OldId
     {
@@ -121,20 +126,20 @@ public sealed class SessionSpecificRequest : QueryRequest
     }
 }
 
-/// <summary>A transaction of reads.</summary>
+/// <summary>A read-only transaction.</summary>
 [ConsulStruct]
 public sealed class TxnReadRequest : QueryRequest
 {
     public IReadOnlyList<TxnOp> Ops { get; set; } = [];
 }
 
-/// <summary>Instances of all services.</summary>
+/// <summary>Lists the instances of all services.</summary>
 [ConsulStruct]
 public sealed class ServiceDumpRequest : QueryRequest
 {
     public override QuerySource Source { get => base.Source; set => base.Source = value; }
 
-    /// <summary>Empty for services that are part of no mesh. Looked at with <see cref="UseServiceKind"/> only.</summary>
+    /// <summary>The service kind; empty for typical services. Used only if <see cref="UseServiceKind"/> is set.</summary>
     public string ServiceKind { get; set; } = "";
 
     public bool UseServiceKind { get; set; }
@@ -144,34 +149,36 @@ public sealed class ServiceDumpRequest : QueryRequest
 [ConsulStruct]
 public sealed class EventFireRequest : QueryRequest
 {
-    /// <summary>Without the prefix that such events have in the gossip pool.</summary>
+    /// <summary>The event name, without the prefix that user events have in the gossip pool.</summary>
     public string Name { get; set; } = "";
 
     /// <summary>The encoded event.</summary>
     public byte[] Payload { get; set; } = [];
 }
 
-/// <summary>A change of the gossip pools' keys, or a count of them.</summary>
+/// <summary>Changes or lists the gossip encryption keys.</summary>
 [ConsulStruct]
 public sealed class KeyringRequest : QueryRequest
 {
     /// <summary>One of <see cref="KeyringOperations"/>.</summary>
     public string Operation { get; set; } = "";
 
-    /// <summary>In base64; empty for a list.</summary>
+    /// <summary>The base64 key; empty for a list operation.</summary>
     public string Key { get; set; } = "";
 
-    /// <summary>Helpers that relay each answer once more.</summary>
+    /// <summary>The number of additional members through which each response is relayed.</summary>
     public byte RelayFactor { get; set; }
 
-    /// <summary>Ask the pool of the datacenter only. Lists alone may be local.</summary>
+    /// <summary>Whether to query only the local datacenter's pool. Valid only for list operations.</summary>
     public bool LocalOnly { get; set; }
 
-    /// <summary>Comes from a server of another datacenter, which asks all others itself.</summary>
+    /// <summary>
+    /// Whether a server in another datacenter forwarded the request. That server contacts the remaining datacenters itself.
+    /// </summary>
     public bool Forwarded { get; set; }
 }
 
-/// <summary>Names of the operations, as on the wire.</summary>
+/// <summary>The keyring operation names used on the wire.</summary>
 public static class KeyringOperations
 {
     public const string List = "list";

@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>A node and its services ordered by id. Both are null for an unknown node.</summary>
+/// <summary>A node and its services, sorted by ID. Both are null for an unknown node.</summary>
 [ConsulStruct]
 public sealed record NodeServiceList(Node? Node, IReadOnlyList<NodeService>? Services)
 {
@@ -17,7 +17,7 @@ public sealed record NodeServiceList(Node? Node, IReadOnlyList<NodeService>? Ser
     }
 }
 
-/// <summary>The same in the older form: services by id. There is none for an unknown node.</summary>
+/// <summary>A node and its services in the older format, as a map keyed by ID. The whole reply is null for an unknown node.</summary>
 [ConsulStruct]
 public sealed record NodeServices(Node? Node, SortedMap<NodeService>? Services)
 {
@@ -29,7 +29,7 @@ public sealed record NodeServices(Node? Node, SortedMap<NodeService>? Services)
         ? found : Of(NodeServiceList.Filter(filter, new NodeServiceList(found.Node, found.Services?.Select(static p => p.Value).ToList())));
 }
 
-/// <summary>Instances of all services, and which of them gateways lead to. Null where nothing was found.</summary>
+/// <summary>The instances of all services, and the links from gateways to services. A list is null if nothing was found.</summary>
 [ConsulStruct(IsReply = true)]
 public sealed record IndexedNodesWithGateways(IReadOnlyList<CheckServiceNode>? Nodes, IReadOnlyList<GatewayService>? Gateways)
 {
@@ -42,9 +42,11 @@ public sealed record IndexedNodesWithGateways(IReadOnlyList<CheckServiceNode>? N
     }
 }
 
-/// <param name="LastContact">Duration text since the last contact with the leader, <c>never</c>, or <c>0</c> on the leader.</param>
-/// <param name="LastIndex">Of the last entry in the log.</param>
-/// <param name="LastTerm">Of the same entry.</param>
+/// <param name="LastContact">
+/// The time since the last contact with the leader as a duration string, <c>never</c>, or <c>0</c> on the leader.
+/// </param>
+/// <param name="LastIndex">The index of the last log entry.</param>
+/// <param name="LastTerm">The term of the last log entry.</param>
 [ConsulStruct]
 public sealed record RaftStats(string LastContact, ulong LastIndex, ulong LastTerm);
 
@@ -55,33 +57,33 @@ public sealed record RaftConfiguration([property: Field(EmptyAsNil = true)] IRea
 public sealed record RaftConfigurationServer(
     [property: Field("ID")] string Id, string Node, string Address, bool Leader, string ProtocolVersion, bool Voter);
 
-/// <summary>How an operation on the keys of a gossip pool went.</summary>
+/// <summary>The result of a keyring operation in one gossip pool.</summary>
 [ConsulStruct]
 public sealed record KeyringResponse
 {
-    /// <summary>The pool of all servers; else that of the datacenter.</summary>
+    /// <summary>Whether this is the WAN pool rather than a datacenter's LAN pool.</summary>
     [Field("WAN")]
     public bool Wan { get; init; }
 
     public string Datacenter { get; init; } = "";
 
-    /// <summary>Always empty in this edition.</summary>
+    /// <summary>Always empty, because segments are an Enterprise feature.</summary>
     public string Segment { get; init; } = "";
 
-    /// <summary>Messages of the members, by their names.</summary>
+    /// <summary>Messages from members, keyed by member name.</summary>
     [Field(OmitEmpty = true)]
     public SortedMap<string> Messages { get; init; } = SortedMap<string>.Empty;
 
-    /// <summary>Number of members by key in base64.</summary>
+    /// <summary>The number of members that have each base64 key installed.</summary>
     public SortedMap<int> Keys { get; init; } = SortedMap<int>.Empty;
 
-    /// <summary>Number of members by the key that they encrypt with.</summary>
+    /// <summary>The number of members that use each key as their primary key.</summary>
     public SortedMap<int> PrimaryKeys { get; init; } = SortedMap<int>.Empty;
 
-    /// <summary>Members that were asked.</summary>
+    /// <summary>The number of members that were queried.</summary>
     public int NumNodes { get; init; }
 
-    /// <summary>Empty when every member of the pool answered and succeeded.</summary>
+    /// <summary>Empty if every member of the pool responded successfully.</summary>
     [Field(OmitEmpty = true)]
     public string Error { get; init; } = "";
 }

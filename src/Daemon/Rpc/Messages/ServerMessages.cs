@@ -3,52 +3,52 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>How a server is, in its own words.</summary>
+/// <summary>A server's self-reported status.</summary>
 [ConsulStruct]
 public sealed record ServerReport
 {
-    /// <summary>Of this product.</summary>
+    /// <summary>The Consul.Fast version.</summary>
     public string Version { get; init; } = "";
 
-    /// <summary>Its time, in nanoseconds since 1970.</summary>
+    /// <summary>The server's clock, in nanoseconds since the Unix epoch.</summary>
     [Field("Clock")]
     public long ClockNs { get; init; }
 
-    /// <summary>Of the disk with its data; 0 when it keeps none.</summary>
+    /// <summary>The size of the disk that holds the data directory; 0 if the server persists nothing.</summary>
     public long DiskBytes { get; init; }
 
     public long DiskFreeBytes { get; init; }
 
-    /// <summary>When its certificate ends, in seconds since 1970; 0 without one.</summary>
+    /// <summary>The expiry of the server's certificate, in seconds since the Unix epoch; 0 if it has none.</summary>
     public long CertificateEnd { get; init; }
 
-    /// <summary><c>ip:port</c> of the leader that it knows, empty for none.</summary>
+    /// <summary>The <c>ip:port</c> of the known leader; empty if there is none.</summary>
     public string Leader { get; init; } = "";
 
-    /// <summary>As in <see cref="RaftStats"/>.</summary>
+    /// <summary>The time since the last contact with the leader, formatted as in <see cref="RaftStats"/>.</summary>
     public string LastContact { get; init; } = "";
 
     public ulong LastIndex { get; init; }
 
     public ulong LastTerm { get; init; }
 
-    /// <summary>The id of the cluster that its log belongs to; empty while it knows none.</summary>
+    /// <summary>The cluster ID of the server's Raft log; empty if not yet known.</summary>
     public string Cluster { get; init; } = "";
 
-    /// <summary>Its cluster was recovered without it.</summary>
+    /// <summary>Whether the cluster was recovered without this server.</summary>
     public bool GivenUp { get; init; }
 
     /// <summary>Why the server is fenced and rejects requests; empty when it is not.</summary>
     public string FenceReason { get; init; } = "";
 
-    /// <summary>It leads, the mesh is on, and its certificate authority cannot sign.</summary>
+    /// <summary>Whether the server is the leader, Connect is enabled, and the CA is unable to sign.</summary>
     public bool AuthorityDown { get; init; }
 
-    /// <summary>Why its last scheduled snapshot was not saved; empty when it was.</summary>
+    /// <summary>Why the last scheduled snapshot failed; empty if it succeeded.</summary>
     public string BackupError { get; init; } = "";
 }
 
-/// <summary>A server of the datacenter as another one finds it.</summary>
+/// <summary>The status of a server in the datacenter, as observed by another server.</summary>
 [ConsulStruct]
 public sealed record ServerCondition
 {
@@ -59,42 +59,42 @@ public sealed record ServerCondition
 
     public string Address { get; init; } = "";
 
-    /// <summary>The gossip pool's word: <c>alive</c>, <c>failed</c>, <c>left</c>, or <c>none</c>.</summary>
+    /// <summary>The Serf status: <c>alive</c>, <c>failed</c>, <c>left</c>, or <c>none</c>.</summary>
     public string Status { get; init; } = "";
 
-    /// <summary>Whether it is among the servers of Raft.</summary>
+    /// <summary>Whether the server is in the Raft configuration.</summary>
     public bool InRaft { get; init; }
 
     public bool Voter { get; init; }
 
-    /// <summary>Something took the question, even if it only refused.</summary>
+    /// <summary>Whether the server responded to the RPC, even if only with an error.</summary>
     public bool Answers { get; init; }
 
     /// <summary>Why there is no report; empty when there is one.</summary>
     public string Error { get; init; } = "";
 
-    /// <summary>How far its clock is ahead of that of the server that asked, in nanoseconds.</summary>
+    /// <summary>How far the server's clock is ahead of the querying server's, in nanoseconds.</summary>
     [Field("ClockAhead")]
     public long ClockAheadNs { get; init; }
 
     public ServerReport Report { get; init; } = new();
 }
 
-/// <summary>Wants another server to lead.</summary>
-/// <param name="Id">The one that is to; empty for the one that is most up to date.</param>
+/// <summary>Requests a leadership transfer.</summary>
+/// <param name="Id">The ID of the target server; empty to choose the most up-to-date server.</param>
 [ConsulStruct]
 public sealed record RaftTransferLeaderRequest(string Datacenter, [property: Field("ID")] string Id, string Token) : IDatacenterRequest
 {
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
-/// <summary>Wants the cluster to go on without servers that are lost.</summary>
+/// <summary>Requests recovery of the cluster without its lost servers.</summary>
 [ConsulStruct]
 public sealed record RaftRecoverRequest : IDatacenterRequest
 {
     public string Datacenter { get; init; } = "";
 
-    /// <summary>Ids of the servers that are given up: those that do not answer, all of them and no other.</summary>
+    /// <summary>The IDs of the servers to abandon. They must be exactly the servers that do not respond.</summary>
     public IReadOnlyList<string> GivenUp { get; init; } = [];
 
     public string Token { get; init; } = "";
@@ -102,7 +102,7 @@ public sealed record RaftRecoverRequest : IDatacenterRequest
     IDatacenterRequest IDatacenterRequest.WithoutToken() => this with { Token = "" };
 }
 
-/// <summary>Tells a survivor under which id its cluster goes on.</summary>
+/// <summary>Notifies a surviving server of the recovered cluster's new ID.</summary>
 [ConsulStruct]
 public sealed record RaftGoOnRequest : IDatacenterRequest
 {
@@ -110,7 +110,7 @@ public sealed record RaftGoOnRequest : IDatacenterRequest
 
     public string Cluster { get; init; } = "";
 
-    /// <summary>It is the one that goes on, alone at first.</summary>
+    /// <summary>Whether this server restarts the cluster, initially as its only member.</summary>
     public bool Lead { get; init; }
 
     public string Token { get; init; } = "";

@@ -3,11 +3,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Messages;
 
-/// <summary>A service as the web interface lists it: all of its instances in one line.</summary>
+/// <summary>A row in the web UI's service list, which summarizes all instances of a service.</summary>
 [ConsulStruct("ServiceListingSummary")]
 public sealed record ServiceSummary
 {
-    /// <summary>Of the instance that was met last.</summary>
+    /// <summary>The kind of the last instance processed.</summary>
     [Field(OmitEmpty = true)]
     public string Kind { get; init; } = "";
 
@@ -17,10 +17,10 @@ public sealed record ServiceSummary
 
     public IReadOnlyList<string>? Tags { get; init; }
 
-    /// <summary>One for each instance.</summary>
+    /// <summary>The node name of each instance.</summary>
     public IReadOnlyList<string>? Nodes { get; init; }
 
-    /// <summary>Systems that registered instances.</summary>
+    /// <summary>The external systems that registered instances.</summary>
     public IReadOnlyList<string>? ExternalSources { get; init; }
 
     public int InstanceCount { get; init; }
@@ -33,17 +33,17 @@ public sealed record ServiceSummary
 
     public GatewaySummary GatewayConfig { get; init; } = GatewaySummary.None;
 
-    /// <summary>All proxies of the service are in that mode.</summary>
+    /// <summary>Whether all of the service's proxies are in transparent mode.</summary>
     public bool TransparentProxy { get; init; }
 
-    /// <summary>In the list of all services only. So is the next.</summary>
+    /// <summary>Like <c>ConnectedWithGateway</c>, set only in the list of all services.</summary>
     [Field(OmitEmpty = true)]
     public bool? ConnectedWithProxy { get; init; }
 
     [Field(OmitEmpty = true)]
     public bool? ConnectedWithGateway { get; init; }
 
-    /// <summary>In a topology only: one of <see cref="TopologySources"/>.</summary>
+    /// <summary>Set only in a topology: one of <see cref="TopologySources"/>.</summary>
     [Field(OmitEmpty = true)]
     public string Source { get; init; } = "";
 
@@ -51,7 +51,7 @@ public sealed record ServiceSummary
     public IntentionDecision? Intention { get; init; }
 }
 
-/// <summary>Who calls a service, and whom it calls, as the web interface shows it.</summary>
+/// <summary>The upstreams and downstreams of a service, as the web UI shows them.</summary>
 [ConsulStruct]
 public sealed record TopologySummary(
     string Protocol,
@@ -60,7 +60,9 @@ public sealed record TopologySummary(
     IReadOnlyList<ServiceSummary> Downstreams,
     [property: Field("FilteredByACLs")] bool FilteredByAcls);
 
-/// <summary>As much of a <see cref="ServiceSummary"/> as a list of thousands shows: it costs a fraction of the whole.</summary>
+/// <summary>
+/// The subset of <see cref="ServiceSummary"/> that a list of thousands of services displays. It is much cheaper than the full summary.
+/// </summary>
 [ConsulStruct]
 public sealed record ServiceBrief(
     [property: Field(OmitEmpty = true)] string Kind,
@@ -71,7 +73,7 @@ public sealed record ServiceBrief(
     [property: Field(OmitEmpty = true)] int ChecksWarning,
     [property: Field(OmitEmpty = true)] int ChecksCritical);
 
-/// <summary>What a gateway does for others, and where a service is reached through one.</summary>
+/// <summary>The number of services behind a gateway, or the addresses at which a gateway exposes a service.</summary>
 [ConsulStruct("GatewayConfig")]
 public sealed record GatewaySummary(
     [property: Field(OmitEmpty = true)] int AssociatedServiceCount, [property: Field(OmitEmpty = true)] IReadOnlyList<string>? Addresses)
@@ -79,7 +81,7 @@ public sealed record GatewaySummary(
     public static readonly GatewaySummary None = new(0, null);
 }
 
-/// <summary>A node with the number of what is on it instead of the things themselves.</summary>
+/// <summary>A node with counts in place of its services and checks.</summary>
 [ConsulStruct]
 public sealed record NodeSummary(
     [property: Inline("ID", "Node", "Address", "TaggedAddresses", "Meta")] Node Node,
@@ -88,10 +90,10 @@ public sealed record NodeSummary(
     int ChecksWarning,
     int ChecksCritical);
 
-/// <summary>What the page may know of its agent: no secret, and nothing of what is behind it.</summary>
-/// <param name="Api">The way from the root of the page to that of the API.</param>
-/// <param name="Acl">People have to sign in.</param>
-/// <param name="Dashboards">Addresses of pages about something, by what they are about.</param>
+/// <summary>The agent settings exposed to the web UI. They contain no secrets and no backend details.</summary>
+/// <param name="Api">The relative path from the UI root to the API root.</param>
+/// <param name="Acl">Whether ACLs are enabled, so that users must log in.</param>
+/// <param name="Dashboards">Dashboard URL templates, keyed by subject.</param>
 [ConsulStruct]
 public sealed record PageSettings(
     [property: Field("datacenter")] string Datacenter,
@@ -101,14 +103,14 @@ public sealed record PageSettings(
     [property: Field("dashboards")] SortedMap<string> Dashboards,
     [property: Field("metrics")] PageMetrics Metrics);
 
-/// <summary>An answer of the HTTP API that a server has written, so that the agent need not get all that it is made of.</summary>
+/// <summary>An HTTP API response body that the server has already encoded, so that the agent need not fetch the underlying data.</summary>
 [ConsulStruct(IsReply = true)]
 public sealed record PackedJson(ReadOnlyMemory<byte> Gzip);
 
-/// <summary>Where the page gets the figures of a service's traffic.</summary>
-/// <param name="Provider">Empty for nowhere.</param>
-/// <param name="Options">JSON for the provider.</param>
-/// <param name="HasFiles">The provider is in the operator's scripts.</param>
+/// <summary>Where the web UI gets service traffic metrics.</summary>
+/// <param name="Provider">The metrics provider name; empty for none.</param>
+/// <param name="Options">The provider's options, as JSON.</param>
+/// <param name="HasFiles">Whether the provider is defined in the operator's script files.</param>
 [ConsulStruct]
 public sealed record PageMetrics(
     [property: Field("provider")] string Provider,
@@ -119,28 +121,28 @@ public sealed record PageMetrics(
     public static readonly PageMetrics None = new("", "", false, false);
 }
 
-/// <summary>What an agent did in some seconds.</summary>
+/// <summary>An agent's activity during one sampling interval.</summary>
 [ConsulStruct]
 public sealed record HistorySample
 {
-    /// <summary>The end of that time, in milliseconds since 1970.</summary>
+    /// <summary>The end of the interval, in milliseconds since the Unix epoch.</summary>
     public long Time { get; init; }
 
-    /// <summary>A second.</summary>
+    /// <summary>Requests per second.</summary>
     public double Requests { get; init; }
 
-    /// <summary>Milliseconds that half of the requests stayed below; 0 and left out without requests.</summary>
+    /// <summary>The median request latency in milliseconds; 0, and omitted, if there were no requests.</summary>
     [Field(OmitEmpty = true)]
     public double P50 { get; init; }
 
-    /// <summary>The same of 99 in a hundred.</summary>
+    /// <summary>The 99th percentile request latency in milliseconds; 0, and omitted, if there were no requests.</summary>
     [Field(OmitEmpty = true)]
     public double P99 { get; init; }
 
-    /// <summary>Bytes that the process has.</summary>
+    /// <summary>The process's working set, in bytes.</summary>
     public long Memory { get; init; }
 
-    /// <summary>Of the last entry that a server has applied.</summary>
+    /// <summary>The index of the last log entry that the server has applied.</summary>
     public ulong LogIndex { get; init; }
 
     public int ChecksPassing { get; init; }
@@ -150,29 +152,29 @@ public sealed record HistorySample
     public int ChecksCritical { get; init; }
 }
 
-/// <summary>A part of a folder of keys, or of what is found in it.</summary>
+/// <summary>Requests one page of the keys under a prefix, optionally narrowed by a search.</summary>
 [ConsulStruct]
 public sealed class KeyPageRequest : QueryRequest
 {
     public ReadOnlyMemory<byte> Prefix { get; set; }
 
-    /// <summary>Keys are cut after its first occurrence beyond the prefix; empty for whole keys.</summary>
+    /// <summary>Keys are truncated after the first separator that follows the prefix; empty to return whole keys.</summary>
     public ReadOnlyMemory<byte> Separator { get; set; }
 
-    /// <summary>Go on behind this key, as the page before it said.</summary>
+    /// <summary>The key to continue after, as returned by the previous page.</summary>
     public ReadOnlyMemory<byte> After { get; set; }
 
-    /// <summary>The most keys to answer.</summary>
+    /// <summary>The maximum number of keys to return.</summary>
     public int Limit { get; set; }
 
-    /// <summary>Only keys whose name has this in it, in whatever case; empty for all.</summary>
+    /// <summary>Returns only keys that contain this text, ignoring case; empty for all keys.</summary>
     public ReadOnlyMemory<byte> Contains { get; set; }
 
-    /// <summary>Look for it in the values, too.</summary>
+    /// <summary>Whether to search the values too.</summary>
     public bool InValues { get; set; }
 }
 
-/// <param name="Keys">In byte order.</param>
-/// <param name="Next">Where the next page goes on; empty at the end.</param>
+/// <param name="Keys">The keys, in byte order.</param>
+/// <param name="Next">The cursor for the next page; empty on the last page.</param>
 [ConsulStruct(IsReply = true)]
 public sealed record KeyPage(IReadOnlyList<ReadOnlyMemory<byte>>? Keys, ReadOnlyMemory<byte> Next);

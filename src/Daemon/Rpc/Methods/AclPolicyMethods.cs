@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>ACL</c>: policies. They are written in the primary datacenter.</summary>
+/// <summary>The policy methods of the <c>ACL</c> service. Writes go to the primary datacenter.</summary>
 internal static class AclPolicyMethods
 {
     public static readonly ServiceMethod<PolicyGetRequest, AclPolicy?> Read = new(
@@ -15,7 +15,7 @@ internal static class AclPolicyMethods
         Place = PrimaryRouting.Asked,
     };
 
-    /// <summary>Answers the policy as it was stored.</summary>
+    /// <summary>Creates or updates a policy, and returns it as stored.</summary>
     public static readonly ServiceMethod<PolicySetRequest, AclPolicy> Set = new(
         "ACL.PolicySet", MethodRoute.Write, RpcScheduling.ThreadPool,
         PolicySetRequestCodec.Write, PolicySetRequestCodec.Read, ReplyForm.Plain(AclPolicyCodec.Write, AclPolicyCodec.Read))
@@ -24,7 +24,7 @@ internal static class AclPolicyMethods
         Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
     };
 
-    /// <summary>Answers the name, nothing when there was no such policy.</summary>
+    /// <summary>Deletes a policy. Returns its name, or an empty string if it did not exist.</summary>
     public static readonly ServiceMethod<PolicyDeleteRequest, string> Delete = new(
         "ACL.PolicyDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
         PolicyDeleteRequestCodec.Write, PolicyDeleteRequestCodec.Read, ReplyForm.Text)
@@ -51,7 +51,7 @@ internal static class AclPolicyMethods
         Place = PrimaryRouting.Asked,
     };
 
-    /// <summary>Policies of the caller's own token, for the agent that resolves it.</summary>
+    /// <summary>Returns the policies of the caller's own token, for token resolution on an agent.</summary>
     public static readonly ServiceMethod<PolicyBatchGetRequest, IReadOnlyList<AclPolicy>> Resolve = new(
         "ACL.PolicyResolve", MethodRoute.Read, RpcScheduling.ThreadPool,
         PolicyBatchGetRequestCodec.Write, PolicyBatchGetRequestCodec.Read,

@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The part of the service <c>ACL</c> that tells how copying goes.</summary>
+/// <summary>The replication status method of the <c>ACL</c> service.</summary>
 internal static class AclReplicationMethods
 {
-    /// <summary>Only the leader copies. Needs no token.</summary>
+    /// <summary>Served by the leader, because only the leader replicates. Requires no token.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, AclReplicationStatus> Status = new(
         "ACL.ReplicationStatus", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,

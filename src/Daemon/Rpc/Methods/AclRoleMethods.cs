@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>ACL</c>: roles. They are written in the primary datacenter.</summary>
+/// <summary>The role methods of the <c>ACL</c> service. Writes go to the primary datacenter.</summary>
 internal static class AclRoleMethods
 {
     public static readonly ServiceMethod<RoleGetRequest, AclRole?> Read = new(
@@ -15,7 +15,7 @@ internal static class AclRoleMethods
         Place = PrimaryRouting.Asked,
     };
 
-    /// <summary>Answers the role as it was stored.</summary>
+    /// <summary>Creates or updates a role, and returns it as stored.</summary>
     public static readonly ServiceMethod<RoleSetRequest, AclRole> Set = new(
         "ACL.RoleSet", MethodRoute.Write, RpcScheduling.ThreadPool,
         RoleSetRequestCodec.Write, RoleSetRequestCodec.Read, ReplyForm.Plain(AclRoleCodec.Write, AclRoleCodec.Read))
@@ -24,7 +24,7 @@ internal static class AclRoleMethods
         Place = static (request, here) => PrimaryRouting.Asked(here.IsPrimary ? request : request with { Datacenter = here.Primary }, here),
     };
 
-    /// <summary>Answers the name, nothing when there was no such role.</summary>
+    /// <summary>Deletes a role. Returns its name, or an empty string if it did not exist.</summary>
     public static readonly ServiceMethod<RoleDeleteRequest, string> Delete = new(
         "ACL.RoleDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
         RoleDeleteRequestCodec.Write, RoleDeleteRequestCodec.Read, ReplyForm.Text)
@@ -51,7 +51,7 @@ internal static class AclRoleMethods
         Place = PrimaryRouting.Asked,
     };
 
-    /// <summary>Roles of the caller's own token, for the agent that resolves it.</summary>
+    /// <summary>Returns the roles of the caller's own token, for token resolution on an agent.</summary>
     public static readonly ServiceMethod<RoleBatchGetRequest, IReadOnlyList<AclRole>> Resolve = new(
         "ACL.RoleResolve", MethodRoute.Read, RpcScheduling.ThreadPool,
         RoleBatchGetRequestCodec.Write, RoleBatchGetRequestCodec.Read,

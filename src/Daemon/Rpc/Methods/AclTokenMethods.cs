@@ -4,15 +4,15 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>ACL</c>: tokens.</summary>
+/// <summary>The token methods of the <c>ACL</c> service.</summary>
 internal static class AclTokenMethods
 {
-    /// <summary>Begins the error of every further attempt to get a first token.</summary>
+    /// <summary>The prefix of the error returned once ACLs have been bootstrapped.</summary>
     public const string BootstrapDone = "ACL bootstrap no longer allowed";
 
     public const string LocalDisabled = "Local tokens are disabled";
 
-    /// <summary>The first token of the cluster, which may do everything.</summary>
+    /// <summary>Creates the cluster's initial management token.</summary>
     public static readonly ServiceMethod<TokenBootstrapRequest, AclToken> Bootstrap = new(
         "ACL.BootstrapTokens", MethodRoute.ReadOfLeader, RpcScheduling.ThreadPool,
         TokenBootstrapRequestCodec.Write, TokenBootstrapRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
@@ -28,7 +28,7 @@ internal static class AclTokenMethods
     {
         Access = new("acl:read, acl:write for secrets")
         {
-            // Whoever knows the secret has the token.
+            // Knowing the secret is sufficient to read the token.
             Exempts = static request => request.TokenIdType != TokenGetRequest.Accessor,
             Allows = AclAuthorization.MayRead,
             Filter = AclAuthorization.Redact,
@@ -36,7 +36,7 @@ internal static class AclTokenMethods
         Place = PrimaryRouting.Tokens,
     };
 
-    /// <summary>Answers the token as it was stored.</summary>
+    /// <summary>Creates or updates a token, and returns it as stored.</summary>
     public static readonly ServiceMethod<TokenSetRequest, AclToken> Set = new(
         "ACL.TokenSet", MethodRoute.Write, RpcScheduling.ThreadPool,
         TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
@@ -45,7 +45,7 @@ internal static class AclTokenMethods
         Place = PlaceOfSet,
     };
 
-    /// <summary>Makes another token with the same rights, and answers it.</summary>
+    /// <summary>Creates and returns a new token with the same permissions.</summary>
     public static readonly ServiceMethod<TokenSetRequest, AclToken> Clone = new(
         "ACL.TokenClone", MethodRoute.Write, RpcScheduling.ThreadPool,
         TokenSetRequestCodec.Write, TokenSetRequestCodec.Read, ReplyForm.Plain(AclTokenCodec.Write, AclTokenCodec.Read))
@@ -55,7 +55,7 @@ internal static class AclTokenMethods
             PrimaryRouting.Asked(here.KeepsTokens ? request : request with { Datacenter = here.Primary }, here),
     };
 
-    /// <summary>Answers the accessor, nothing when there was no such token.</summary>
+    /// <summary>Deletes a token. Returns its accessor ID, or an empty string if it did not exist.</summary>
     public static readonly ServiceMethod<TokenDeleteRequest, string> Delete = new(
         "ACL.TokenDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
         TokenDeleteRequestCodec.Write, TokenDeleteRequestCodec.Read, ReplyForm.Text)
@@ -83,7 +83,7 @@ internal static class AclTokenMethods
         Place = PrimaryRouting.Tokens,
     };
 
-    /// <summary>What the caller's token allows.</summary>
+    /// <summary>Checks a list of permissions against the caller's token.</summary>
     public static readonly ServiceMethod<AclQuestionsRequest, IReadOnlyList<AclAnswer>> Authorize = new(
         "ACL.Authorize", MethodRoute.Read, RpcScheduling.ThreadPool,
         AclQuestionsRequestCodec.Write, AclQuestionsRequestCodec.Read,
@@ -102,7 +102,7 @@ internal static class AclTokenMethods
         return here.KeepsTokens ? request : RpcResult<TokenSetRequest>.Fail(LocalDisabled);
     }
 
-    /// <summary>The primary has no tokens of a datacenter that keeps none.</summary>
+    /// <summary>Routes a token list request. If this datacenter stores no tokens, only the primary's global tokens are listed.</summary>
     private static RpcResult<TokenListRequest> PlaceOfList(TokenListRequest request, PrimaryRouting here)
     {
         if (here.IsEnabled && !here.KeepsTokens && request.Datacenter != here.Primary)

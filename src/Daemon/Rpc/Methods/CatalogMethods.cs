@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Catalog</c>.</summary>
+/// <summary>The <c>Catalog</c> RPC service.</summary>
 internal static class CatalogMethods
 {
     public static readonly ServiceMethod<RegisterRequest, bool> Register = new(
@@ -44,7 +44,7 @@ internal static class CatalogMethods
         Access = new("service:read") { Filter = static (filter, services) => filter.Services(services) },
     };
 
-    /// <summary>The names of all services, without their tags.</summary>
+    /// <summary>Lists the names of all services, without their tags.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<ServiceName>> ServiceList = new(
         "Catalog.ServiceList", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
@@ -57,7 +57,10 @@ internal static class CatalogMethods
         },
     };
 
-    /// <summary>By name, or by address when there is one. The mesh selector counts first, tags last.</summary>
+    /// <summary>
+    /// Lists instances by service name, or by address if one is given. The Connect selector has the highest precedence, and tags the
+    /// lowest.
+    /// </summary>
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceInstance>> ServiceNodes = new(
         "Catalog.ServiceNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
@@ -71,7 +74,7 @@ internal static class CatalogMethods
         },
     };
 
-    /// <summary>As <see cref="NodeServiceList"/>, in the older form. Null for an unknown node.</summary>
+    /// <summary>Like <see cref="NodeServiceList"/>, but in the older format. Returns null for an unknown node.</summary>
     public static readonly ServiceMethod<NodeSpecificRequest, NodeServices?> NodeServices = new(
         "Catalog.NodeServices", MethodRoute.Read, RpcScheduling.ThreadPool,
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,
@@ -82,7 +85,7 @@ internal static class CatalogMethods
         Access = new("node:read, service:read") { Filter = static (filter, found) => Messages.NodeServices.Filter(filter, found) },
     };
 
-    /// <summary>A filter applies to the services.</summary>
+    /// <summary>Returns a node and its services. A filter expression applies to the services.</summary>
     public static readonly ServiceMethod<NodeSpecificRequest, NodeServiceList> NodeServiceList = new(
         "Catalog.NodeServiceList", MethodRoute.Read, RpcScheduling.ThreadPool,
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,

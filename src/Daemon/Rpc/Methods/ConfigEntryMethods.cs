@@ -5,10 +5,10 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>ConfigEntry</c>. Entries are written in the primary datacenter, whatever datacenter is asked.</summary>
+/// <summary>The <c>ConfigEntry</c> RPC service. Writes go to the primary datacenter, regardless of the requested datacenter.</summary>
 internal static class ConfigEntryMethods
 {
-    /// <summary>False when the stored entry is another than the caller thinks.</summary>
+    /// <summary>Creates or updates an entry. Returns false if a check-and-set fails.</summary>
     public static readonly ServiceMethod<ConfigEntryRequest, bool> Apply = new(
         "ConfigEntry.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
         ConfigEntryRequestCodec.Write, ReadRequest, ReplyForm.Flag)
@@ -31,7 +31,7 @@ internal static class ConfigEntryMethods
     {
         Access = new("service:read or intention:read, by kind")
         {
-            // That a kind does not exist may be said to anybody.
+            // Any caller may learn that a kind does not exist.
             Allows = static (rights, request) =>
                 ConfigEntryAuthorization.MayRead(rights, request.Kind, request.Name) || !ConfigEntryKinds.All.Contains(request.Kind),
         },
@@ -58,7 +58,7 @@ internal static class ConfigEntryMethods
         },
     };
 
-    /// <summary>The settings of a proxy that follow from the entries.</summary>
+    /// <summary>Resolves a proxy's configuration from the config entries.</summary>
     public static readonly ServiceMethod<ServiceConfigRequest, ServiceConfigResponse> ResolveServiceConfig = new(
         "ConfigEntry.ResolveServiceConfig", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceConfigRequestCodec.Write, ServiceConfigRequestCodec.Read,

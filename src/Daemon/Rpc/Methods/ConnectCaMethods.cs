@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>ConnectCA</c>: the certificate authority of the mesh.</summary>
+/// <summary>The <c>ConnectCA</c> RPC service.</summary>
 internal static class ConnectCaMethods
 {
     public const string RateLimited = "Rate limit reached, try again later";
@@ -20,7 +20,7 @@ internal static class ConnectCaMethods
         Place = PrimaryRouting.Mesh,
     };
 
-    /// <summary>A configured private key is part of it.</summary>
+    /// <summary>Returns the CA configuration, including any configured private key.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, CAConfiguration> ConfigurationGet = new(
         "ConnectCA.ConfigurationGet", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
@@ -46,7 +46,7 @@ internal static class ConnectCaMethods
         Place = PrimaryRouting.Mesh,
     };
 
-    /// <summary>For the leaders of other datacenters. The answer is in PEM.</summary>
+    /// <summary>Signs an intermediate certificate for the leader of another datacenter, and returns it as PEM.</summary>
     public static readonly ServiceMethod<CASignRequest, string> SignIntermediate = new(
         "ConnectCA.SignIntermediate", MethodRoute.Write, RpcScheduling.ThreadPool,
         CASignRequestCodec.Write, CASignRequestCodec.Read, ReplyForm.Text)

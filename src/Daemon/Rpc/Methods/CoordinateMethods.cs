@@ -4,10 +4,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Coordinate</c>.</summary>
+/// <summary>The <c>Coordinate</c> RPC service.</summary>
 internal static class CoordinateMethods
 {
-    /// <summary>Notes where a node is; the state follows some seconds later, together with other nodes.</summary>
+    /// <summary>Queues a node's coordinate update. Updates are applied in batches a few seconds later.</summary>
     public static readonly ServiceMethod<CoordinateUpdateRequest, bool> Update = new(
         "Coordinate.Update", MethodRoute.Write, RpcScheduling.Inline,
         CoordinateUpdateRequestCodec.Write, CoordinateUpdateRequestCodec.Read, ReplyForm.Empty)
@@ -15,7 +15,7 @@ internal static class CoordinateMethods
         Access = new("node:write") { Allows = static (rights, request) => rights.MayWrite(AccessResource.Node, request.Node) },
     };
 
-    /// <summary>The servers of all datacenters as the answering server's WAN pool knows them.</summary>
+    /// <summary>Returns the coordinates of the servers in all datacenters, from the responding server's WAN pool.</summary>
     public static readonly ServiceMethod<RpcNothing, IReadOnlyList<DatacenterMap>> ListDatacenters = new(
         "Coordinate.ListDatacenters", MethodRoute.Anywhere, RpcScheduling.ThreadPool,
         RpcCodecs.WriteNothing, RpcCodecs.ReadNothing, ReplyForm.Plain<IReadOnlyList<DatacenterMap>>(
@@ -25,7 +25,7 @@ internal static class CoordinateMethods
         Access = new("none") { IsOpen = true },
     };
 
-    /// <summary>Ordered by node, then segment.</summary>
+    /// <summary>Lists all coordinates, sorted by node and then by segment.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<Coordinate>> ListNodes = new(
         "Coordinate.ListNodes", MethodRoute.Read, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
@@ -34,7 +34,7 @@ internal static class CoordinateMethods
         Access = new("node:read") { Filter = static (filter, coordinates) => filter.Coordinates(coordinates) },
     };
 
-    /// <summary>Those of one node, under the name that was asked for.</summary>
+    /// <summary>Returns one node's coordinates, using the node name as given in the request.</summary>
     public static readonly ServiceMethod<NodeSpecificRequest, IReadOnlyList<Coordinate>> Node = new(
         "Coordinate.Node", MethodRoute.Read, RpcScheduling.Inline,
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read,

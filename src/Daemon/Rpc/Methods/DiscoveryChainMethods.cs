@@ -4,7 +4,7 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>DiscoveryChain</c>.</summary>
+/// <summary>The <c>DiscoveryChain</c> RPC service.</summary>
 internal static class DiscoveryChainMethods
 {
     public static readonly ServiceMethod<DiscoveryChainRequest, CompiledDiscoveryChain?> Get = new(

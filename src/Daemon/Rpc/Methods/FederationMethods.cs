@@ -5,10 +5,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>FederationState</c>: the mesh gateways of all datacenters.</summary>
+/// <summary>The <c>FederationState</c> RPC service, which tracks the mesh gateways of all datacenters.</summary>
 internal static class FederationMethods
 {
-    /// <summary>Always in the primary datacenter, from which all others copy.</summary>
+    /// <summary>Writes a federation state. Always handled by the primary datacenter, from which the others replicate.</summary>
     public static readonly ServiceMethod<FederationStateRequest, bool> Apply = new(
         "FederationState.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
         FederationStateRequestCodec.Write, FederationStateRequestCodec.Read, ReplyForm.Flag)

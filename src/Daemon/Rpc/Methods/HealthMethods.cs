@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Health</c>.</summary>
+/// <summary>The <c>Health</c> RPC service.</summary>
 internal static class HealthMethods
 {
     public static readonly ServiceMethod<ChecksInStateRequest, IReadOnlyList<HealthCheck>> ChecksInState = new(

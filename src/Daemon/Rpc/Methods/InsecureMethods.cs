@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The services for agents that have no certificate yet.</summary>
+/// <summary>The RPC services for agents that do not have a certificate yet: auto-encrypt and auto-config.</summary>
 internal static class InsecureMethods
 {
     public const string NotAllowed = "AutoEncrypt.AllowTLS must be enabled in order to use this endpoint";
@@ -14,22 +14,24 @@ internal static class InsecureMethods
     private const string ConfigureName = "AutoConfig.InitialConfiguration";
     private const int PatienceSeconds = 45;
 
-    /// <summary>Gives a client agent its settings, its token and its certificate. The caller's side.</summary>
+    /// <summary>The client stub that fetches a client agent's configuration, token and certificate.</summary>
     public static readonly RpcMethodCall<AutoConfigRequest, RpcResult<AutoConfigResponse>> Configure = new(
         ConfigureName,
         static (writer, request) => writer.WriteBytes(Encode(request, AutoConfigRequestProtobuf.Write)),
         static (ref reader) => RpcResult<AutoConfigResponse>.Ok(Decode(ref reader, AutoConfigResponseProtobuf.Read)));
 
-    /// <summary>Signs the first certificate of a client agent. The caller's side; servers answer it by <see cref="Create"/>.</summary>
+    /// <summary>
+    /// The client stub that requests a client agent's first certificate. The server side is registered by <see cref="Create"/>.
+    /// </summary>
     public static readonly RpcMethodCall<CASignRequest, RpcResult<SignedResponse>> Sign = new(
         "AutoEncrypt.Sign",
         CASignRequestCodec.Write,
         static (ref reader) => RpcResult<SignedResponse>.Ok(SignedResponseCodec.Read(ref reader)));
 
-    /// <param name="services">Sign and know the roots, wherever the leader is.</param>
-    /// <param name="tls">Has the authorities of the servers.</param>
-    /// <param name="refusal">Why clients get no certificates; null when they do.</param>
-    /// <param name="configure">Null when clients get no settings.</param>
+    /// <param name="services">Used to sign certificates and read the roots, forwarding to the leader if needed.</param>
+    /// <param name="tls">Supplies the CA certificates that verify the servers.</param>
+    /// <param name="refusal">The error to return if auto-encrypt is not allowed; null if it is.</param>
+    /// <param name="configure">The auto-config handler; null if auto-config is disabled.</param>
     public static RpcRegistry Create(
         RpcServices services, TlsContext tls, string? refusal,
         Func<AutoConfigRequest, ValueTask<RpcResult<AutoConfigResponse>>>? configure) => new RpcRegistry()
@@ -48,7 +50,7 @@ internal static class InsecureMethods
                 (request, _) => configure(request),
                 static (writer, reply) => writer.WriteBytes(Encode(reply.Value, AutoConfigResponseProtobuf.Write))));
 
-    /// <summary>Makes one of the calls. Its connection has no pings, so a server that stays silent is given up after a time.</summary>
+    /// <summary>Makes one of these RPCs. The connection has no keepalives, so a timeout guards against an unresponsive server.</summary>
     public static async ValueTask<RpcResponse<TReply>> CallAsync<TRequest, TReply>(
         RpcPool pool, RpcServerAddress server, RpcMethodCall<TRequest, TReply> method, TRequest request, TimeProvider time,
         CancellationToken cancellation)
@@ -65,7 +67,7 @@ internal static class InsecureMethods
         return writer.Written;
     }
 
-    /// <summary>Reads a message in protobuf out of one value of msgpack.</summary>
+    /// <summary>Decodes a protobuf message that is wrapped in a single msgpack value.</summary>
     private static T Decode<T>(ref MsgPackReader reader, ProtobufParts.PartReader<T> read)
     {
         var inner = new ProtobufReader(reader.ReadBytesInPlace(out _));

@@ -4,10 +4,10 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Intention</c>. All of it is refused where there is no service mesh.</summary>
+/// <summary>The <c>Intention</c> RPC service. All methods fail if Connect is disabled.</summary>
 internal static class IntentionMethods
 {
-    /// <summary>Changes one, in the primary datacenter. The value is its id; empty where names identify it.</summary>
+    /// <summary>Writes an intention in the primary datacenter. Returns its ID, or an empty string if it is identified by name.</summary>
     public static readonly ServiceMethod<IntentionRequest, string> Apply = new(
         "Intention.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
         IntentionRequestCodec.Write, IntentionRequestCodec.Read, ReplyForm.Text)
@@ -16,7 +16,7 @@ internal static class IntentionMethods
         Place = static (request, here) => PrimaryRouting.Mesh(request with { Datacenter = here.Primary }, here),
     };
 
-    /// <summary>One, by its id or by its names.</summary>
+    /// <summary>Reads an intention by ID, or by source and destination.</summary>
     public static readonly ServiceMethod<IntentionQueryRequest, IndexedIntentions> Get = new(
         "Intention.Get", MethodRoute.Read, RpcScheduling.ThreadPool,
         IntentionQueryRequestCodec.Write, IntentionQueryRequestCodec.Read,
@@ -35,7 +35,7 @@ internal static class IntentionMethods
         Place = PrimaryRouting.Mesh,
     };
 
-    /// <summary>Those that count for services, the one that counts most first.</summary>
+    /// <summary>Returns the intentions that match the given services, highest precedence first.</summary>
     public static readonly ServiceMethod<IntentionQueryRequest, IndexedIntentionMatches> Match = new(
         "Intention.Match", MethodRoute.Read, RpcScheduling.ThreadPool,
         IntentionQueryRequestCodec.Write, IntentionQueryRequestCodec.Read,
@@ -49,7 +49,7 @@ internal static class IntentionMethods
         Place = PrimaryRouting.Mesh,
     };
 
-    /// <summary>Whether a service may call another. Permissions for single requests count as a refusal.</summary>
+    /// <summary>Checks whether one service may connect to another. An intention with L7 permissions is treated as a deny.</summary>
     public static readonly ServiceMethod<IntentionQueryRequest, IntentionQueryCheckResponse> Check = new(
         "Intention.Check", MethodRoute.Read, RpcScheduling.ThreadPool,
         IntentionQueryRequestCodec.Write, IntentionQueryRequestCodec.Read,

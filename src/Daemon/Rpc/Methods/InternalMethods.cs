@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Internal</c>.</summary>
+/// <summary>The <c>Internal</c> RPC service.</summary>
 internal static class InternalMethods
 {
     public static readonly ServiceMethod<NodeSpecificRequest, NodeInfo?> NodeInfo = new(
@@ -21,7 +21,7 @@ internal static class InternalMethods
         Access = new("node:read, service:read") { Filter = static (filter, nodes) => filter.Infos(nodes) },
     };
 
-    /// <summary>Instances of all services, or of all services of a kind, ordered by node, then service id.</summary>
+    /// <summary>Lists the instances of all services, or of all services of one kind, sorted by node and then by service ID.</summary>
     public static readonly ServiceMethod<ServiceDumpRequest, IndexedNodesWithGateways> ServiceDump = new(
         "Internal.ServiceDump", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceDumpRequestCodec.Write, ServiceDumpRequestCodec.Read,
@@ -30,13 +30,13 @@ internal static class InternalMethods
         Access = new("node:read, service:read") { Filter = IndexedNodesWithGateways.Shown },
     };
 
-    /// <summary>Consul does not have it: the same, summed up service by service.</summary>
+    /// <summary>Returns the service dump, summarized per service. Not in Consul.</summary>
     public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceSummaries = OfDump("Internal.ServiceSummaries");
 
-    /// <summary>Consul does not have it: the same with less of each service.</summary>
+    /// <summary>Returns a brief summary of each service. Not in Consul.</summary>
     public static readonly ServiceMethod<ServiceDumpRequest, PackedJson> ServiceBriefs = OfDump("Internal.ServiceBriefs");
 
-    /// <summary>Consul does not have it: a part of a folder of keys, at the price of that part.</summary>
+    /// <summary>Returns one page of the keys under a prefix, at a cost proportional to the page. Not in Consul.</summary>
     public static readonly ServiceMethod<KeyPageRequest, KeyPage> KeyPage = new(
         "Internal.KeyPage", MethodRoute.Read, RpcScheduling.ThreadPool,
         KeyPageRequestCodec.Write, KeyPageRequestCodec.Read, KeyPageCodec.WriteReply, KeyPageCodec.ReadReply)
@@ -44,7 +44,7 @@ internal static class InternalMethods
         Access = new("key:read, key:list") { IsByService = true },
     };
 
-    /// <summary>Broadcasts a user event. The value is true.</summary>
+    /// <summary>Broadcasts a user event. The result is always true.</summary>
     public static readonly ServiceMethod<EventFireRequest, bool> EventFire = new(
         "Internal.EventFire", MethodRoute.Read, RpcScheduling.ThreadPool,
         EventFireRequestCodec.Write, EventFireRequestCodec.Read, ReplyForm.Metadata)
@@ -53,7 +53,9 @@ internal static class InternalMethods
         HasEffect = true,
     };
 
-    /// <summary>How the operation went in each pool: the WAN pool first. A pool's failure is in its part of the answer.</summary>
+    /// <summary>
+    /// Runs a keyring operation and returns one response per pool, WAN first. A pool's failure is reported in that pool's response.
+    /// </summary>
     public static readonly ServiceMethod<KeyringRequest, IReadOnlyList<KeyringResponse>> KeyringOperation = new(
         "Internal.KeyringOperation", MethodRoute.Anywhere, RpcScheduling.ThreadPool,
         KeyringRequestCodec.Write, KeyringRequestCodec.Read,

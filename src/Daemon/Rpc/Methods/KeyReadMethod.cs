@@ -6,13 +6,13 @@ using Microsoft.Extensions.ObjectPool;
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
 /// <summary>
-/// The server's side of KVS.Get, the most frequent call of all: the request object is reused and the key stays in the body
-/// where it came, so that a read which need not wait allocates nothing.
+/// The server handler for KVS.Get, the most frequent RPC. Request objects are pooled and the key points into the request body, so a
+/// non-blocking read does not allocate.
 /// </summary>
 internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcResult<DirEntry?>>> handle)
     : RpcMethod(name, RpcScheduling.Inline)
 {
-    /// <summary>Requests kept for reuse: as many as may run at the same time on a busy server.</summary>
+    /// <summary>The size of the request pool, which covers the concurrency of a busy server.</summary>
     private const int RetainedMax = 1024;
 
     private readonly DefaultObjectPool<KeyRequest> _requests = new(new DefaultPooledObjectPolicy<KeyRequest>(), RetainedMax);
@@ -29,7 +29,7 @@ internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcR
         request.Cancellation = call.Cancellation;
         if (request.MinQueryIndex > 0)
         {
-            // A wait may take minutes and must not hold the buffer of the request meanwhile.
+            // A blocking query can take minutes, and must not hold the request buffer for that long.
             request.Key = request.Key.ToArray();
             call.ReleaseBody();
         }
@@ -52,7 +52,7 @@ internal sealed class KeyReadMethod(string name, Func<KeyRequest, ValueTask<RpcR
         if (call.IsAbandoned) call.Abandon();
         else if (result.Error is { } error) call.Fail(error);
         else KvsMethods.Get.WriteReply(new MsgPackWriter(call.Succeed()), result);
-        // What it points to goes back to the connection with the end of the call.
+        // The key points into a buffer that returns to the connection when the RPC ends.
         request.Key = default;
         request.Cancellation = default;
         _requests.Return(request);

@@ -4,10 +4,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>KVS</c>.</summary>
+/// <summary>The <c>KVS</c> RPC service.</summary>
 internal static class KvsMethods
 {
-    /// <summary>The value is the verdict of a conditional operation, false for all others.</summary>
+    /// <summary>Applies a KV write. Returns whether a conditional operation succeeded, and false for all other operations.</summary>
     public static readonly ServiceMethod<KvsRequest, bool> Apply = new(
         "KVS.Apply", MethodRoute.Write, RpcScheduling.Inline,
         KvsRequestCodec.Write, KvsRequestCodec.Read, ReplyForm.Flag)
@@ -19,7 +19,7 @@ internal static class KvsMethods
         },
     };
 
-    /// <summary>Null for a missing key. Completes in place and allocates nothing when it need not wait.</summary>
+    /// <summary>Reads a key; returns null if it is missing. A non-blocking read completes synchronously and does not allocate.</summary>
     public static readonly ServiceMethod<KeyRequest, DirEntry?> Get = new(
         "KVS.Get", MethodRoute.Read, RpcScheduling.Inline,
         KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.Row("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
@@ -28,7 +28,7 @@ internal static class KvsMethods
         Special = static answer => new KeyReadMethod("KVS.Get", answer),
     };
 
-    /// <summary>Entries with the prefix, in byte order.</summary>
+    /// <summary>Lists the entries under a prefix, in byte order.</summary>
     public static readonly ServiceMethod<KeyRequest, IReadOnlyList<DirEntry>> List = new(
         "KVS.List", MethodRoute.Read, RpcScheduling.ThreadPool,
         KeyRequestCodec.Write, KeyRequestCodec.Read, ReplyForm.List("Entries", DirEntryCodec.Write, DirEntryCodec.Read))
@@ -36,7 +36,7 @@ internal static class KvsMethods
         Access = new("key:read, key:list") { IsByService = true },
     };
 
-    /// <summary>Keys in byte order, each cut result once.</summary>
+    /// <summary>Lists keys in byte order. Keys truncated at the separator are deduplicated.</summary>
     public static readonly ServiceMethod<KeyListRequest, IReadOnlyList<ReadOnlyMemory<byte>>> ListKeys = new(
         "KVS.ListKeys", MethodRoute.Read, RpcScheduling.ThreadPool,
         KeyListRequestCodec.Write, KeyListRequestCodec.Read,

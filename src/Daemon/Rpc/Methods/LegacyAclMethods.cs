@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>ACL</c>: what is left of the system before policies. A token is known by its secret.</summary>
+/// <summary>The legacy methods of the <c>ACL</c> service, which identify a token by its secret.</summary>
 internal static class LegacyAclMethods
 {
     public static readonly ServiceMethod<DcSpecificRequest, LegacyAcl> Bootstrap = new(
@@ -16,7 +16,7 @@ internal static class LegacyAclMethods
         Place = PrimaryRouting.Asked,
     };
 
-    /// <summary>Answers the secret.</summary>
+    /// <summary>Writes a legacy token, and returns its secret.</summary>
     public static readonly ServiceMethod<LegacyAclRequest, string> Apply = new(
         "ACL.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
         LegacyAclRequestCodec.Write, LegacyAclRequestCodec.Read, ReplyForm.Text)

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The part of the service <c>ACL</c> that is about logins: auth methods, binding rules, login and logout.</summary>
+/// <summary>The login methods of the <c>ACL</c> service: auth methods, binding rules, login and logout.</summary>
 internal static class LoginCalls
 {
     public const string NeedsTokens = "Token replication is required for auth methods to function";
@@ -28,7 +28,7 @@ internal static class LoginCalls
         Place = PlaceOf,
     };
 
-    /// <summary>Whether there was one.</summary>
+    /// <summary>Deletes an auth method. Returns whether it existed.</summary>
     public static readonly ServiceMethod<AuthMethodDeleteRequest, bool> DeleteMethod = new(
         "ACL.AuthMethodDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
         AuthMethodDeleteRequestCodec.Write, AuthMethodDeleteRequestCodec.Read, ReplyForm.Flag)
@@ -64,7 +64,7 @@ internal static class LoginCalls
         Place = PlaceOf,
     };
 
-    /// <summary>Whether there was one.</summary>
+    /// <summary>Deletes a binding rule. Returns whether it existed.</summary>
     public static readonly ServiceMethod<BindingRuleDeleteRequest, bool> DeleteRule = new(
         "ACL.BindingRuleDelete", MethodRoute.Write, RpcScheduling.ThreadPool,
         BindingRuleDeleteRequestCodec.Write, BindingRuleDeleteRequestCodec.Read, ReplyForm.Flag)
@@ -101,7 +101,9 @@ internal static class LoginCalls
             : request.Token.Length == 0 ? RpcResult<LogoutRequest>.Fail(AccessErrors.NotFound) : request,
     };
 
-    /// <summary>Each datacenter has its own, and they are of no use where no tokens can be stored.</summary>
+    /// <summary>
+    /// Routes a login RPC. Auth methods and binding rules are local to each datacenter, and require that it can store tokens.
+    /// </summary>
     private static RpcResult<T> PlaceOf<T>(T request, PrimaryRouting here)
         where T : IDatacenterRequest =>
         here.IsEnabled && !here.KeepsTokens ? RpcResult<T>.Fail(NeedsTokens) : PrimaryRouting.Asked(request, here);

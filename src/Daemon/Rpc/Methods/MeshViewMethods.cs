@@ -5,10 +5,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>What the services <c>Internal</c> and <c>Catalog</c> tell of gateways and of who calls whom.</summary>
+/// <summary>The gateway and service topology methods of the <c>Internal</c> and <c>Catalog</c> services.</summary>
 internal static class MeshViewMethods
 {
-    /// <summary>The services that a gateway leads to.</summary>
+    /// <summary>Lists the services behind a gateway.</summary>
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<GatewayService>> GatewayServices = new(
         "Catalog.GatewayServices", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
@@ -17,7 +17,7 @@ internal static class MeshViewMethods
         Access = new("service:read") { Allows = MayRead, Filter = GatewayLinks.OfOne },
     };
 
-    /// <summary>The same with the instances of those services.</summary>
+    /// <summary>Lists the services behind a gateway, with their instances.</summary>
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceInfo>> GatewayServiceDump = new(
         "Internal.GatewayServiceDump", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,
@@ -26,7 +26,7 @@ internal static class MeshViewMethods
         Access = new("service:read, node:read") { Allows = MayRead, Filter = ServiceInfo.Shown },
     };
 
-    /// <summary>The intentions for the services that a gateway leads to.</summary>
+    /// <summary>Lists the intentions for the services behind a gateway.</summary>
     public static readonly ServiceMethod<IntentionQueryRequest, IndexedIntentions> GatewayIntentions = new(
         "Internal.GatewayIntentions", MethodRoute.Read, RpcScheduling.ThreadPool,
         IntentionQueryRequestCodec.Write, IntentionQueryRequestCodec.Read,
@@ -48,7 +48,7 @@ internal static class MeshViewMethods
         Access = new("service:read, node:read") { Allows = MayRead, Filter = IndexedServiceTopology.Shown },
     };
 
-    /// <summary>The services that a service may call, which a proxy needs to know that takes all of its calls.</summary>
+    /// <summary>Lists the services that intentions allow a service to connect to. Transparent proxies need this list.</summary>
     public static readonly ServiceMethod<ServiceSpecificRequest, IReadOnlyList<ServiceName>> IntentionUpstreams = new(
         "Internal.IntentionUpstreams", MethodRoute.Read, RpcScheduling.ThreadPool,
         ServiceSpecificRequestCodec.Write, ServiceSpecificRequestCodec.Read,

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Operator</c>.</summary>
+/// <summary>The <c>Operator</c> RPC service.</summary>
 internal static class OperatorMethods
 {
     public static readonly ServiceMethod<DcSpecificRequest, RaftConfiguration> RaftGetConfiguration = new(
@@ -28,7 +28,9 @@ internal static class OperatorMethods
         Access = ReadAutopilot<AutopilotConfiguration>(),
     };
 
-    /// <summary>The value is the verdict of a conditional change, false for all others.</summary>
+    /// <summary>
+    /// Sets the autopilot configuration. Returns whether a check-and-set succeeded, and false for an unconditional update.
+    /// </summary>
     public static readonly ServiceMethod<AutopilotRequest, bool> AutopilotSetConfiguration = new(
         "Operator.AutopilotSetConfiguration", MethodRoute.Write, RpcScheduling.Inline,
         AutopilotRequestCodec.Write, AutopilotRequestCodec.Read, ReplyForm.Flag)
@@ -40,7 +42,7 @@ internal static class OperatorMethods
         },
     };
 
-    /// <summary>Unhealthy and without servers while the leader has not looked yet.</summary>
+    /// <summary>Returns the servers' health. Until the leader's first health check, the result is unhealthy and lists no servers.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, AutopilotHealth> ServerHealth = new(
         "Operator.ServerHealth", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(AutopilotHealthCodec.Write, AutopilotHealthCodec.Read))
@@ -48,7 +50,7 @@ internal static class OperatorMethods
         Access = ReadAutopilot<AutopilotHealth>(),
     };
 
-    /// <summary>Without servers while the leader has not looked yet.</summary>
+    /// <summary>Returns the autopilot state. It lists no servers until the leader's first health check.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, AutopilotReport> AutopilotState = new(
         "Operator.AutopilotState", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(AutopilotReportCodec.Write, AutopilotReportCodec.Read))
@@ -56,7 +58,7 @@ internal static class OperatorMethods
         Access = ReadAutopilot<AutopilotReport>(),
     };
 
-    /// <summary>Hands the leadership to another server.</summary>
+    /// <summary>Transfers leadership to another server.</summary>
     public static readonly ServiceMethod<RaftTransferLeaderRequest, bool> RaftTransferLeader = new(
         "Operator.RaftTransferLeader", MethodRoute.Write, RpcScheduling.ThreadPool,
         RaftTransferLeaderRequestCodec.Write, RaftTransferLeaderRequestCodec.Read, ReplyForm.Empty)
@@ -64,7 +66,7 @@ internal static class OperatorMethods
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
     };
 
-    /// <summary>How the answering server itself is.</summary>
+    /// <summary>Returns the status of the responding server.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, ServerReport> ServerReport = new(
         "Operator.ServerReport", MethodRoute.Anywhere, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Plain(ServerReportCodec.Write, ServerReportCodec.Read))
@@ -73,7 +75,9 @@ internal static class OperatorMethods
         IsServedWhileFenced = true,
     };
 
-    /// <summary>All servers of the datacenter, each asked by the one that answers; also without a leader.</summary>
+    /// <summary>
+    /// Returns the status of all servers in the datacenter, each queried by the responding server. Works without a leader.
+    /// </summary>
     public static readonly ServiceMethod<DcSpecificRequest, IReadOnlyList<ServerCondition>> Servers = new(
         "Operator.Servers", MethodRoute.Datacenter, RpcScheduling.ThreadPool,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
@@ -83,7 +87,7 @@ internal static class OperatorMethods
         IsServedWhileFenced = true,
     };
 
-    /// <summary>Brings a cluster back whose majority is lost. The value is the name of the server that goes on.</summary>
+    /// <summary>Recovers a cluster that has lost quorum. Returns the name of the server that restarts the cluster.</summary>
     public static readonly ServiceMethod<RaftRecoverRequest, string> RaftRecover = new(
         "Operator.RaftRecover", MethodRoute.Datacenter, RpcScheduling.ThreadPool,
         RaftRecoverRequestCodec.Write, RaftRecoverRequestCodec.Read, ReplyForm.Text)
@@ -93,7 +97,7 @@ internal static class OperatorMethods
         IsServedWhileFenced = true,
     };
 
-    /// <summary>From the server that recovers the cluster to each survivor.</summary>
+    /// <summary>Sent to each surviving server by the server that coordinates a recovery.</summary>
     public static readonly ServiceMethod<RaftGoOnRequest, bool> RaftGoOn = new(
         "Operator.RaftGoOn", MethodRoute.Anywhere, RpcScheduling.ThreadPool,
         RaftGoOnRequestCodec.Write, RaftGoOnRequestCodec.Read, ReplyForm.Empty)

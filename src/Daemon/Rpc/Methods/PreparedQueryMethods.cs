@@ -4,13 +4,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>PreparedQuery</c>.</summary>
+/// <summary>The <c>PreparedQuery</c> RPC service.</summary>
 internal static class PreparedQueryMethods
 {
-    /// <summary>The error of a read that names no query.</summary>
+    /// <summary>The error for a query that does not exist.</summary>
     public const string NotFound = "Query not found";
 
-    /// <summary>Answers the id.</summary>
+    /// <summary>Creates, updates or deletes a query, and returns its ID.</summary>
     public static readonly ServiceMethod<PreparedQueryRequest, string> Apply = new(
         "PreparedQuery.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
         PreparedQueryRequestCodec.Write, PreparedQueryRequestCodec.Read, ReplyForm.Text)
@@ -34,7 +34,7 @@ internal static class PreparedQueryMethods
         Access = new("query:read") { Filter = static (filter, queries) => PreparedQueryAuthorization.Shown(filter, queries) },
     };
 
-    /// <summary>The query that would be run for a name, its texts filled in.</summary>
+    /// <summary>Returns the query that a name resolves to, with its template rendered.</summary>
     public static readonly ServiceMethod<PreparedQueryExecuteRequest, PreparedQuery> Explain = new(
         "PreparedQuery.Explain", MethodRoute.Read, RpcScheduling.ThreadPool,
         PreparedQueryExecuteRequestCodec.Write, PreparedQueryExecuteRequestCodec.Read,
@@ -43,23 +43,25 @@ internal static class PreparedQueryMethods
         Access = new("query:read") { IsByService = true },
     };
 
-    /// <summary>Asks other datacenters as the query says when there is no instance here.</summary>
+    /// <summary>
+    /// Executes a query, and fails over to other datacenters according to the query's policy if there are no local instances.
+    /// </summary>
     public static readonly ServiceMethod<PreparedQueryExecuteRequest, PreparedQueryExecuteResponse> Execute = new(
         "PreparedQuery.Execute", MethodRoute.Read, RpcScheduling.ThreadPool,
         PreparedQueryExecuteRequestCodec.Write, PreparedQueryExecuteRequestCodec.Read,
         PreparedQueryExecuteResponseCodec.WriteReply, PreparedQueryExecuteResponseCodec.ReadReply)
     {
-        // The rights are those of the query's own token, and only without one those of the caller.
+        // The query's own token applies if it has one; otherwise the caller's token does.
         Access = new("node:read, service:read") { IsOpen = true },
     };
 
-    /// <summary>Runs the query of a server in another datacenter, and goes no further.</summary>
+    /// <summary>Executes a query for a server in another datacenter, without further failover.</summary>
     public static readonly ServiceMethod<PreparedQueryExecuteRemoteRequest, PreparedQueryExecuteResponse> ExecuteRemote = new(
         "PreparedQuery.ExecuteRemote", MethodRoute.Read, RpcScheduling.ThreadPool,
         PreparedQueryExecuteRemoteRequestCodec.Write, PreparedQueryExecuteRemoteRequestCodec.Read,
         PreparedQueryExecuteResponseCodec.WriteReply, PreparedQueryExecuteResponseCodec.ReadReply)
     {
-        // The rights are those of the query's own token, and only without one those of the caller.
+        // The query's own token applies if it has one; otherwise the caller's token does.
         Access = new("node:read, service:read") { IsOpen = true },
     };
 }

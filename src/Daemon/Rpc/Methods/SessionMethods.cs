@@ -5,10 +5,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Session</c>.</summary>
+/// <summary>The <c>Session</c> RPC service.</summary>
 internal static class SessionMethods
 {
-    /// <summary>Create answers the id; destroy answers an empty text.</summary>
+    /// <summary>Creates or destroys a session. Returns the session ID on create, and an empty string on destroy.</summary>
     public static readonly ServiceMethod<SessionRequest, string> Apply = new(
         "Session.Apply", MethodRoute.Write, RpcScheduling.Inline,
         SessionRequestCodec.Write, SessionRequestCodec.Read, ReplyForm.Text)
@@ -43,7 +43,7 @@ internal static class SessionMethods
         Access = new("session:read") { Filter = static (filter, sessions) => filter.Sessions(sessions) },
     };
 
-    /// <summary>Re-arms the TTL; null when the session does not exist. Only the leader keeps the time of sessions.</summary>
+    /// <summary>Resets a session's TTL; returns null if the session does not exist. Only the leader tracks session TTLs.</summary>
     public static readonly ServiceMethod<SessionSpecificRequest, Session?> Renew = new(
         "Session.Renew", MethodRoute.ReadOfLeader, RpcScheduling.Inline,
         SessionSpecificRequestCodec.Write, SessionSpecificRequestCodec.Read,

@@ -4,10 +4,10 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Status</c>.</summary>
+/// <summary>The <c>Status</c> RPC service.</summary>
 internal static class StatusMethods
 {
-    /// <summary>Proves that the server answers. The value is true.</summary>
+    /// <summary>Checks that the server responds. The result is always true.</summary>
     public static readonly ServiceMethod<RpcNothing, bool> Ping = new(
         "Status.Ping", MethodRoute.Anywhere, RpcScheduling.Inline,
         RpcCodecs.WriteNothing, RpcCodecs.ReadNothing, ReplyForm.Empty)
@@ -15,7 +15,7 @@ internal static class StatusMethods
         Access = new("none") { IsOpen = true },
     };
 
-    /// <summary><c>ip:port</c> of the leader, empty for none.</summary>
+    /// <summary>Returns the leader's <c>ip:port</c>, or an empty string if there is no leader.</summary>
     public static readonly ServiceMethod<DcSpecificRequest, string> Leader = new(
         "Status.Leader", MethodRoute.Datacenter, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read, ReplyForm.Text)
@@ -30,7 +30,7 @@ internal static class StatusMethods
         Access = new("none") { IsOpen = true },
     };
 
-    /// <summary>How far the answering server itself has come.</summary>
+    /// <summary>Returns the responding server's Raft progress.</summary>
     public static readonly ServiceMethod<RpcNothing, RaftStats> RaftStats = new(
         "Status.RaftStats", MethodRoute.Anywhere, RpcScheduling.Inline,
         RpcCodecs.WriteNothing, RpcCodecs.ReadNothing, ReplyForm.Plain(RaftStatsCodec.Write, RaftStatsCodec.Read))

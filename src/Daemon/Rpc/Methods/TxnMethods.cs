@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Daemon.Rpc.Methods;
 
-/// <summary>The service <c>Txn</c>.</summary>
+/// <summary>The <c>Txn</c> RPC service.</summary>
 internal static class TxnMethods
 {
     public static readonly ServiceMethod<TxnRequest, TxnResponse> Apply = new(
@@ -13,7 +13,7 @@ internal static class TxnMethods
         Access = new("by operation") { IsByService = true },
     };
 
-    /// <summary>A transaction of reads only; never waits.</summary>
+    /// <summary>Runs a read-only transaction. Never blocks.</summary>
     public static readonly ServiceMethod<TxnReadRequest, TxnResponse> Read = new(
         "Txn.Read", MethodRoute.Read, RpcScheduling.ThreadPool,
         TxnReadRequestCodec.Write, TxnReadRequestCodec.Read, TxnResponseCodec.WriteReply, TxnResponseCodec.ReadReply)

@@ -9,8 +9,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Makes the first token, which may do everything: once, and again for who can write to the leader's disk. Thread safe.</summary>
-/// <param name="reset">Allows another run.</param>
+/// <summary>
+/// Creates the initial management token. Bootstrap works only once, unless an operator writes the reset file on the leader. Thread safe.
+/// </summary>
+/// <param name="reset">The reset file that allows another bootstrap.</param>
 internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, ILogger logger)
 {
     public void AddTo(MethodTable table) => table
@@ -31,7 +33,7 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
                 return RpcResult<AclToken>.Fail($"Invalid bootstrap reset index (specified {given}, reset index: {last})");
         }
 
-        // Gone whatever comes: after the restore of a snapshot it would allow another run that nobody asked for.
+        // Remove the file regardless of the outcome: after a snapshot restore, it would allow an unintended bootstrap.
         await reset.RemoveAsync();
         string accessor = acl.NewTokenId();
         string secret = request.BootstrapSecret.Length > 0 ? request.BootstrapSecret : acl.NewTokenId();
@@ -42,7 +44,7 @@ internal sealed class AclBootstrapService(AclContext acl, BootstrapReset reset, 
         return acl.State.AclTokenByAccessor(token.AccessorId, null).Value ?? token;
     }
 
-    /// <summary>A token that may do everything. Its type makes it visible to the old endpoints.</summary>
+    /// <summary>Creates a management token. Its legacy type makes it visible to the legacy endpoints.</summary>
     public static AclToken ManagementToken(string accessor, string secret, string description, GoTime now)
     {
         var token = new AclToken

@@ -7,14 +7,14 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>What the services of access control share. Thread safe.</summary>
-/// <param name="Others">Takes the changes that turn out to belong to the primary datacenter.</param>
+/// <summary>The dependencies shared by the ACL services. Thread safe.</summary>
+/// <param name="Others">Forwards writes that turn out to belong to the primary datacenter.</param>
 internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, CommandProposer Commands, DatacenterCaller Others)
 {
-    /// <summary>Ids that begin so belong to what is built in.</summary>
+    /// <summary>IDs with this prefix are reserved for built-in objects.</summary>
     public const string ReservedPrefix = "00000000-0000-0000-0000-0000000000";
 
-    /// <summary>Makes random ids.</summary>
+    /// <summary>Generates random IDs.</summary>
     public Func<string> RandomId { get; init; } = static () => Guid.NewGuid().ToString();
 
     public PrimaryRouting Place => Server.Acl;
@@ -23,17 +23,17 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
 
     public GoTime Now => GoTime.Of(Server.Time.GetUtcNow().UtcDateTime);
 
-    /// <summary>Measures the calls that change something.</summary>
+    /// <summary>Returns a timing metric for a write RPC.</summary>
     public IMetricSeries Series(string name) => Server.Metrics.Series(MetricKind.Sample, name);
 
-    /// <summary>An id that no token has, neither as accessor nor as secret.</summary>
+    /// <summary>Generates an ID that no token uses as its accessor or secret.</summary>
     public string NewTokenId() => NewId(static (state, id) => !IsTokenId(state, id));
 
-    /// <summary>Whether a token has the id, as accessor or as secret.</summary>
+    /// <summary>Returns whether a token uses the ID as its accessor or secret.</summary>
     public static bool IsTokenId(ClusterState state, string id) =>
         state.AclTokenByAccessor(id, null).Value is not null || state.AclTokenBySecret(id, null).Value is not null;
 
-    /// <summary>An id that is free and not reserved.</summary>
+    /// <summary>Generates an ID that is unused and not reserved.</summary>
     public string NewId(Func<ClusterState, string, bool> isFree)
     {
         while (true)
@@ -45,7 +45,7 @@ internal sealed record AclContext(IServerContext Server, BlockingQuery Queries, 
 
     public static bool IsReserved(string id) => id.StartsWith(ReservedPrefix, StringComparison.Ordinal);
 
-    /// <summary>Writes a command; null when it was applied, otherwise the error.</summary>
+    /// <summary>Applies a command through Raft. Returns the error, or null on success.</summary>
     public async ValueTask<string?> ApplyAsync<T>(T request, Action<T, System.Buffers.IBufferWriter<byte>> encode)
     {
         ProposalResult result = await Commands.ProposeAsync(request, encode);

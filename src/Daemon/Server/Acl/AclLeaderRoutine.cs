@@ -7,10 +7,10 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// What the leader does for access control: in the primary datacenter it makes sure of the policy and the tokens that are always there;
-/// then it renews tokens of the old system and deletes expired ones. Used by the leader loop alone.
+/// The leader routine for ACLs. In the primary datacenter, it creates the built-in policy and tokens, and upgrades legacy tokens. In every
+/// datacenter, it reaps expired tokens. Used only by the leader loop.
 /// </summary>
-/// <param name="master">The secret of a management token from the configuration; empty for none.</param>
+/// <param name="master">The secret of the configured master token; empty if unset.</param>
 internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger logger) : ILeaderRoutine
 {
     private CancellationTokenSource? _leading;
@@ -47,7 +47,9 @@ internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger lo
         return await StoreAnonymousAsync() is { } noAnonymous ? "failed to create anonymous token: " + noAnonymous : null;
     }
 
-    /// <summary>People may have renamed it; its rules are those of the program.</summary>
+    /// <summary>
+    /// Creates or repairs the global-management policy. It keeps any name that operators gave it, but always has the built-in rules.
+    /// </summary>
     private async ValueTask<string?> StorePolicyAsync()
     {
         AclPolicy? stored = acl.State.AclPolicy(AclPolicy.GlobalManagementId, null).Value;
@@ -70,7 +72,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger lo
         if (UuidText.CheckStrict(master) is not null) AclLog.MasterIsNoUuid(logger);
         if (acl.State.AclTokenBySecret(master, null).Value is not null) return null;
         AclToken token = AclBootstrapService.ManagementToken(acl.NewTokenId(), master, "Master Token", acl.Now);
-        // It is the first token, so that nobody can ask for one afterwards.
+        // Store the master token as the bootstrap token, so that ACLs cannot be bootstrapped afterwards.
         if (acl.State.AclBootstrapIndex == 0
             && await acl.ApplyAsync(new AclBootstrapRequest(token, ResetIndex: 0), AclCommandCodec.Encode) is null)
         {
@@ -99,7 +101,9 @@ internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger lo
         return null;
     }
 
-    /// <summary>Old servers copied tokens whose secret they were not shown, and everybody knows what they were shown instead.</summary>
+    /// <summary>
+    /// Deletes any token whose secret is the well-known redaction placeholder. Old servers could replicate tokens with a redacted secret.
+    /// </summary>
     private async ValueTask<string?> RemoveHiddenAsync()
     {
         if (acl.State.AclTokenBySecret(AclAuthorization.Hidden, null).Value is not { } token) return null;

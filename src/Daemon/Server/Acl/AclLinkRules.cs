@@ -5,19 +5,19 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Checks of what a token or role refers to, and the form in which it is stored: links by id alone, because names may change, and
-/// everything once.
+/// Validates and normalizes the links and identities of a token or role. Links are stored by ID only, because names can change, and
+/// duplicates are removed.
 /// </summary>
-/// <param name="owner">What has the links, for messages: <c>token</c>, <c>role</c>.</param>
+/// <param name="owner">The owner's type, for error messages: <c>token</c> or <c>role</c>.</param>
 internal sealed class AclLinkRules(ClusterState state, string owner)
 {
-    /// <summary>Whether one of the links leads to an id.</summary>
+    /// <summary>Returns whether any link has the given ID.</summary>
     public static bool LeadTo(IReadOnlyList<AclLink>? links, string id) =>
         links?.Any(link => link.Id.Equals(id, StringComparison.OrdinalIgnoreCase)) == true;
 
-    /// <param name="stored">The links as they are stored.</param>
-    /// <param name="checkIds">Links by id are looked up here; the state machine does it in any case.</param>
-    /// <returns>Null, or the first link that cannot be.</returns>
+    /// <param name="stored">The normalized links.</param>
+    /// <param name="checkIds">Whether to verify links given by ID here. The state machine always verifies them.</param>
+    /// <returns>The error for the first invalid link, or null.</returns>
     public string? Policies(IReadOnlyList<AclLink>? links, bool checkIds, out IReadOnlyList<AclLink>? stored) => Resolve(
         links,
         "policy",
@@ -35,7 +35,7 @@ internal sealed class AclLinkRules(ClusterState state, string owner)
         checkIds: true,
         out stored);
 
-    /// <param name="isLocal">The owner is good in one datacenter only, so that its identities name none.</param>
+    /// <param name="isLocal">Whether the owner is a local token, whose service identities may not list datacenters.</param>
     public string? Services(IReadOnlyList<AclServiceIdentity>? services, bool isLocal, out IReadOnlyList<AclServiceIdentity>? stored)
     {
         stored = null;
@@ -102,7 +102,7 @@ internal sealed class AclLinkRules(ClusterState state, string owner)
         return null;
     }
 
-    /// <summary>Identities for the same service become one that is good wherever any of them is.</summary>
+    /// <summary>Merges the identities of each service into one that is valid in the union of their datacenters.</summary>
     private static AclServiceIdentity[] Merge(IReadOnlyList<AclServiceIdentity> services) =>
     [
         .. services.GroupBy(static service => service.ServiceName).OrderBy(static same => same.Key, StringComparer.Ordinal)

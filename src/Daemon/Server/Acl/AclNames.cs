@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Which names the objects of access control may have.</summary>
+/// <summary>Validates the names of ACL objects.</summary>
 internal static class AclNames
 {
     private const int PolicyNameMax = 128;
@@ -11,7 +11,9 @@ internal static class AclNames
 
     public static bool IsRoleName(string name) => IsName(name, RoleNameMax);
 
-    /// <summary>For the services and nodes of identities: they end up in rules, where case counts.</summary>
+    /// <summary>
+    /// Validates the name in a service or node identity. It must be lowercase, because it is used in rules, which are case sensitive.
+    /// </summary>
     public static bool IsIdentityName(string name) =>
         name.Length is > 0 and <= IdentityNameMax && IsLowerOrDigit(name[0]) && IsLowerOrDigit(name[^1])
         && name.All(static c => IsLowerOrDigit(c) || c is '-' or '_');

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Policies, as people and other datacenters read and change them. Thread safe.</summary>
+/// <summary>Serves the policy RPCs, for operators and for replication. Thread safe.</summary>
 internal sealed class AclPolicyService(AclContext acl, ILogger logger)
 {
     private readonly NamedAclObjects<AclPolicy> _policies = new(

@@ -9,8 +9,8 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Answers agents that find out what a token may do. They need no right for it but the token itself, and get nothing that is not
-/// linked to it. Thread safe.
+/// Serves the RPCs that agents use to resolve a token. They require only the token itself, and return only objects linked to it. Thread
+/// safe.
 /// </summary>
 internal sealed class AclResolveService(AclContext acl)
 {
@@ -27,7 +27,7 @@ internal sealed class AclResolveService(AclContext acl)
             request, caller, request.RoleIds, static (_, token) => (token.Roles ?? []).Select(static link => link.Id),
             static (state, id) => state.AclRole(id, null).Value);
 
-    /// <param name="linked">The ids that the caller may ask for.</param>
+    /// <param name="linked">Returns the IDs that the caller may request.</param>
     private ValueTask<RpcResult<IReadOnlyList<T>>> ResolveAsync<T>(
         QueryRequest request, ResolvedToken caller, IReadOnlyList<string>? ids,
         Func<ClusterState, AclToken, IEnumerable<string>> linked, Func<ClusterState, string, T?> find)
@@ -38,13 +38,13 @@ internal sealed class AclResolveService(AclContext acl)
         {
             HashSet<string> own = new(caller.Token is { } token ? linked(state, token) : [], StringComparer.Ordinal);
             if (ids?.All(own.Contains) == false) return QueryOutcome<IReadOnlyList<T>>.Fail(AccessErrors.PermissionDenied);
-            // What has been deleted since is left out.
+            // Skip objects that have been deleted in the meantime.
             T[] found = [.. (ids ?? []).Select(id => find(state, id)).OfType<T>()];
             return new QueryOutcome<IReadOnlyList<T>>(0, Unset.IfEmpty<T>(found));
         });
     }
 
-    /// <summary>The policies of a token, those of its roles included.</summary>
+    /// <summary>Returns a token's policy IDs, including those of its roles.</summary>
     private static IEnumerable<string> PolicyIds(ClusterState state, AclToken token) =>
     [
         .. (token.Policies ?? []).Select(static link => link.Id),

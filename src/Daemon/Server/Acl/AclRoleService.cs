@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Roles, as people and other datacenters read and change them. Thread safe.</summary>
+/// <summary>Serves the role RPCs, for operators and for replication. Thread safe.</summary>
 internal sealed class AclRoleService(AclContext acl)
 {
     private readonly NamedAclObjects<AclRole> _roles = new(

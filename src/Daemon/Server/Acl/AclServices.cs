@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>The RPC service <c>ACL</c>, one class for each group of its methods.</summary>
+/// <summary>Registers the <c>ACL</c> RPC service, which has one class for each group of methods.</summary>
 internal static class AclServices
 {
-    /// <param name="directory">The data directory; empty for none.</param>
+    /// <param name="directory">The data directory; empty if there is none.</param>
     public static void AddTo(MethodTable table, AclContext acl, string directory, ILogger logger)
     {
         new AclBootstrapService(acl, new BootstrapReset(directory, logger), logger).AddTo(table);

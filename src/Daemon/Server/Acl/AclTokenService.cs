@@ -11,7 +11,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Tokens, as people and other datacenters read and change them. Thread safe.</summary>
+/// <summary>Serves the token RPCs, for operators and for replication. Thread safe.</summary>
 internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
 {
     private const string LookupPrefix = "failed acl token lookup: index error: ";
@@ -80,7 +80,7 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         AclToken? token = acl.State.AclTokenByAccessor(request.TokenId, null).Value;
         if (token is not null && token.SecretId == request.Token)
             return RpcResult<string>.Fail("Deletion of the request's authorization token is not permitted");
-        // What is not here may be in the primary, which also knows whether it exists.
+        // Forward unless the token is local: a token that is missing here may still exist in the primary.
         if (!acl.Place.IsPrimary && token is not { Local: true })
             return await acl.Others.CallAsync(AclTokenMethods.Delete, request with { Datacenter = acl.Place.Primary }, acl.Place.Primary);
         if (token is null) return "";
@@ -118,7 +118,7 @@ internal sealed class AclTokenService(AclContext acl, TokenWriter writer)
         return request.AuthMethod.Length == 0 || token.AuthMethod.Equals(request.AuthMethod, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>Other datacenters copy these, so expired ones are among them.</summary>
+    /// <summary>Reads tokens for replication, so expired tokens are included.</summary>
     private ValueTask<RpcResult<TokenBatchResponse>> BatchReadAsync(TokenBatchGetRequest request) => acl.Queries.RunAsync(
         request,
         request.AccessorIds ?? [],

@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// The file in the leader's data directory that allows another first token: it holds the index of the last one, which only who reads
-/// the error of a refused run and can write to the disk can put there.
+/// The file in the leader's data directory that allows ACLs to be bootstrapped again. It must contain the index of the last bootstrap, so a
+/// reset requires both the error from a rejected bootstrap and write access to the disk.
 /// </summary>
-/// <param name="directory">Empty where there is no data directory, and so no reset.</param>
+/// <param name="directory">The data directory; empty if there is none, in which case a reset is impossible.</param>
 internal sealed class BootstrapReset(string directory, ILogger logger)
 {
     public const string FileName = "acl-bootstrap-reset";
@@ -17,7 +17,7 @@ internal sealed class BootstrapReset(string directory, ILogger logger)
 
     private readonly WorkQueue _files = new("acl-bootstrap");
 
-    /// <summary>The index in the file; 0 without one that can be read.</summary>
+    /// <summary>Returns the index in the file, or 0 if the file is missing or unreadable.</summary>
     public Task<ulong> ReadAsync() => _files.RunAsync(Read);
 
     public Task RemoveAsync() => _files.RunAsync(Remove);

@@ -5,11 +5,11 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>What a caller may change in the catalog. It depends on what is there.</summary>
+/// <summary>ACL checks for catalog writes. They depend on the current catalog state.</summary>
 internal static class CatalogAuthorization
 {
-    /// <param name="request">Checked and completed.</param>
-    /// <returns>Null when it may be done.</returns>
+    /// <param name="request">A request that has been validated and has its defaults filled in.</param>
+    /// <returns>The error, or null if the request is allowed.</returns>
     public static string? Refuse(Authorizer rights, RegisterRequest request, IServerContext server)
     {
         if (rights == Authorizer.ManageAll) return null;
@@ -34,7 +34,9 @@ internal static class CatalogAuthorization
         return null;
     }
 
-    /// <summary>The right to the node is enough for everything on it, so that its agent can clean up.</summary>
+    /// <summary>
+    /// Checks a deregistration. Write permission on the node covers all its services and checks, so that its agent can clean up.
+    /// </summary>
     public static string? Refuse(Authorizer rights, DeregisterRequest request, ClusterState state)
     {
         if (rights.MayWrite(AccessResource.Node, request.Node)) return null;
@@ -58,7 +60,10 @@ internal static class CatalogAuthorization
         return rights.MayWrite(AccessResource.Service, owner) ? null : AccessErrors.PermissionDenied;
     }
 
-    /// <summary>Whether a service may take its place and that of another with its id. A proxy speaks for its destination too.</summary>
+    /// <summary>
+    /// Returns whether a service may be registered, replacing any service with the same ID. A proxy also needs write permission on its
+    /// destination service.
+    /// </summary>
     public static bool MayWrite(Authorizer rights, NodeService service, NodeService? replaced)
     {
         string destination = service.Kind == ServiceKinds.ConnectProxy ? service.Proxy.DestinationServiceName : "";
@@ -67,7 +72,10 @@ internal static class CatalogAuthorization
             && (destination.Length == 0 || rights.MayWrite(AccessResource.Service, destination));
     }
 
-    /// <summary>Whether the node is new or would be another; services may repeat what is known of their node.</summary>
+    /// <summary>
+    /// Returns whether the request creates or modifies the node. A service registration may repeat the node's current data without
+    /// modifying it.
+    /// </summary>
     private static bool Changes(RegisterRequest request, Node? node, string datacenter)
     {
         if (node is null) return true;

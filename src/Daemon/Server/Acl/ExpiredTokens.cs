@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Deletes tokens whose time has passed; nobody can use them from that moment on, so this only frees their place. Those that are good
-/// everywhere are deleted in the primary datacenter, and elsewhere as copies.
+/// Reaps expired tokens. They are already unusable, so this only frees their storage. Global tokens are deleted in the primary datacenter,
+/// and replication removes them elsewhere.
 /// </summary>
 internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
 {
@@ -16,10 +16,10 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
 
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Between two looks when nothing expires.</summary>
+    /// <summary>The polling interval when no token is due to expire.</summary>
     private static readonly TimeSpan s_sleep = TimeSpan.FromMinutes(10);
 
-    /// <summary>Runs until it is cancelled.</summary>
+    /// <summary>Runs until canceled.</summary>
     public async Task RunAsync(CancellationToken leading)
     {
         var watches = new WatchSet();
@@ -37,7 +37,7 @@ internal sealed class ExpiredTokens(AclContext acl, ILogger logger)
         }
     }
 
-    /// <summary>Deletes those that are this datacenter's to delete.</summary>
+    /// <summary>Deletes the expired tokens that this datacenter owns.</summary>
     public async ValueTask DeleteAsync(CancellationToken leading)
     {
         if (acl.Place.KeepsTokens) await DeleteAsync(local: true, leading);

@@ -4,7 +4,9 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Server.Acl;
 
-/// <summary>Archives for who manages access control: they hold all secrets, and a restored one can bring its own.</summary>
+/// <summary>
+/// Restricts snapshots to callers that can manage ACLs, because a snapshot contains all secrets and a restore can introduce new ones.
+/// </summary>
 internal sealed class GuardedSnapshots(ISnapshots snapshots, ITokenResolver tokens) : ISnapshots
 {
     public async ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request) =>

@@ -6,19 +6,19 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Server.Acl;
 
 /// <summary>
-/// Asks the leader about secrets that this server does not know. A new token is acknowledged as soon as a majority has it on disk, and
-/// its owner may use it at once through any server: also through one that learns of it a moment later. Thread safe.
+/// Queries the leader for token secrets that this server does not know. A new token is acknowledged once a quorum has persisted it, and may
+/// be used immediately through any server, including one that has not applied it yet. Thread safe.
 /// </summary>
-/// <param name="isBehind">Whether another server leads, so that this one may know less.</param>
-/// <param name="ask">Asks that one; it can be cancelled.</param>
+/// <param name="isBehind">Returns whether another server is the leader, so that this server may be lagging.</param>
+/// <param name="ask">Reads a token from the leader. Supports cancellation.</param>
 internal sealed class LeaderFallbackResolver(
     LocalTokenResolver stored, StateStore store, Func<bool> isBehind, Func<TokenGetRequest, ValueTask<RpcResult<TokenResponse>>> ask,
     string datacenter) : ITokenResolver
 {
-    /// <summary>Wrong secrets are without number: who asks beyond this many at once gets the answer of this server's own state.</summary>
+    /// <summary>Limits concurrent leader lookups for unknown tokens. Further requests are resolved from local state.</summary>
     private const int AskingMax = 64;
 
-    /// <summary>For the leader's answer, and again for the token to arrive here.</summary>
+    /// <summary>The timeout for the leader's reply, and again for the token to be replicated to this server.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(1);
 
     private int _asking;
@@ -33,7 +33,7 @@ internal sealed class LeaderFallbackResolver(
 
     private async Task<ResolvedToken> AskAsync(string secret)
     {
-        // One that is here and has expired is no news.
+        // The token is present but expired, so the leader has nothing to add.
         if (store.Current.AclTokenBySecret(secret, null).Value is not null) return ResolvedToken.NotFound;
         try
         {
@@ -58,7 +58,7 @@ internal sealed class LeaderFallbackResolver(
             Token = secret,
             Cancellation = limit.Token,
         });
-        // What only another datacenter knows will not arrive.
+        // A token that only another datacenter knows will not be replicated here.
         return answer.Error is null && answer.Value.Token is not null && answer.Value.SourceDatacenter == datacenter;
     }
 
