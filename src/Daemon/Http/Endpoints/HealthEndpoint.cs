@@ -115,7 +115,7 @@ internal sealed partial class HealthEndpoint(RpcServices services, AgentCache ca
         else await (passing ? _passing : _all).SendAsync(exchange, request, key, found);
     }
 
-    /// <summary>Parses <c>?passing</c>. A missing or empty value after the parameter name means true.</summary>
+    /// <summary>Parses <c>?passing</c>. The parameter means true if it is present without a value.</summary>
     private static bool TryReadPassing(HttpExchange exchange, out bool passing)
     {
         string? text = exchange.Query.Count == 0 ? null : exchange.Query.Get("passing");
