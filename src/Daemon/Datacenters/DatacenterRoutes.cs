@@ -9,16 +9,16 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Datacenters;
 
 /// <summary>
-/// Keeps the routes to other datacenters in step with the WAN pool and checks their servers. Callers read the last published order
-/// and take no lock.
+/// Keeps the routes to other datacenters in sync with the WAN pool and health-checks their servers. Callers read the last published routes
+/// without locking.
 /// </summary>
-/// <param name="own">This server's datacenter, to which there is no route.</param>
-/// <param name="ping">Whether a server answers: null, or why not. Does not throw.</param>
+/// <param name="own">The local datacenter, which has no route.</param>
+/// <param name="ping">Pings a server and returns the error, or null on success. Does not throw.</param>
 internal sealed class DatacenterRoutes(
     string own, WanMap map, Func<RpcServerAddress, CancellationToken, ValueTask<string?>> ping, TimeProvider time, IMetrics metrics,
     ILoggerFactory loggers) : IDatacenterRoutes, IAsyncDisposable
 {
-    /// <summary>A server that takes longer to answer is none to wait for.</summary>
+    /// <summary>A server that takes longer to reply to a ping is considered unhealthy.</summary>
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _serverLogger = loggers.CreateLogger("agent.server");
@@ -36,7 +36,7 @@ internal sealed class DatacenterRoutes(
 
     private TimeSpan Now => time.GetElapsedTime(_start);
 
-    /// <summary>Takes over who is in the pool already, whatever their state.</summary>
+    /// <summary>Adds the existing WAN members that have not left, including failed members.</summary>
     public void Start(IMembership wan)
     {
         foreach (Member member in wan.Members)
@@ -45,7 +45,7 @@ internal sealed class DatacenterRoutes(
         }
     }
 
-    /// <summary>Something happened in the WAN pool. Does not wait.</summary>
+    /// <summary>Handles a WAN member event. Does not block.</summary>
     public void OnMemberEvent(MemberEvent happened) => OnMemberEvent(happened, isTold: true);
 
     public RouteChoice Next(string datacenter)
@@ -198,7 +198,7 @@ internal sealed class DatacenterRoutes(
         }
     }
 
-    /// <summary>The estimated round trip in seconds to a server that answers, infinite when unknown; null for one that does not.</summary>
+    /// <summary>Pings a server. Returns the estimated RTT in seconds (infinite if unknown), or null if the ping fails.</summary>
     private async Task<double?> PingAsync(RpcServerAddress server, CancellationToken cancellation)
     {
         if (await ping(server, cancellation) is not { } error) return await map.RoundTripAsync($"{server.Node}.{server.Datacenter}");
@@ -206,7 +206,7 @@ internal sealed class DatacenterRoutes(
         return null;
     }
 
-    /// <summary>What belongs to one datacenter. The route is used under the gate.</summary>
+    /// <summary>The state for one datacenter. The route is guarded by <c>_gate</c>.</summary>
     private sealed record Way(DatacenterRoute Route, IMetricSeries Calls, LogPause OfflineLog);
 
     private sealed record Published(Way Way, RpcServerAddress Front, int Servers, bool IsOffline)

@@ -1,23 +1,30 @@
 namespace Consul.Fast.Daemon.Datacenters;
 
-/// <summary>The ways from this server to other datacenters. Thread safe; nothing waits but <see cref="ByDistanceAsync"/>.</summary>
+/// <summary>The routes from this server to other datacenters. Thread safe; only <see cref="ByDistanceAsync"/> can wait.</summary>
 internal interface IDatacenterRoutes
 {
-    /// <summary>The server of another datacenter to ask now, or why there is none. Each try asks anew.</summary>
+    /// <summary>Returns the server to use in another datacenter, or an error. Call it again for each attempt.</summary>
     RouteChoice Next(string datacenter);
 
-    /// <summary>A server broke a call or could not be reached: others come first from here on, and all are checked soon.</summary>
+    /// <summary>
+    /// Reports that an RPC to a server failed or the server is unreachable. Other servers are preferred from then on, and all servers are
+    /// checked soon.
+    /// </summary>
     void NotifyFailed(RpcServerAddress server);
 
-    /// <summary>A server answers but cannot serve calls now, for want of a leader: others come first from here on.</summary>
+    /// <summary>
+    /// Reports that a server is reachable but cannot serve RPCs because it has no leader. Other servers are preferred from then on.
+    /// </summary>
     void NotifyUnable(RpcServerAddress server);
 
-    /// <summary>All datacenters with a server that has not left: the own one first, then by estimated round trip, then by name.</summary>
+    /// <summary>
+    /// Returns all datacenters with a server that has not left: the local datacenter first, then sorted by estimated RTT and by name.
+    /// </summary>
     ValueTask<IReadOnlyList<string>> ByDistanceAsync();
 }
 
-/// <summary>Where a call for another datacenter goes.</summary>
-/// <param name="Server">Null when there is none.</param>
+/// <summary>The destination of an RPC to another datacenter.</summary>
+/// <param name="Server">The selected server, or null if there is none.</param>
 /// <param name="Servers">How many servers the datacenter has.</param>
-/// <param name="Error">Why there is no server, in the words of Consul; null when there is one.</param>
+/// <param name="Error">Consul's error message if there is no server; otherwise null.</param>
 internal readonly record struct RouteChoice(RpcServerAddress? Server, int Servers, string? Error);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Datacenters;
 
-/// <summary>What the log says of other datacenters. Ids 5500 to 5519.</summary>
+/// <summary>Log messages about other datacenters. Event IDs 5500 to 5519.</summary>
 internal static partial class DatacenterLog
 {
     [LoggerMessage(5500, LogLevel.Information, "Handled event for server in area: event={Event} server={Server} area=wan")]

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Daemon.Datacenters;
 
-/// <summary>Many calls may fail for the same reason; one line a second tells it. Thread safe.</summary>
+/// <summary>Limits a log message to once per second, because many RPCs may fail for the same reason. Thread safe.</summary>
 internal sealed class LogPause(TimeProvider time)
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(1);
 
     private long _last = long.MinValue;
 
-    /// <summary>True for one caller in each period.</summary>
+    /// <summary>Returns true for one caller per period.</summary>
     public bool TryTake()
     {
         long now = time.GetTimestamp();

@@ -3,18 +3,18 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Datacenters;
 
 /// <summary>
-/// Where the nodes and services of another datacenter are reached from here, for agents with <c>translate_wan_addrs</c>. Gives copies:
-/// stored and cached records stay as they are.
+/// Translates node and service addresses in another datacenter to their WAN addresses, for agents with <c>translate_wan_addrs</c>. Returns
+/// copies, so stored and cached records are not modified.
 /// </summary>
 internal static class WanAddresses
 {
-    /// <summary>The address families in the order in which they are preferred, each by its tag in the WAN and in the LAN.</summary>
+    /// <summary>The address families in order of preference, each with its WAN tag and LAN tag.</summary>
     private static readonly string[][] s_families = [["wan_ipv6", "lan_ipv6"], ["wan_ipv4", "lan_ipv4"], ["wan"]];
 
     public static Node Translate(Node node) => node.TaggedAddresses is { Count: > 0 } tagged
         ? node with { Address = Pick(tagged, static address => address) ?? node.Address } : node;
 
-    /// <summary>The port is that of the tag <c>wan</c> alone, whatever the address is.</summary>
+    /// <summary>Translates a service. The port always comes from the <c>wan</c> tag, regardless of which address is picked.</summary>
     public static NodeService Translate(NodeService service) => service.TaggedAddresses is { Count: > 0 } tagged
         ? service with
         {
@@ -33,7 +33,7 @@ internal static class WanAddresses
     {
         foreach (string[] tags in s_families)
         {
-            // The first tag that is there counts for its family, even when it is empty.
+            // The first tag present determines the family's address, even if it is empty.
             string? tag = Array.Find(tags, each => tagged.TryGetValue(each, out _));
             if (tag is not null && tagged.TryGetValue(tag, out T value) && addressOf(value) is { Length: > 0 } address) return address;
         }

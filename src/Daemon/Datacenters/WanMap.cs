@@ -7,12 +7,15 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Datacenters;
 
-/// <summary>Where the servers of all datacenters are, as this server's WAN pool has measured it. Thread safe.</summary>
-/// <param name="wan">Null without WAN port.</param>
+/// <summary>The network coordinates of the servers in all datacenters, as measured by this server's WAN pool. Thread safe.</summary>
+/// <param name="wan">Null if the WAN port is disabled.</param>
 /// <param name="own">This server's datacenter.</param>
 internal sealed class WanMap(IGossipPool? wan, string own)
 {
-    /// <summary>The measured servers that have not left, by datacenter in the order of names; node names without datacenter.</summary>
+    /// <summary>
+    /// Returns the coordinates of the servers that have not left, grouped by datacenter and sorted by datacenter name. Node names have no
+    /// datacenter suffix.
+    /// </summary>
     public async ValueTask<IReadOnlyList<DatacenterMap>> MapsAsync()
     {
         var found = new SortedDictionary<string, List<Coordinate>>(StringComparer.Ordinal);
@@ -27,8 +30,8 @@ internal sealed class WanMap(IGossipPool? wan, string own)
     }
 
     /// <summary>
-    /// The own datacenter and those with a server that has not left, by the median round trip to their servers, then by name;
-    /// everything in the own one counts as no distance at all.
+    /// Returns the local datacenter and every datacenter with a server that has not left, sorted by median RTT to their servers, then by
+    /// name. The local datacenter has distance zero.
     /// </summary>
     public async ValueTask<IReadOnlyList<string>> DatacentersByDistanceAsync()
     {
@@ -46,7 +49,7 @@ internal sealed class WanMap(IGossipPool? wan, string own)
         return [.. distances.OrderBy(static pair => pair.Value[pair.Value.Count / 2]).Select(static pair => pair.Key)];
     }
 
-    /// <summary>The estimated round trip to a member in seconds; infinite when one of the places was never measured.</summary>
+    /// <summary>Returns the estimated RTT to a member in seconds; infinite if either coordinate is unknown.</summary>
     public async ValueTask<double> RoundTripAsync(string member) =>
         wan is null ? double.PositiveInfinity : CoordinateDistance.Seconds(await PointAsync(null), await PointAsync(member));
 
@@ -58,7 +61,7 @@ internal sealed class WanMap(IGossipPool? wan, string own)
         }
     }
 
-    /// <summary>Null when it was never measured, or the pool has stopped.</summary>
+    /// <summary>Returns a member's coordinate, or null if it is unknown or the pool has stopped.</summary>
     private async ValueTask<CoordinatePoint?> PointAsync(string? name)
     {
         try

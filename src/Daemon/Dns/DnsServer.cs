@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns;
 
-/// <summary>The DNS interface of an agent: its listeners and what answers behind them. Started once, disposed once.</summary>
+/// <summary>The agent's DNS interface: its listeners and their responder. Started once and disposed once.</summary>
 internal sealed class DnsServer : IAsyncDisposable
 {
     private readonly IReadOnlyList<IPEndPoint> _addresses;
@@ -27,8 +27,8 @@ internal sealed class DnsServer : IAsyncDisposable
         _logger = logger;
     }
 
-    /// <summary>Opens all addresses.</summary>
-    /// <exception cref="IOException">One cannot be listened on; the message names it and the cause.</exception>
+    /// <summary>Starts listening on all addresses.</summary>
+    /// <exception cref="IOException">An address cannot be bound; the message gives the address and the cause.</exception>
     public void Start()
     {
         foreach (IPEndPoint address in _addresses)
@@ -37,14 +37,14 @@ internal sealed class DnsServer : IAsyncDisposable
             _datagrams.Add(datagrams);
             datagrams.Start();
             DnsLog.Started(_logger, datagrams.LocalEndPoint, "udp");
-            // With port 0 both have the one that the system chose.
+            // With port 0, TCP uses the port that the OS chose for UDP.
             var stream = TcpAcceptor.Listen(datagrams.LocalEndPoint, _streams, new ConnectionLimiter(0), _logger, ConnectionUse.Client);
             _acceptors.Add(stream);
             DnsLog.Started(_logger, stream.LocalEndPoint, "tcp");
         }
     }
 
-    /// <summary>Applies what may change while running.</summary>
+    /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config) => _responder.Reload(config);
 
     public async ValueTask DisposeAsync()

@@ -4,12 +4,12 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns;
 
-/// <summary>What the configuration says about answers, in the form in which they need it. Immutable; a reload makes a new one.</summary>
+/// <summary>The DNS configuration, preprocessed for building responses. Immutable; a reload creates a new instance.</summary>
 internal sealed class DnsSettings
 {
     private readonly DnsConfig _config;
 
-    /// <param name="running">Of the start: domains wait for the next one. Null at the start itself.</param>
+    /// <param name="running">The current settings, whose domains are retained until a restart. Null at startup.</param>
     public DnsSettings(AgentConfig config, DnsSettings? running = null)
     {
         _config = config.Dns;
@@ -28,50 +28,50 @@ internal sealed class DnsSettings
         NoData = Negative(ResponseCode.NoError);
     }
 
-    /// <summary>As it is configured.</summary>
+    /// <summary>The unprocessed DNS configuration.</summary>
     public DnsConfig Config => _config;
 
-    /// <summary>The agent's own.</summary>
+    /// <summary>The local datacenter.</summary>
     public string Datacenter { get; }
 
     public string NodeName { get; }
 
     public bool TranslatesWanAddresses { get; }
 
-    /// <summary>The zone of all names that answers lead to, in lower case.</summary>
+    /// <summary>The primary domain in lowercase, used for all target names in answers.</summary>
     public byte[] Domain { get; }
 
-    /// <summary>Another zone with the same names; null for none.</summary>
+    /// <summary>The alternate domain, which serves the same names; null for none.</summary>
     public byte[]? AltDomain { get; }
 
-    /// <summary>In seconds, as all that follow.</summary>
+    /// <summary>The TTL of node lookups. All TTLs in this class are in seconds.</summary>
     public uint NodeTtl { get; }
 
     public bool IsRecursive => _config.Recursors.Count > 0;
 
-    /// <summary>The record of the zone.</summary>
+    /// <summary>The zone's SOA record.</summary>
     public ResourceRecord Authority { get; }
 
-    /// <summary>There is no such name.</summary>
+    /// <summary>The NXDOMAIN response: the name does not exist.</summary>
     public StoredAnswer Unknown { get; }
 
-    /// <summary>There is the name, but nothing of the type.</summary>
+    /// <summary>The NODATA response: the name exists but has no records of the requested type.</summary>
     public StoredAnswer NoData { get; }
 
-    /// <summary>Whether a name belongs to one of the zones.</summary>
-    /// <param name="name">In lower case.</param>
-    /// <param name="labels">Bytes of the name before the zone.</param>
+    /// <summary>Returns whether a name is in the primary or the alternate domain.</summary>
+    /// <param name="name">The name, in lowercase.</param>
+    /// <param name="labels">The length in bytes of the labels before the domain.</param>
     public bool IsOurs(ReadOnlySpan<byte> name, out int labels)
     {
         bool isInDomain = DnsName.IsWithin(name, Domain, out labels);
         if (AltDomain is null || !DnsName.IsWithin(name, AltDomain, out int others)) return isInDomain;
-        // Of two zones the inner one counts.
+        // If both domains match, the more specific one takes precedence.
         labels = isInDomain ? Math.Min(labels, others) : others;
         return true;
     }
 
-    /// <summary>By the name itself, else by the longest beginning that is given.</summary>
-    /// <param name="service">As it was asked for, in lower case.</param>
+    /// <summary>Returns a service's TTL: from an exact match, or else from the longest matching prefix.</summary>
+    /// <param name="service">The queried service name, in lowercase.</param>
     public uint ServiceTtl(string service)
     {
         if (_config.ServiceTtl.TryGetValue(service, out TimeSpan exact)) return Seconds(exact);
@@ -85,7 +85,7 @@ internal sealed class DnsSettings
         return Seconds(ttl);
     }
 
-    /// <summary>Whole seconds, rounded down.</summary>
+    /// <summary>Converts a TTL to whole seconds, rounding down.</summary>
     public static uint Seconds(TimeSpan ttl) => (uint)Math.Clamp(ttl.TotalSeconds, 0, int.MaxValue);
 
     private StoredAnswer Negative(ResponseCode code) =>

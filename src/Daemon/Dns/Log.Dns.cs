@@ -3,16 +3,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns;
 
-/// <summary>What the log says of DNS. Ids 5900 to 5939.</summary>
+/// <summary>DNS log messages. Event IDs 5900 to 5939.</summary>
 internal static partial class DnsLog
 {
-    /// <summary>More lines a second nobody reads, and a flood of questions would fill the disk.</summary>
+    /// <summary>Limits logging, so that a flood of queries cannot fill the disk.</summary>
     private const int LinesPerSecond = 10;
 
     private static long s_second;
     private static int s_lines;
 
-    /// <summary>Whether a line may be written that every question could cause.</summary>
+    /// <summary>Returns whether a per-query message may be logged under the rate limit.</summary>
     public static bool MayTell(ILogger logger, LogLevel level)
     {
         if (!logger.IsEnabled(level)) return false;

@@ -14,21 +14,21 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Dns;
 
 /// <summary>
-/// Answers messages, whichever way they came. What is known answers at once and allocates nothing; the rest is looked for while the
-/// caller goes on. Thread safe.
+/// Responds to DNS messages from any transport. Cached responses are served synchronously without allocating; other lookups may complete
+/// asynchronously. Thread safe.
 /// </summary>
 internal sealed class Responder
 {
-    /// <summary>So long may an answer over UDP be for clients that say nothing.</summary>
+    /// <summary>The maximum size of a UDP response for clients that advertise no payload size.</summary>
     public const int PlainBytesMax = 512;
 
-    /// <summary>The longest datagram of IPv4.</summary>
+    /// <summary>The maximum UDP payload over IPv4.</summary>
     public const int DatagramBytesMax = 65_507;
 
-    /// <summary>The longest answer over TCP, as long as Consul's.</summary>
+    /// <summary>The maximum size of a TCP response, the same as in Consul.</summary>
     public const int StreamBytesMax = 65_523;
 
-    /// <summary>Answers that clients without EDNS get at most.</summary>
+    /// <summary>The maximum number of answer records for clients without EDNS.</summary>
     private const int PlainAnswersMax = 8;
 
     private readonly AnswerFinder _finder;
@@ -41,8 +41,8 @@ internal sealed class Responder
     private volatile DnsSettings _settings;
 
     /// <param name="version">
-    /// Version of this process's own state, when it may answer now; 0 when others have to be asked. The argument says whether an older
-    /// state will do.
+    /// Returns the version of the local state store if it can serve the read, or 0 if the read must be forwarded. The argument specifies
+    /// whether a stale read is allowed.
     /// </param>
     public Responder(
         AgentConfig config, CatalogReader catalog, Func<bool, ulong> version, IMetrics metrics, ILogger logger)
@@ -58,17 +58,17 @@ internal sealed class Responder
         _logger = logger;
     }
 
-    /// <summary>Applies what may change while running.</summary>
+    /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config)
     {
         _recursors.Use(config.Dns.Recursors);
         _settings = new DnsSettings(config, _settings);
     }
 
-    /// <summary>Answers a message if that can be done at once.</summary>
-    /// <param name="writer">The caller's own.</param>
-    /// <param name="later">Set when the answer has yet to be found; it goes to <see cref="FinishAsync"/>.</param>
-    /// <returns>Bytes of the answer; 0 when there is none, or when <paramref name="target"/> has no room for it.</returns>
+    /// <summary>Writes the response to a message if it is available synchronously.</summary>
+    /// <param name="writer">A writer owned by the caller.</param>
+    /// <param name="later">Set if the lookup is still pending; pass it to <see cref="FinishAsync"/>.</param>
+    /// <returns>The response length in bytes; 0 if there is no response or it does not fit in <paramref name="target"/>.</returns>
     public int TryAnswer(in DnsRequest request, ReadOnlySpan<byte> message, ReplyWriter writer, Span<byte> target, out Search? later)
     {
         later = null;
@@ -98,9 +98,9 @@ internal sealed class Responder
         return length;
     }
 
-    /// <summary>Waits for what was not known at once. Holds no buffer meanwhile.</summary>
-    /// <param name="message">The same as before.</param>
-    /// <returns>The answer; empty when it cannot be sent.</returns>
+    /// <summary>Waits for a pending lookup and builds the response. Holds no buffer while waiting.</summary>
+    /// <param name="message">The message that was passed to <c>TryAnswer</c>.</param>
+    /// <returns>The response; empty if it cannot be sent.</returns>
     public async ValueTask<byte[]> FinishAsync(Search search, ReadOnlyMemory<byte> message, ReplyWriter writer)
     {
         StoredAnswer? answer = await search.Answer;
@@ -122,8 +122,10 @@ internal sealed class Responder
         return target.Memory.Span[..length].ToArray();
     }
 
-    /// <summary>The answer if it is there at once; otherwise null, and the search goes on.</summary>
-    /// <param name="old">What was answered for an earlier state, made of these rows.</param>
+    /// <summary>
+    /// Starts a lookup. Returns the result if it completes synchronously; otherwise returns null and continues in the background.
+    /// </summary>
+    /// <param name="old">The response cached for an earlier state, which was built from <c>rows</c>.</param>
     private StoredAnswer? Look(Search search, byte[] key, in DnsQuery query, ulong version, StoredAnswer? old, object? rows)
     {
         var inquiry = new Inquiry(search.Settings, key[..query.NameLength], query.Type)
@@ -160,7 +162,7 @@ internal sealed class Responder
         return new IPAddress(address[..query.Edns.WriteSubnet(address)]);
     }
 
-    /// <summary>Name in lower case, type, and whether the client speaks EDNS.</summary>
+    /// <summary>Writes the cache key: the lowercase name, the type, and whether the client supports EDNS.</summary>
     private static int WriteKey(in DnsQuery query, Span<byte> key)
     {
         int length = query.NameLength;

@@ -3,12 +3,12 @@ using Consul.Fast.Net.Datagrams;
 
 namespace Consul.Fast.Daemon.Dns;
 
-/// <summary>How a message came.</summary>
-/// <param name="IsStream">Over TCP.</param>
+/// <summary>The client and transport of a DNS message.</summary>
+/// <param name="IsStream">Whether the message arrived over TCP.</param>
 internal readonly record struct DnsRequest(PeerAddress Client, bool IsStream);
 
-/// <summary>A question whose answer has yet to be found.</summary>
-/// <param name="start">When it came, in ticks of <see cref="System.Diagnostics.Stopwatch"/>.</param>
+/// <summary>A DNS query whose lookup is pending.</summary>
+/// <param name="start">The arrival time, in <see cref="System.Diagnostics.Stopwatch"/> ticks.</param>
 internal sealed class Search(DnsRequest request, DnsSettings settings, long start)
 {
     public DnsRequest Request => request;
@@ -17,9 +17,9 @@ internal sealed class Search(DnsRequest request, DnsSettings settings, long star
 
     public long Start => start;
 
-    /// <summary>Ends it when nobody waits for it any more.</summary>
+    /// <summary>Cancels the lookup when its result is not needed anymore.</summary>
     public CancellationTokenSource Stop { get; } = new();
 
-    /// <summary>Null when other servers are to be asked.</summary>
+    /// <summary>The lookup result, which is null if the query must be forwarded to the recursors.</summary>
     public Task<StoredAnswer?> Answer { get; set; } = Task.FromResult<StoredAnswer?>(null);
 }

@@ -3,8 +3,8 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Daemon.Files;
 
 /// <summary>
-/// Replaces a file as a whole: after a crash either the old or the new content is there. Everything that may fail for lack of
-/// space is over when <see cref="Prepare"/> returns, so several files can be prepared before the first takes its place.
+/// Replaces a file atomically: after a crash, it has either the old or the new content. Only <see cref="Prepare"/> can fail for lack of
+/// disk space, so several files can be prepared before the first one is renamed into place.
 /// </summary>
 internal sealed class AtomicFile : IDisposable
 {
@@ -28,8 +28,8 @@ internal sealed class AtomicFile : IDisposable
         if (durable) DiskSync.SyncParentDirectory(path);
     }
 
-    /// <summary>Writes the new content beside the file.</summary>
-    /// <param name="durable">Force it to the disk.</param>
+    /// <summary>Writes the new content to a temporary file next to the target.</summary>
+    /// <param name="durable">Whether to fsync the content.</param>
     public static AtomicFile Prepare(string path, ReadOnlySpan<byte> content, bool durable)
     {
         string temporary = durable ? $"{path}-{Guid.NewGuid()}.tmp" : path + ".tmp";
@@ -57,7 +57,7 @@ internal sealed class AtomicFile : IDisposable
         _placed = true;
     }
 
-    /// <summary>Removes what did not take its place.</summary>
+    /// <summary>Deletes the temporary file if it was not renamed into place.</summary>
     public void Dispose()
     {
         if (!_placed) File.Delete(_temporary);

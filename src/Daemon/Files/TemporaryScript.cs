@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Files;
 
-/// <summary>A script that is a file only while it runs, so that its first line can name the interpreter.</summary>
+/// <summary>A script written to a temporary file while it runs, so that its shebang line can select the interpreter.</summary>
 internal sealed class TemporaryScript : IDisposable
 {
     private const UnixFileMode Mode =
@@ -11,14 +11,14 @@ internal sealed class TemporaryScript : IDisposable
     public string Path { get; }
 
     /// <exception cref="IOException">The file cannot be written.</exception>
-    /// <exception cref="UnauthorizedAccessException">The same.</exception>
+    /// <exception cref="UnauthorizedAccessException">Access to the file or its directory is denied.</exception>
     public static TemporaryScript Create(string prefix, ReadOnlySpan<byte> content)
     {
         string path = System.IO.Path.Combine(System.IO.Path.GetTempPath(), prefix + Guid.NewGuid().ToString("N"));
         var script = new TemporaryScript(path);
         try
         {
-            // Another user with write access there must not be able to put another file in its place.
+            // Create the file exclusively, so that another user with write access to the directory cannot substitute a different file.
             var options = new FileStreamOptions
             {
                 Mode = FileMode.CreateNew,

@@ -2,7 +2,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>How value texts become numbers and flags.</summary>
+/// <summary>Converts value strings to integers and booleans.</summary>
 internal static class Coercions
 {
     public static readonly CoercedSelectable<long> Number = new(TryNumber);
@@ -16,7 +16,7 @@ internal static class Coercions
         return valid;
     }
 
-    /// <summary>A whole number whose base follows from its prefix.</summary>
+    /// <summary>Parses an integer whose base is determined by its prefix.</summary>
     public static bool TryNumber(string text, out long value, out string error)
     {
         value = 0;
@@ -50,7 +50,7 @@ internal static class Coercions
         return error.Length == 0;
     }
 
-    /// <summary>Takes off the prefix; a leading zero alone means octal and stays, being a digit itself.</summary>
+    /// <summary>Strips the base prefix and returns the radix. A bare leading zero means octal.</summary>
     private static int Radix(ref ReadOnlySpan<char> digits, out bool prefixed)
     {
         prefixed = false;

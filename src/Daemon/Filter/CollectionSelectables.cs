@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>A list of texts: membership and emptiness.</summary>
+/// <summary>A list of strings, which supports membership and emptiness tests.</summary>
 internal sealed class StringListSelectable : ScalarSelectable<IReadOnlyList<string>?>
 {
     public static readonly StringListSelectable Instance = new();
@@ -29,7 +29,7 @@ internal sealed class StringListSelectable : ScalarSelectable<IReadOnlyList<stri
     }
 }
 
-/// <summary>A list of records: emptiness, and tests that hold when they hold for any item.</summary>
+/// <summary>A list of records, which supports emptiness tests and tests that match if any item matches.</summary>
 internal sealed class ListSelectable<T>(Selectable<T> item) : Selectable<IReadOnlyList<T>?>
 {
     public override Predicate<IReadOnlyList<T>?>? Bind(FilterMatch match, int depth, out string error)
@@ -60,7 +60,7 @@ internal sealed class ListSelectable<T>(Selectable<T> item) : Selectable<IReadOn
     }
 }
 
-/// <summary>A map by text: presence of keys, emptiness, and tests on the value of one key.</summary>
+/// <summary>A map with string keys, which supports tests for key presence, emptiness, and the value of one key.</summary>
 internal sealed class MapSelectable<T>(Selectable<T> value) : Selectable<SortedMap<T>?>
 {
     public override Predicate<SortedMap<T>?>? Bind(FilterMatch match, int depth, out string error)
@@ -69,7 +69,7 @@ internal sealed class MapSelectable<T>(Selectable<T> value) : Selectable<SortedM
         if (depth == match.Selector.Count) return BindMap(match, out error);
         string key = match.Selector[depth];
         if (value.Bind(match, depth + 1, out error) is not { } test) return null;
-        // Nothing can be found in a value that is not there, so the negative tests hold; so do both forms of "matches".
+        // For a missing key, the negated operators match, and so do both "matches" and "not matches".
         bool whenMissing = match.Operator is not (FilterOperator.Equal or FilterOperator.In);
         return map => map is not null && map.TryGetValue(key, out T found) ? test(found) : whenMissing;
     }

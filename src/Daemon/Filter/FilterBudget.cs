@@ -25,7 +25,9 @@ internal sealed class FilterBudget : IMatchBudget
     private int _steps;
     private int _patternSize;
 
-    /// <summary>False once the patterns of the filter together exceed the size limit of a single pattern.</summary>
+    /// <summary>
+    /// Adds a pattern's size. Returns false once the filter's patterns together exceed the size limit of a single pattern.
+    /// </summary>
     public bool TryAddPattern(GoRegex regex) => (_patternSize += regex.Size) <= GoRegex.MaxSize;
 
     /// <exception cref="FilterTimeoutException">The time limit is exceeded.</exception>
@@ -41,7 +43,7 @@ internal sealed class FilterBudget : IMatchBudget
     /// <exception cref="FilterTimeoutException">The time limit is exceeded.</exception>
     public bool IsMatch(GoRegex regex, string text)
     {
-        // Compiling cannot be interrupted, so a trial ends before it instead of after it.
+        // Compiling cannot be interrupted, so abort an inline trial run before compiling rather than after.
         if (!regex.IsCompiled && _patternSize > InlinePatternSize) FilterRunner.ChargeTrial(TimeLimit);
         return regex.IsMatch(text, this);
     }

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>A filter expression: parsed once, then bound to a kind of record.</summary>
+/// <summary>A filter expression: parsed once, then bound to a record type.</summary>
 /// <remarks>
 /// A bound predicate belongs to one request and throws <see cref="FilterTimeoutException"/> when it exceeds its
 /// <see cref="FilterBudget"/>. Evaluate it through <see cref="FilterRunner"/>.
 /// </remarks>
 internal sealed class FilterExpression
 {
-    /// <summary>In characters.</summary>
+    /// <summary>The maximum expression length in characters.</summary>
     public const int MaxLength = 256 * 1024;
 
     public const int MaxTerms = 4096;
@@ -18,9 +18,9 @@ internal sealed class FilterExpression
 
     private FilterExpression(FilterNode root) => _root = root;
 
-    /// <summary>Parses and ties in one step, which is what all but local lists need.</summary>
-    /// <param name="test">Null for the empty expression, which keeps everything.</param>
-    /// <param name="error">Complete error text.</param>
+    /// <summary>Parses and binds in one step. Everything except the agent's local lists uses this method.</summary>
+    /// <param name="test">Null for the empty expression, which matches everything.</param>
+    /// <param name="error">The complete error message.</param>
     public static bool TryCompile<T>(string text, Selectable<T> selectors, out Predicate<T>? test, out string error)
     {
         test = null;
@@ -31,8 +31,8 @@ internal sealed class FilterExpression
     }
 
     /// <summary>
-    /// The same for the selectors of binding rules and <c>auto_config</c>, with errors that have no prefix. Operators write these, and
-    /// stored ones must keep working, so their length and terms are not limited.
+    /// Parses and binds a selector of a binding rule or of <c>auto_config</c>. Errors have no prefix. Length and term count are not
+    /// limited, because operators write these selectors and stored ones must keep working.
     /// </summary>
     public static bool TryCompileSelector<T>(string text, Selectable<T> selectors, out Predicate<T>? test, out string error)
     {
@@ -43,8 +43,8 @@ internal sealed class FilterExpression
             && new FilterExpression(root!).TryBind(selectors, out test, out error);
     }
 
-    /// <param name="expression">Null for the empty text.</param>
-    /// <param name="error">Complete error text.</param>
+    /// <param name="expression">Null if the text is empty.</param>
+    /// <param name="error">The complete error message.</param>
     public static bool TryParse(string text, out FilterExpression? expression, out string error)
     {
         expression = null;
@@ -64,7 +64,7 @@ internal sealed class FilterExpression
         return expression is not null;
     }
 
-    /// <param name="error">The bare text, which lists of the agent's own data report as it is.</param>
+    /// <param name="error">The error message without a prefix, as the agent's local list endpoints report it.</param>
     public bool TryBind<T>(Selectable<T> selectors, out Predicate<T>? test, out string error)
     {
         var budget = new FilterBudget();

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>What went wrong in a parse: definite faults, or else what was expected at the farthest position reached.</summary>
+/// <summary>Collects parse errors: explicit errors, or else the tokens expected at the farthest position reached.</summary>
 internal sealed class FilterFaults(string text)
 {
     private readonly List<string> _faults = [];
@@ -25,7 +25,7 @@ internal sealed class FilterFaults(string text)
         if (MoveTo(position)) _endExpected = true;
     }
 
-    /// <summary>A definite fault; several are reported in the order they were found, each once.</summary>
+    /// <summary>Adds an explicit error. Errors are deduplicated and reported in the order found.</summary>
     public void Add(int position, string rule, string what)
     {
         string fault = $"{Place(position)}: rule \"{rule}\": {what}";
@@ -59,7 +59,9 @@ internal sealed class FilterFaults(string text)
         return true;
     }
 
-    /// <summary><c>line:column (byte offset)</c>. A line break counts as column 0 of the line that it opens.</summary>
+    /// <summary>
+    /// Formats a position as <c>line:column (byte offset)</c>. A line break counts as column 0 of the line that it starts.
+    /// </summary>
     private string Place(int position)
     {
         ReadOnlySpan<char> before = text.AsSpan(0, position);

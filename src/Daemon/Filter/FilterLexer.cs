@@ -2,14 +2,14 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>The smallest parts of the filter grammar. Whatever does not fit is noted as expected at its position.</summary>
+/// <summary>Matches the terminals of the filter grammar. A failed match is recorded as expected at its position.</summary>
 internal sealed class FilterLexer(string text)
 {
     private const string SpaceClass = "[ \\t\\r\\n]";
     private const string LetterClass = "[a-zA-Z]";
     private const string WordClass = "[a-zA-Z0-9_]";
 
-    /// <summary>Where the next part is looked for; alternatives set it back.</summary>
+    /// <summary>The current position; the parser resets it to backtrack.</summary>
     public int Position { get; set; }
 
     public FilterFaults Faults { get; } = new(text);
@@ -26,7 +26,7 @@ internal sealed class FilterLexer(string text)
         return false;
     }
 
-    /// <summary>At least one white space character.</summary>
+    /// <summary>Consumes at least one whitespace character.</summary>
     public bool Space()
     {
         int start = Position;
@@ -48,7 +48,7 @@ internal sealed class FilterLexer(string text)
         return false;
     }
 
-    /// <summary>A path such as <c>Service.Meta["a-b"]</c>.</summary>
+    /// <summary>Parses a path such as <c>Service.Meta["a-b"]</c>.</summary>
     public IReadOnlyList<string>? Selector()
     {
         int start = Position;
@@ -63,7 +63,7 @@ internal sealed class FilterLexer(string text)
         return parts;
     }
 
-    /// <summary>A word, taken by its text, or a number, or a quoted text.</summary>
+    /// <summary>Parses a value: a bare word, a number or a quoted string.</summary>
     public string? Value()
     {
         int start = Position;
@@ -154,7 +154,9 @@ internal sealed class FilterLexer(string text)
         return ends;
     }
 
-    /// <summary>A raw text in back quotes, or one in double quotes with Go's escapes; neither can hold its own quote.</summary>
+    /// <summary>
+    /// Parses a raw string in backquotes, or a double-quoted string with Go's escapes. Neither can contain its own quote character.
+    /// </summary>
     private string? Quoted()
     {
         int start = Position;

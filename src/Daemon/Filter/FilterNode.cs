@@ -1,16 +1,16 @@
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>A parsed filter expression, not yet tied to a kind of record.</summary>
+/// <summary>A parsed filter expression, not yet bound to a record type.</summary>
 internal abstract record FilterNode;
 
-/// <summary>Operands in the order of the text, evaluated with short circuit.</summary>
+/// <summary>A disjunction. Operands are evaluated in source order, with short-circuiting.</summary>
 internal sealed record FilterOr(IReadOnlyList<FilterNode> Operands) : FilterNode;
 
 internal sealed record FilterAnd(IReadOnlyList<FilterNode> Operands) : FilterNode;
 
 internal sealed record FilterNot(FilterNode Operand) : FilterNode;
 
-/// <param name="Selector">The parts of the path to a field.</param>
+/// <param name="Selector">The segments of the field path.</param>
 /// <param name="Value">Raw text to compare with; empty for operators that take none.</param>
 internal sealed record FilterMatch(IReadOnlyList<string> Selector, FilterOperator Operator, string Value) : FilterNode
 {
@@ -34,7 +34,7 @@ internal enum FilterOperator
 
 internal static class FilterOperators
 {
-    /// <summary>The name in error texts.</summary>
+    /// <summary>Returns the operator's name for error messages.</summary>
     public static string Text(this FilterOperator op) => op switch
     {
         FilterOperator.Equal => "Equal",

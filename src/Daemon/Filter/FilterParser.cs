@@ -1,13 +1,13 @@
 namespace Consul.Fast.Daemon.Filter;
 
 /// <summary>
-/// Parses filter expressions. The grammar is a parsing expression grammar: alternatives are tried in order, and when the text does
-/// not fit, the error has what was expected at the farthest point that any alternative reached. Alternatives that only serve better
-/// error texts add to <see cref="FilterFaults"/> and make the parse fail.
+/// Parses filter expressions with a parsing expression grammar (PEG). Alternatives are tried in order; on failure, the error lists what was
+/// expected at the farthest position that any alternative reached. Alternatives that exist only for better error messages add to
+/// <see cref="FilterFaults"/> and fail the parse.
 /// </summary>
 internal sealed class FilterParser
 {
-    /// <summary>Bound on nested parentheses and negations; no written expression comes near.</summary>
+    /// <summary>The maximum nesting of parentheses and negations, far above any handwritten expression.</summary>
     public const int MaxDepth = 200;
 
     private readonly FilterLexer _lexer;
@@ -47,7 +47,7 @@ internal sealed class FilterParser
         return operands is null ? first : new FilterAnd(operands);
     }
 
-    /// <summary>A further operand behind a word between spaces, or null with nothing taken.</summary>
+    /// <summary>Parses a whitespace-delimited keyword and the next operand. On failure, returns null and consumes nothing.</summary>
     private FilterNode? Next(string word, int depth, Func<int, FilterNode?> operand)
     {
         int mark = _lexer.Position;
@@ -93,7 +93,7 @@ internal sealed class FilterParser
         return null;
     }
 
-    /// <summary><c>Node == x</c>, <c>Tags is empty</c> and their kin.</summary>
+    /// <summary>Parses a match that starts with a selector, such as <c>Node == x</c> or <c>Tags is empty</c>.</summary>
     private FilterMatch? SelectorFirst()
     {
         if (_lexer.Selector() is not { } selector) return null;
@@ -115,7 +115,7 @@ internal sealed class FilterParser
         return null;
     }
 
-    /// <summary><c>x in Tags</c>, <c>x not in Tags</c>.</summary>
+    /// <summary>Parses a match that starts with a value: <c>x in Tags</c> or <c>x not in Tags</c>.</summary>
     private FilterMatch? ValueFirst()
     {
         if (_lexer.Value() is not { } value) return null;
@@ -139,7 +139,7 @@ internal sealed class FilterParser
         return true;
     }
 
-    /// <summary>Words, each after white space.</summary>
+    /// <summary>Consumes a sequence of keywords, each preceded by whitespace.</summary>
     private bool Words(int mark, params ReadOnlySpan<string> words)
     {
         _lexer.Position = mark;

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Filter;
 /// </summary>
 internal static class FilterRunner
 {
-    /// <summary>An expensive filter that waited longer for its turn is rejected, so that the queue drains quickly.</summary>
+    /// <summary>An expensive filter that has been queued for longer than this is rejected, so that the queue drains quickly.</summary>
     public static readonly TimeSpan MaxQueueTime = TimeSpan.FromSeconds(15);
 
     private static readonly TimeSpan s_connectionTrial = TimeSpan.FromMilliseconds(2);

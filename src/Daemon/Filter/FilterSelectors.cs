@@ -3,6 +3,6 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>What filter expressions may select, by kind of record.</summary>
+/// <summary>The fields that filter expressions can select, by record type.</summary>
 [Selectors(typeof(CheckServiceNode), typeof(ServiceInstance), typeof(NodeInfo), typeof(Intention))]
 internal static partial class FilterSelectors;

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>What filter expressions may select in lists whose rows are not of one generated record.</summary>
+/// <summary>Handwritten filter selectors for lists whose rows have no generated selectors.</summary>
 internal static class ListSelectors
 {
     private static readonly MapSelectable<string> s_pairs = new(StringSelectable.Instance);
@@ -16,7 +16,7 @@ internal static class ListSelectors
         .Number("Status", static member => (int)member.Status)
         .Field("Tags", static member => SortedMap<string>.Create(member.Tags), s_pairs);
 
-    /// <summary>What all kinds have, and of <c>service-defaults</c> the texts too.</summary>
+    /// <summary>Returns the selectors common to all config entry kinds, plus the string fields for <c>service-defaults</c>.</summary>
     public static Selectable<IConfigEntry> ConfigEntry(string kind)
     {
         RecordSelectable<IConfigEntry> common = new RecordSelectable<IConfigEntry>()

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>A record with named fields; the table of what expressions may select in it.</summary>
+/// <summary>The table of named fields that expressions can select in a record.</summary>
 internal sealed class RecordSelectable<T> : Selectable<T>
 {
     private readonly Dictionary<string, IField> _fields = new(StringComparer.Ordinal);

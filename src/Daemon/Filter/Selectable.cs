@@ -2,15 +2,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>A kind of value that filter expressions can look into: how a match on it becomes a test.</summary>
+/// <summary>A value type that filter expressions can select. Compiles a match on that type into a predicate.</summary>
 internal abstract class Selectable<T>
 {
-    /// <summary>
-    /// Ties a match to this kind of value.
-    /// </summary>
-    /// <param name="depth">How many parts of the selector lead to this value.</param>
-    /// <param name="error">Why it cannot be tied, in the words that users know.</param>
-    /// <returns>The test, or null with an error.</returns>
+    /// <summary>Binds a match to this value type.</summary>
+    /// <param name="depth">The number of selector segments consumed to reach this value.</param>
+    /// <param name="error">The error message if binding fails, worded as in Consul.</param>
+    /// <returns>The predicate, or null on error.</returns>
     public abstract Predicate<T>? Bind(FilterMatch match, int depth, out string error);
 
     protected static Predicate<T>? UnknownSelector(FilterMatch match, int depth, out string error)
@@ -26,7 +24,7 @@ internal abstract class Selectable<T>
     }
 }
 
-/// <summary>A value without parts.</summary>
+/// <summary>A value without fields.</summary>
 internal abstract class ScalarSelectable<T> : Selectable<T>
 {
     public sealed override Predicate<T>? Bind(FilterMatch match, int depth, out string error) =>
@@ -83,7 +81,7 @@ internal sealed class StringSelectable : ScalarSelectable<string>
 
 internal delegate bool Coercion<T>(string text, out T value, out string error);
 
-/// <summary>A number or a flag: compared for equality with a value that its text must yield.</summary>
+/// <summary>An integer or boolean, compared for equality with the match value after converting it to that type.</summary>
 internal sealed class CoercedSelectable<T>(Coercion<T> coerce) : ScalarSelectable<T>
     where T : IEquatable<T>
 {

@@ -1,6 +1,8 @@
 namespace Consul.Fast.Daemon.Filter;
 
-/// <summary>Asks for what filter expressions may select in structures and their parts. A property of the class itself stands.</summary>
+/// <summary>
+/// Generates filter selectors for the given types and their nested types. A property that the class already defines takes precedence.
+/// </summary>
 [AttributeUsage(AttributeTargets.Class)]
 internal sealed class SelectorsAttribute(params Type[] types) : Attribute
 {

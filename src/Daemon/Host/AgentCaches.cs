@@ -12,12 +12,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>What the agent keeps of the servers' answers: its cache, and the views of services that it is asked for.</summary>
+/// <summary>The agent's caches of server replies: the agent cache and the materialized service views.</summary>
 internal sealed class AgentCaches : IDisposable
 {
     private readonly ServerStreams? _streams;
 
-    /// <param name="client">Null on a server, which follows its own state.</param>
+    /// <param name="client">Null on a server, whose views read the local state.</param>
     public AgentCaches(
         AgentConfig config, RpcServices services, ITokenResolver callers, ClientNode? client, TlsContext tls, AgentProcessContext context)
     {
@@ -41,13 +41,13 @@ internal sealed class AgentCaches : IDisposable
 
     public AgentCache Cache { get; }
 
-    /// <summary>Certificates of the services here.</summary>
+    /// <summary>The leaf certificates of local services.</summary>
     public LeafCertificates Leaves { get; }
 
-    /// <summary>Null when the agent is to ask the servers each time.</summary>
+    /// <summary>Null if the streaming backend is disabled, so that each request goes to the servers.</summary>
     public ServiceViews? Views { get; }
 
-    /// <summary>Applies what may change while running.</summary>
+    /// <summary>Applies the reloadable settings.</summary>
     public void Reload(AgentConfig config) => Cache.Reload(LimitsOf(config));
 
     public void Dispose()

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
 /// <summary>
-/// Settings that came with Consul 1.11 and later, as files of today have them. What belongs to a part that is not here is accepted and
-/// named once.
+/// Settings added in Consul 1.11 and later, which current configuration files contain. Keys of unimplemented features are accepted and
+/// reported once.
 /// </summary>
 internal static partial class KeyTable
 {

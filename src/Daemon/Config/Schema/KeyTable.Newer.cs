@@ -1,7 +1,7 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
 /// <summary>
-/// Names that Consul has given its settings since. Of <c>defaults</c> and the block of a listener the latter wins, so it comes later.
+/// Newer Consul names for existing settings. A listener's block takes precedence over <c>defaults</c>, so it is listed later.
 /// </summary>
 internal static partial class KeyTable
 {
@@ -21,8 +21,8 @@ internal static partial class KeyTable
         new("tls.grpc.use_auto_cert", KeyType.Bool, KeyTier.C, KeyEffect.NotYet, Reloadable: true),
     ];
 
-    /// <summary>What every block below <c>tls</c> has.</summary>
-    /// <param name="isShared">The files and versions are those of the settings without a block.</param>
+    /// <summary>Returns the keys common to every block under <c>tls</c>.</summary>
+    /// <param name="isShared">Whether the block's file, version and cipher keys map to the top-level TLS settings.</param>
     private static IEnumerable<ConfigKey> Tls(string block, KeyEffect effect, bool isShared, string[]? verifies)
     {
         yield return new($"tls.{block}", KeyType.Block, KeyTier.B, effect, Reloadable: true);

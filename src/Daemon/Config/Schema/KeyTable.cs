@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>Every key of the configuration, in files by area.</summary>
+/// <summary>The table of all configuration keys, split into one file per area.</summary>
 internal static partial class KeyTable
 {
     public static IReadOnlyList<ConfigKey> All() =>

@@ -3,8 +3,8 @@ using Consul.Fast.Daemon.Config.Sources;
 namespace Consul.Fast.Daemon.Config.Schema;
 
 /// <summary>
-/// Moves the values of newer names to the settings that they are names of, in each source by itself: so a later source wins,
-/// whichever names it uses. Where one source uses both names the newer one counts.
+/// Moves values from newer key names to the equivalent older keys. Each source is translated separately, so a later source wins regardless
+/// of which names it uses. If one source uses both names, the newer name takes precedence.
 /// </summary>
 internal static class NewerNames
 {

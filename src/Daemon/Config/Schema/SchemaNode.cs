@@ -1,27 +1,27 @@
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>A key with the keys below it.</summary>
+/// <summary>A node in the configuration schema: a key and its child keys.</summary>
 internal sealed class SchemaNode
 {
     private readonly Dictionary<string, SchemaNode> _children = new(StringComparer.OrdinalIgnoreCase);
 
     private SchemaNode(ConfigKey key) => Key = key;
 
-    /// <summary>The whole configuration.</summary>
+    /// <summary>The root of the configuration schema.</summary>
     public static SchemaNode Root { get; } = Build();
 
     public ConfigKey Key { get; }
 
     public string Name => Key.Name;
 
-    /// <summary>Direct keys below, by name; aliases are not listed.</summary>
+    /// <summary>The direct child keys, excluding aliases.</summary>
     public IEnumerable<SchemaNode> Children =>
         _children.Where(static pair => pair.Key == pair.Value.Name).Select(static pair => pair.Value);
 
-    /// <summary>Finds a key by its name or alias, without regard to case.</summary>
+    /// <summary>Finds a child key by its name or alias, case-insensitively.</summary>
     public SchemaNode? Find(string name) => _children.GetValueOrDefault(name);
 
-    /// <summary>The keys on the way to a path of the table, the last one included.</summary>
+    /// <summary>Returns the nodes along a key path, including the last.</summary>
     public SchemaNode[] PathTo(string path)
     {
         string[] levels = ConfigKey.Segments(path);
@@ -45,7 +45,7 @@ internal sealed class SchemaNode
             if (key.Alias is not null) parent._children.Add(key.Alias, node);
         }
 
-        // Only now every block is complete; blocks that have the same keys may contain each other.
+        // Link shared keys only after all blocks are complete, because blocks that share keys may nest recursively.
         foreach (ConfigKey key in keys.Where(static key => key.Like is not null))
         {
             SchemaNode target = byPath[key.Path];

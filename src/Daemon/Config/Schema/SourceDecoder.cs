@@ -5,8 +5,8 @@ using Consul.Fast.Daemon.Text;
 namespace Consul.Fast.Daemon.Config.Schema;
 
 /// <summary>
-/// Checks one source against the table and gives it canonical names and types: <c>bool</c>, <c>long</c>, <c>double</c>,
-/// <c>string</c>, lists and objects. All faults of a source are reported together.
+/// Validates one source against the key table and converts it to canonical names and types: <c>bool</c>, <c>long</c>, <c>double</c>,
+/// <c>string</c>, lists and objects. All errors in a source are reported together.
 /// </summary>
 internal sealed class SourceDecoder
 {
@@ -17,7 +17,7 @@ internal sealed class SourceDecoder
     {
     }
 
-    /// <param name="source">The name of the source in messages.</param>
+    /// <param name="source">The name of the source in error messages.</param>
     /// <exception cref="ConfigException">A key is unknown or a value has the wrong type.</exception>
     public static ConfigObject Decode(ConfigObject raw, string source)
     {
@@ -39,7 +39,7 @@ internal sealed class SourceDecoder
         return result;
     }
 
-    /// <summary>A single block joins the list of its plural, behind what is there.</summary>
+    /// <summary>Appends a singular block, such as <c>service</c>, to the corresponding plural list.</summary>
     private static void Singular(ConfigObject root, string single, string plural)
     {
         if (root[single] is not ConfigObject block) return;
@@ -100,10 +100,10 @@ internal sealed class SourceDecoder
         return null;
     }
 
-    /// <summary>A list of one stands for its item.</summary>
+    /// <summary>Unwraps a one-element list.</summary>
     private static object Only(object value) => value is List<object?> { Count: 1 } list && list[0] is { } only ? only : value;
 
-    /// <summary>A single object stands for a list of one.</summary>
+    /// <summary>Wraps a single object in a list.</summary>
     private static object AsList(object value) => value is ConfigObject ? new List<object?> { value } : value;
 
     private List<object?>? List(object value, string path, Func<object, string, object?> decode)
@@ -138,7 +138,7 @@ internal sealed class SourceDecoder
         return result;
     }
 
-    /// <summary>A block with the keys of <paramref name="node"/>, or free ones when that is null.</summary>
+    /// <summary>Decodes a block with the keys of <paramref name="node"/>, or with arbitrary keys if the node is null.</summary>
     private ConfigObject? Block(object value, string path, SchemaNode? node)
     {
         ConfigObject? block = AsObject(value, path);
@@ -161,7 +161,7 @@ internal sealed class SourceDecoder
 
     private static bool IsSecret(string path) => path == "encrypt" || Secrets.IsSecretName(path);
 
-    /// <summary>Quotes too many or too few are the usual reason.</summary>
+    /// <summary>Suggests a fix for a type mismatch, which is usually caused by extra or missing quotes.</summary>
     private static string Remedy(object value, string type, string found) => (type, value) switch
     {
         ("string", bool or long or double) => $" (write \"{found}\", in quotes)",

@@ -2,12 +2,12 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>What the blocks below <c>tls</c> may not say together, which their older names may.</summary>
+/// <summary>Rejects combinations of settings that are invalid in the <c>tls</c> blocks but allowed under their older names.</summary>
 internal static class TlsBlocks
 {
     private const string Defaults = "defaults";
 
-    /// <exception cref="ConfigException">Cipher suites are named where only TLS 1.3 is spoken, whose suites nobody can choose.</exception>
+    /// <exception cref="ConfigException">Cipher suites are set together with TLS 1.3, whose suites are not configurable.</exception>
     public static void Check(ConfigObject source)
     {
         if (source["tls"] is not ConfigObject tls) return;

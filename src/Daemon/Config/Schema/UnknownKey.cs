@@ -3,14 +3,14 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Config.Schema;
 
-/// <summary>Hints for a key that does not exist: what replaced it, or what was probably meant.</summary>
+/// <summary>Hints for an unknown key: its replacement, or the key that was probably meant.</summary>
 internal static class UnknownKey
 {
     private const string Nomad = "this looks like a configuration of Nomad";
     private const string OnlyGrpc = "use_auto_cert is only valid in the tls.grpc stanza";
     private const string OnlyServers = "verify_server_hostname is only valid in the tls.defaults and tls.internal_rpc stanzas";
 
-    /// <summary>Keys of earlier and later versions, in files that people bring.</summary>
+    /// <summary>Hints for keys from older and newer versions that occur in existing configuration files.</summary>
     private static readonly Dictionary<string, string> Gone = new(StringComparer.OrdinalIgnoreCase)
     {
         ["check.script"] = "\"script\" is gone, use \"args\": args = [\"/bin/sh\", \"-c\", \"...\"]",
@@ -45,13 +45,13 @@ internal static class UnknownKey
         ["tls.verify_https_client"] = Nomad,
     };
 
-    /// <summary>The remark in brackets behind the error, with a blank before it.</summary>
-    /// <param name="block">The block in which the key stands.</param>
+    /// <summary>Returns the hint to append to the error, in parentheses with a leading space.</summary>
+    /// <param name="block">The block that contains the key.</param>
     public static string Hint(SchemaNode block, string name, object? value) => $" ({Find(block, name, value)})";
 
     private static string Find(SchemaNode block, string name, object? value)
     {
-        // Definitions have the keys of a check wherever they stand.
+        // Recognize check and service definitions by their keys, because they occur at several paths.
         bool isCheck = block.Find("docker_container_id") is not null;
         string owner = isCheck ? "check" : block.Find("enable_tag_override") is not null ? "service" : block.Name;
         string path = owner.Length == 0 ? name : $"{owner}.{name}";

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Schema;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 
-/// <summary>The flags of the agent: those of the table, and the few for the sources of the configuration.</summary>
+/// <summary>The agent's flags: the flags in the flag table, plus the few that select configuration sources.</summary>
 internal sealed class AgentFlags
 {
     private readonly List<(SchemaNode[] Path, Flag<object?> Flag)> _keys = [];
@@ -22,7 +22,7 @@ internal sealed class AgentFlags
             _keys.Add((path, flags.Add(Make(flag.Name, flag.Usage, path[^1].Key.Type))));
         }
 
-        // Both fill one list, so that the order of the command line is kept.
+        // -config-file and -config-dir share one list, to preserve their command-line order.
         _configFiles = flags.Strings(
             "config-file", "Path to a file in JSON or HCL format with a matching file extension. Can be specified multiple times.");
         flags.Add(new Flag<List<string>>(
@@ -46,7 +46,7 @@ internal sealed class AgentFlags
     /// <summary>Null when not given.</summary>
     public bool? Dev => _dev.Value as bool?;
 
-    /// <summary>The given values as a source of configuration.</summary>
+    /// <summary>Returns the flag values as a configuration source.</summary>
     public ConfigObject ToSource()
     {
         var source = new ConfigObject();
@@ -77,7 +77,7 @@ internal sealed class AgentFlags
     {
         error = "";
         value = current;
-        // What a script leaves of a variable that is not set.
+        // Ignore an empty value, which is what an unset shell variable expands to.
         if (text.Length == 0) return true;
         switch (type)
         {

@@ -3,8 +3,8 @@ using Consul.Fast.Daemon.Config.Schema;
 namespace Consul.Fast.Daemon.Config.Sources;
 
 /// <summary>
-/// An object of a configuration text, of whatever language. Values are <c>null</c>, <c>string</c>, <c>bool</c>, <c>long</c>,
-/// <c>double</c>, <see cref="ConfigObject"/> or <c>List&lt;object?&gt;</c>. Keys keep their order and spelling.
+/// An object parsed from JSON or HCL configuration. Values are <c>null</c>, <c>string</c>, <c>bool</c>, <c>long</c>, <c>double</c>,
+/// <see cref="ConfigObject"/> or <c>List&lt;object?&gt;</c>. Keys keep their order and spelling.
 /// </summary>
 internal sealed class ConfigObject
 {
@@ -31,7 +31,7 @@ internal sealed class ConfigObject
 
     public bool Has(string key) => _positions.ContainsKey(key);
 
-    /// <summary>The value of a key; null when it or a block on the way is missing.</summary>
+    /// <summary>Returns the value at a path, or null if the key or a parent block is missing.</summary>
     public object? At(ReadOnlySpan<SchemaNode> path)
     {
         object? value = this;
@@ -39,10 +39,10 @@ internal sealed class ConfigObject
         return value;
     }
 
-    /// <summary>Sets the value of a key, creating the blocks on the way.</summary>
+    /// <summary>Sets the value at a path, creating missing parent blocks.</summary>
     public void SetAt(ReadOnlySpan<SchemaNode> path, object? value) => MapAt(path[..^1])[path[^1].Name] = value;
 
-    /// <summary>The object at a path; what is missing on the way is created.</summary>
+    /// <summary>Returns the object at a path, creating it and its parent blocks if necessary.</summary>
     public ConfigObject MapAt(ReadOnlySpan<SchemaNode> path)
     {
         ConfigObject block = this;

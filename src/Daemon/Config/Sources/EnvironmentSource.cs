@@ -8,28 +8,27 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Config.Sources;
 
 /// <summary>
-/// Reads configuration from environment variables: <c>CONSUL_FAST_</c> and the name of a flag, or the path of a key with
-/// <c>__</c> between its levels. A variable named after a flag wins over one named after a key.
+/// Reads configuration from environment variables: <c>CONSUL_FAST_</c> followed by a flag name, or by a key path with <c>__</c> between its
+/// segments. A variable named after a flag overrides one named after a key.
 /// </summary>
 /// <remarks>
-/// Lists are separated by commas; lists, maps and blocks may be given as JSON; maps of texts also as
-/// <c>key:value,key:value</c>, or entry by entry: the map's variable, <c>__</c> and the entry's name as it is. An empty variable
-/// counts as not set.
+/// Lists are comma-separated. Lists, maps and blocks may be given as JSON. String maps may also be given as <c>key:value,key:value</c>, or
+/// with one variable per entry: the map's variable, <c>__</c>, and the verbatim entry name. An empty variable counts as unset.
 /// </remarks>
 internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> variables)
 {
     public const string Prefix = "CONSUL_FAST_";
 
-    /// <summary>Variables that mean something.</summary>
+    /// <summary>The recognized variable names.</summary>
     private readonly HashSet<string> _known = new(
         new[] { "config-file", "config-dir", "config-format", "hcl", "dev" }.Select(Variable), StringComparer.Ordinal);
 
-    /// <summary>Files and directories named by variables, in the order they are loaded.</summary>
+    /// <summary>Returns the files and directories named by variables, in load order.</summary>
     public IReadOnlyList<string> ConfigFiles() => [.. FilesOf(Variable("config-file")), .. FilesOf(Variable("config-dir"))];
 
     public string? Format() => Find(Variable("config-format"));
 
-    /// <summary>One fragment of HCL, or null.</summary>
+    /// <summary>Returns the HCL fragment, or null.</summary>
     public string? Hcl() => Find(Variable("hcl"));
 
     /// <exception cref="ConfigException">The variable is set and not a boolean.</exception>
@@ -39,8 +38,8 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         return Find(name) is { } text ? (bool)Parse(name, text, KeyType.Bool)! : null;
     }
 
-    /// <summary>All keys that a variable sets, not yet decoded.</summary>
-    /// <exception cref="ConfigException">A value does not fit its key.</exception>
+    /// <summary>Returns all keys set by variables, not yet decoded.</summary>
+    /// <exception cref="ConfigException">A value is invalid for its key.</exception>
     public ConfigObject Read()
     {
         var source = new ConfigObject();
@@ -54,11 +53,11 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         return source;
     }
 
-    /// <summary>The variables that set nothing so far, because no key or flag has their name.</summary>
+    /// <summary>Returns the variables that have not matched any key or flag so far.</summary>
     private IEnumerable<string> Unknown() => variables.Keys
         .Where(name => name.StartsWith(Prefix, StringComparison.Ordinal) && !_known.Contains(name)).Order(StringComparer.Ordinal);
 
-    /// <summary>After <see cref="Read"/>: a remark on every variable that sets nothing, with the one that was probably meant.</summary>
+    /// <summary>Returns a warning for each unrecognized variable, with a suggested name. Call after <see cref="Read"/>.</summary>
     public IEnumerable<string> Remarks() => Unknown().Select(name =>
     {
         IEnumerable<string> known = _known.Order(StringComparer.Ordinal).Select(static known => known[Prefix.Length..]);
@@ -66,10 +65,10 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         return $"environment variable {name}: invalid config key{(near is null ? "" : $" (did you mean {Prefix}{near}?)")}";
     });
 
-    /// <summary>The variable of a flag.</summary>
+    /// <summary>Returns the variable name for a flag.</summary>
     public static string Variable(string flag) => Prefix + Name(flag);
 
-    /// <summary>The variable of a key.</summary>
+    /// <summary>Returns the variable name for a key.</summary>
     public static string KeyVariable(string path) => Prefix + string.Join("__", ConfigKey.Segments(path).Select(Name));
 
     private static string Name(string text) => text.ToUpperInvariant().Replace('-', '_').Replace('.', '_');
@@ -78,12 +77,14 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
     {
         _known.Add(variable);
         if (Find(variable) is not { } text) return;
-        // A block as a whole comes before its keys in the table, so that variables of single keys still beat it.
+        // A block precedes its keys in the table, so variables for individual keys override the variable for the whole block.
         SchemaNode[] nodes = SchemaNode.Root.PathTo(path);
         source.SetAt(nodes, Parse(variable, text, nodes[^1].Key.Type));
     }
 
-    /// <summary>Entries of maps. Their names are free, so what follows the map's own variable is one as it stands.</summary>
+    /// <summary>
+    /// Sets map entries from individual variables. Entry names are arbitrary, so the suffix after the map's variable is used verbatim.
+    /// </summary>
     private void SetMapEntries(ConfigObject source)
     {
         foreach (ConfigKey key in KeyTable.All())
@@ -99,7 +100,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
         }
     }
 
-    /// <summary>False for what is in an item of a list or of a map.</summary>
+    /// <summary>Returns false for keys nested in a list item or map entry.</summary>
     private static bool HasPathOfItsOwn(ConfigKey key) =>
         !key.Path.Contains("[]", StringComparison.Ordinal) && !key.Path.Contains('<', StringComparison.Ordinal);
 
@@ -141,7 +142,7 @@ internal sealed class EnvironmentSource(IReadOnlyDictionary<string, string> vari
 
     private static object? ParseJson(string variable, string text)
     {
-        // Looked at alone first, so that the place of a fault is one in the variable.
+        // Validate the value before wrapping it, so that error positions refer to the variable's text.
         byte[] value = Encoding.UTF8.GetBytes(text);
         var scanner = new JsonScanner(value);
         string error = scanner.ScanWhole() is { } fault ? JsonFault.Describe(value, scanner, fault) : "";

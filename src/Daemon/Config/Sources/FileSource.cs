@@ -13,10 +13,12 @@ internal static class FileSource
     private static readonly Comparer<byte[]> ByteOrder =
         Comparer<byte[]>.Create(static (left, right) => left.AsSpan().SequenceCompareTo(right));
 
-    /// <summary>Reads and decodes every file that <paramref name="paths"/> name, in order; directories in byte order of names.</summary>
-    /// <param name="format"><c>json</c>, <c>hcl</c>, or empty to go by the name of each file.</param>
-    /// <param name="warnings">Gets a line for every file that was skipped.</param>
-    /// <exception cref="ConfigException">Something cannot be read or is not a configuration.</exception>
+    /// <summary>
+    /// Reads and decodes every file in <paramref name="paths"/>, in order. Files in a directory are sorted bytewise by name.
+    /// </summary>
+    /// <param name="format"><c>json</c>, <c>hcl</c>, or empty to detect the format from each file's extension.</param>
+    /// <param name="warnings">Receives a warning for each skipped file.</param>
+    /// <exception cref="ConfigException">A file cannot be read or is not a valid configuration.</exception>
     public static IEnumerable<ConfigObject> Read(IEnumerable<string> paths, string format, ICollection<string> warnings)
     {
         if (format is not ("" or "json" or "hcl")) throw new ConfigException("config: -config-format must be either 'hcl' or 'json'");
@@ -29,9 +31,9 @@ internal static class FileSource
         }
     }
 
-    /// <summary>Parses and decodes one text.</summary>
-    /// <param name="saved">As it was saved; see <see cref="TextDecoder"/>.</param>
-    /// <param name="source">The name of the text in messages.</param>
+    /// <summary>Parses and decodes one configuration text.</summary>
+    /// <param name="saved">The raw bytes, in their original encoding; see <see cref="TextDecoder"/>.</param>
+    /// <param name="source">The name of the source in error messages.</param>
     public static ConfigObject Parse(ReadOnlyMemory<byte> saved, bool json, string source)
     {
         ConfigObject? raw = null;
@@ -40,7 +42,7 @@ internal static class FileSource
         return valid ? SourceDecoder.Decode(raw!, source) : throw new ConfigException($"failed to parse {source}: {error}");
     }
 
-    /// <summary>Parses a text in either language. Its keys may be any.</summary>
+    /// <summary>Parses JSON or HCL without validating the keys.</summary>
     public static bool TryParseRaw(ReadOnlyMemory<byte> saved, [NotNullWhen(true)] out ConfigObject? raw, out string error)
     {
         raw = null;
@@ -48,7 +50,7 @@ internal static class FileSource
             && TryRead(text.Span, json: false, out raw, out error);
     }
 
-    /// <summary>JSON in an HCL text follows HCL where it is more generous.</summary>
+    /// <summary>Parses JSON or HCL. JSON in an HCL source may use HCL's more lenient syntax (trailing commas).</summary>
     private static bool TryRead(ReadOnlySpan<byte> text, bool json, out ConfigObject raw, out string error) => json || StartsWithBrace(text)
         ? JsonText.TryParse(text, finalCommas: !json, out raw, out error)
         : HclReader.TryParse(Encoding.UTF8.GetString(text), out raw, out error);
@@ -72,10 +74,10 @@ internal static class FileSource
         }
     }
 
-    /// <param name="named">Named by the user, not found in a directory.</param>
+    /// <param name="named">Whether the user specified the file directly, rather than its directory.</param>
     private static ConfigObject? Parse(string file, bool named, string format, ICollection<string> warnings)
     {
-        // A link has the format of its target, unless the user named it and only its own name has a known extension.
+        // A symlink has the format of its target, unless the user specified it and only the link's name has a known extension.
         string? kind = format.Length > 0 ? format : FormatOf(TargetOf(file)) ?? (named ? FormatOf(file) : null);
         if (!File.Exists(file)) throw new ConfigException($"config: Open failed on {file}. open {file}: no such file or directory");
         if (kind is null)

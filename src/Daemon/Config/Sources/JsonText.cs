@@ -3,15 +3,18 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 
-/// <summary>Reads a JSON configuration: one object, no comments, of equal keys the last one counts. All numbers are fractions.</summary>
+/// <summary>
+/// Parses a JSON configuration: a single object, without comments. For duplicate keys, the last value wins. All numbers are parsed as
+/// doubles.
+/// </summary>
 internal static class JsonText
 {
-    /// <summary>Far above any real configuration, low enough for any stack.</summary>
+    /// <summary>Far deeper than any real configuration, but shallow enough not to overflow the stack.</summary>
     private const int MaxDepth = 256;
 
     /// <param name="text">Valid UTF-8.</param>
-    /// <param name="finalCommas">A comma may follow the last item of an object or a list, as in HCL.</param>
-    /// <param name="error">What is wrong with the text; its place is counted from 1.</param>
+    /// <param name="finalCommas">Whether objects and lists may have a trailing comma, as in HCL.</param>
+    /// <param name="error">The error message, with a 1-based position.</param>
     public static bool TryParse(ReadOnlySpan<byte> text, bool finalCommas, out ConfigObject root, out string error)
     {
         root = new ConfigObject();

@@ -2,12 +2,12 @@ using Consul.Fast.Daemon.Config.Schema;
 
 namespace Consul.Fast.Daemon.Config.Sources;
 
-/// <summary>Puts decoded sources on top of each other.</summary>
+/// <summary>Merges decoded configuration sources.</summary>
 internal static class SourceMerger
 {
     /// <summary>
-    /// Merges <paramref name="source"/> into <paramref name="target"/>: scalars replace, lists append, maps overlay,
-    /// blocks recurse. An empty text or list is what a template leaves of a variable that is not set, and counts as nothing.
+    /// Merges <paramref name="source"/> into <paramref name="target"/>: scalars replace, lists append, maps overlay, and blocks recurse.
+    /// Empty strings and lists are ignored, because they are what a template renders for an unset variable.
     /// </summary>
     public static void Merge(ConfigObject target, ConfigObject source) => Merge(target, source, SchemaNode.Root);
 

@@ -4,18 +4,18 @@ using System.Text;
 namespace Consul.Fast.Daemon.Config.Templates;
 
 /// <summary>
-/// Evaluates address templates such as <c>{{ GetPrivateIP }}</c> on the network interfaces of the host. A text without
-/// braces is its own result.
+/// Evaluates address templates such as <c>{{ GetPrivateIP }}</c> against the host's network interfaces. A string without braces is returned
+/// unchanged.
 /// </summary>
 internal sealed class AddressTemplate(INetworkInterfaces interfaces)
 {
     /// <summary>The longest result or intermediate string, in characters.</summary>
     public const int MaxLength = 64 * 1024;
 
-    /// <summary>Commands and loop iterations. Nested loops multiply them.</summary>
+    /// <summary>The maximum number of commands and loop iterations, which nested loops multiply.</summary>
     public const int MaxSteps = 100_000;
 
-    /// <exception cref="TemplateException">The text is no template or does not fit the interfaces.</exception>
+    /// <exception cref="TemplateException">The template is invalid or cannot be evaluated against the interfaces.</exception>
     public string Evaluate(string text)
     {
         if (!text.Contains("{{", StringComparison.Ordinal)) return text;

@@ -5,14 +5,14 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>The network interfaces of the host; tests give their own.</summary>
+/// <summary>The host's network interfaces. Tests substitute their own.</summary>
 internal interface INetworkInterfaces
 {
-    /// <exception cref="NetworkInformationException">The system does not tell.</exception>
+    /// <exception cref="NetworkInformationException">The operating system cannot list the interfaces.</exception>
     IReadOnlyList<InterfaceAddress> List();
 }
 
-/// <summary>The interfaces as they were at the first call.</summary>
+/// <summary>Caches the interfaces from the first call.</summary>
 internal sealed class InterfaceSnapshot(INetworkInterfaces source) : INetworkInterfaces
 {
     private readonly Lazy<IReadOnlyList<InterfaceAddress>> _addresses = new(() => [.. source.List()]);
@@ -20,7 +20,7 @@ internal sealed class InterfaceSnapshot(INetworkInterfaces source) : INetworkInt
     public IReadOnlyList<InterfaceAddress> List() => _addresses.Value;
 }
 
-/// <summary>The interfaces of this host, as they are at each call.</summary>
+/// <summary>Queries the host's current interfaces on each call.</summary>
 internal sealed class HostNetworkInterfaces : INetworkInterfaces
 {
     private const string RouteTable = "/proc/net/route";
@@ -34,7 +34,7 @@ internal sealed class HostNetworkInterfaces : INetworkInterfaces
             InterfaceFlags flags = FlagsOf(network);
             foreach (UnicastIPAddressInformation address in network.GetIPProperties().UnicastAddresses)
             {
-                // The scope of link-local addresses is no part of the address here.
+                // Strip the scope ID from link-local addresses.
                 IPAddress plain = address.Address.AddressFamily == AddressFamily.InterNetworkV6
                     ? new IPAddress(address.Address.GetAddressBytes()) : address.Address;
                 result.Add(new InterfaceAddress(network.Name, plain, address.PrefixLength, flags, network.Name == defaultRoute));
@@ -58,7 +58,7 @@ internal sealed class HostNetworkInterfaces : INetworkInterfaces
         return flags;
     }
 
-    /// <summary>The interface of the default route with the smallest metric; null when there is none.</summary>
+    /// <summary>Returns the interface of the default route with the lowest metric, or null if there is none.</summary>
     private static string? DefaultRouteInterface()
     {
         if (!File.Exists(RouteTable)) return null;

@@ -15,7 +15,7 @@ internal enum InterfaceFlags
 }
 
 /// <summary>One address of one network interface.</summary>
-/// <param name="IsDefault">The interface carries the default route.</param>
+/// <param name="IsDefault">Whether the interface carries the default route.</param>
 internal sealed record InterfaceAddress(string Name, IPAddress Address, int PrefixLength, InterfaceFlags Flags, bool IsDefault)
 {
     public bool IsIPv4 => Address.AddressFamily == AddressFamily.InterNetwork;
@@ -25,12 +25,12 @@ internal sealed record InterfaceAddress(string Name, IPAddress Address, int Pref
 
     public int Bits => IsIPv4 ? 32 : 128;
 
-    /// <summary>The bits of the host part, all set.</summary>
+    /// <summary>A mask with all host bits set.</summary>
     public UInt128 HostMask => PrefixLength >= Bits ? 0 : (UInt128.One << (Bits - PrefixLength)) - 1;
 
     public UInt128 NetworkNumber => Number & ~HostMask;
 
-    /// <summary><c>10.0.0.5/24</c>; without the length for a single host.</summary>
+    /// <summary>Formats the address as <c>10.0.0.5/24</c>, omitting the prefix length for a single host.</summary>
     public override string ToString() => PrefixLength == Bits ? Address.ToString() : $"{Address}/{PrefixLength}";
 
     public IPAddress FromNumber(UInt128 number) => FromNumber(number, IsIPv4);

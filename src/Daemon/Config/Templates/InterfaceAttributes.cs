@@ -35,6 +35,8 @@ internal static class InterfaceAttributes
         }
     }
 
-    /// <summary>More than two addresses, so that network and broadcast addresses are set apart.</summary>
+    /// <summary>
+    /// Returns whether the network has more than two addresses, so that its network and broadcast addresses are reserved.
+    /// </summary>
     private static bool IsWide(InterfaceAddress address) => address.Bits - address.PrefixLength > 1;
 }

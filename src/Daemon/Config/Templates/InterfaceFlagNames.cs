@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>Selection by flags of the interface and properties of the address.</summary>
+/// <summary>Selects addresses by interface flags and address properties.</summary>
 internal static class InterfaceFlagNames
 {
     private static readonly (string Name, InterfaceFlags Flag)[] Known =
@@ -13,7 +13,7 @@ internal static class InterfaceFlagNames
     ];
 
     /// <summary>
-    /// Accepts an address when all named flags of the interface are set, or when any named property of the address holds.
+    /// Returns a predicate that matches if all named interface flags are set, or if the address has any of the named properties.
     /// </summary>
     public static Func<InterfaceAddress, bool> Selector(string value)
     {
@@ -33,7 +33,7 @@ internal static class InterfaceFlagNames
             || properties.Exists(holds => holds(address.Address));
     }
 
-    /// <summary>The names of the set flags, joined as the <c>flags</c> attribute shows them.</summary>
+    /// <summary>Formats the set flags for the <c>flags</c> attribute.</summary>
     public static string Describe(InterfaceFlags flags) =>
         string.Join('|', Known.Where(known => flags.HasFlag(known.Flag)).OrderBy(static known => known.Flag)
             .Select(static known => known.Name));

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Config.Templates;
 /// <summary>Arithmetic on addresses.</summary>
 internal static class InterfaceMath
 {
-    /// <param name="value">A number with its sign.</param>
+    /// <param name="value">A number with an explicit sign.</param>
     public static IReadOnlyList<InterfaceAddress> Apply(IReadOnlyList<InterfaceAddress> list, string operation, string value)
     {
         bool signed = value.StartsWith('+') || value.StartsWith('-');
@@ -26,7 +26,9 @@ internal static class InterfaceMath
     private static InterfaceAddress Move(InterfaceAddress address, UInt128 from, ulong distance, bool negative) =>
         address with { Address = address.FromNumber(negative ? from - distance : from + distance) };
 
-    /// <summary>Counts from the network's address, negative values back from its end; stays inside.</summary>
+    /// <summary>
+    /// Offsets from the network address, or back from the end of the network for negative values. The result wraps within the network.
+    /// </summary>
     private static InterfaceAddress InNetwork(InterfaceAddress address, ulong distance, bool negative)
     {
         UInt128 offset = distance & address.HostMask;

@@ -4,13 +4,15 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>Filters and orders of address lists.</summary>
+/// <summary>Filters and sorts address lists.</summary>
 internal static class InterfaceQueries
 {
     public static IReadOnlyList<InterfaceAddress> Default(IReadOnlyList<InterfaceAddress> all) =>
         [.. all.Where(static address => address.IsDefault)];
 
-    /// <summary>Forwardable addresses of interfaces that are up, inside or outside the special ranges.</summary>
+    /// <summary>
+    /// Returns the forwardable addresses of interfaces that are up, either inside or outside the RFC 6890 special-purpose ranges.
+    /// </summary>
     public static IReadOnlyList<InterfaceAddress> Special(IReadOnlyList<InterfaceAddress> all, bool inside) =>
         Sort([.. Ranged(all, inside).Where(static address => address.Flags.HasFlag(InterfaceFlags.Up))], "default,type,size");
 

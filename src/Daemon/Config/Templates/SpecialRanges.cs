@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>Address ranges with a special meaning, by the number of the RFC that sets them apart.</summary>
+/// <summary>Special-purpose address ranges, by the number of the RFC that reserves them.</summary>
 internal static class SpecialRanges
 {
     private static readonly IPNetwork[] NotForwardable = Parse(
@@ -48,7 +48,10 @@ internal static class SpecialRanges
 
     public static bool IsForwardable(IPAddress address) => !Array.Exists(NotForwardable, range => range.Contains(address));
 
-    /// <summary>False as well for an RFC that sets no range apart; <paramref name="known"/> tells.</summary>
+    /// <summary>
+    /// Returns whether an address is in a range that the RFC reserves. For an RFC without known ranges, returns false and sets
+    /// <paramref name="known"/> to false.
+    /// </summary>
     public static bool IsInRfc(int rfc, IPAddress address, out bool known)
     {
         known = ByRfc.TryGetValue(rfc, out IPNetwork[]? ranges);

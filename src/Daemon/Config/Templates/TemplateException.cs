@@ -1,4 +1,4 @@
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>A template that cannot be understood or evaluated.</summary>
+/// <summary>Thrown if a template cannot be parsed or evaluated.</summary>
 internal sealed class TemplateException(string message) : Exception(message);

@@ -3,8 +3,8 @@ namespace Consul.Fast.Daemon.Config.Templates;
 /// <summary>The functions that templates may call.</summary>
 internal static class TemplateFunctions
 {
-    /// <param name="arguments">With a piped value as the last one.</param>
-    /// <exception cref="TemplateException">There is no such function, or the arguments do not fit.</exception>
+    /// <param name="arguments">The arguments; a piped value comes last.</param>
+    /// <exception cref="TemplateException">The function does not exist, or the arguments are invalid.</exception>
     public static object Call(string name, IReadOnlyList<object> arguments, IReadOnlyList<InterfaceAddress> all)
     {
         var call = new Arguments(name, arguments);

@@ -20,7 +20,7 @@ internal enum TemplateTokenKind
 
 internal readonly record struct TemplateToken(TemplateTokenKind Kind, string Text, long Number = 0);
 
-/// <summary>Cuts the inside of one <c>{{ }}</c> into tokens.</summary>
+/// <summary>Tokenizes the contents of one <c>{{ }}</c> action.</summary>
 internal static class TemplateLexer
 {
     public static List<TemplateToken> Read(string text)

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>A piece of a template.</summary>
+/// <summary>A node in a template's syntax tree.</summary>
 internal abstract record TemplateNode;
 
 /// <summary>Text outside braces.</summary>
@@ -13,9 +13,11 @@ internal sealed record ActionNode(Pipeline Pipeline) : TemplateNode;
 internal sealed record BranchNode(string Word, Pipeline Pipeline, IReadOnlyList<TemplateNode> Body, IReadOnlyList<TemplateNode> Else)
     : TemplateNode;
 
-/// <summary>Commands joined by <c>|</c>, each getting the value of the one before as its last argument.</summary>
-/// <param name="Variables">Names the value is given to; for <c>range</c> with two, the first gets the position.</param>
+/// <summary>Commands joined by <c>|</c>. Each command receives the previous command's value as its last argument.</summary>
+/// <param name="Variables">
+/// The variables that the value is assigned to. In a <c>range</c> with two variables, the first receives the index.
+/// </param>
 internal sealed record Pipeline(IReadOnlyList<string> Variables, IReadOnlyList<IReadOnlyList<Operand>> Commands);
 
-/// <summary>One word of a command: a literal, <c>.</c>, a variable, a function or a pipeline in parentheses.</summary>
+/// <summary>An operand of a command: a literal, <c>.</c>, a variable, a function or a parenthesized pipeline.</summary>
 internal sealed record Operand(TemplateToken Token, Pipeline? Nested = null);

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>Reads a template: text with actions in double braces.</summary>
+/// <summary>Parses a template: text with actions in double braces.</summary>
 internal sealed class TemplateParser
 {
-    /// <summary>Deeper nesting is refused before it can exhaust the stack.</summary>
+    /// <summary>Deeper nesting is rejected before it can overflow the stack.</summary>
     private const int MaxDepth = 64;
 
     private static readonly TemplateToken End = new(TemplateTokenKind.End, "EOF");
@@ -14,7 +14,7 @@ internal sealed class TemplateParser
 
     private TemplateParser(List<object> pieces) => _pieces = pieces;
 
-    /// <exception cref="TemplateException">The text is no template.</exception>
+    /// <exception cref="TemplateException">The template is invalid.</exception>
     public static IReadOnlyList<TemplateNode> Parse(string text)
     {
         var parser = new TemplateParser(Split(text));
@@ -22,7 +22,7 @@ internal sealed class TemplateParser
         return closing.Length == 0 ? nodes : throw new TemplateException($"unexpected {{{{{closing}}}}}");
     }
 
-    /// <summary>Pieces are texts and the token lists of actions.</summary>
+    /// <summary>Splits a template into literal strings and one token list per action.</summary>
     private static List<object> Split(string text)
     {
         var pieces = new List<object>();
@@ -56,7 +56,7 @@ internal sealed class TemplateParser
         }
     }
 
-    /// <summary>The place of the closing braces; those inside a quoted text do not count.</summary>
+    /// <summary>Returns the position of the closing braces, skipping any inside quoted strings.</summary>
     private static int FindClose(string text, int position)
     {
         char quote = '\0';
@@ -176,7 +176,7 @@ internal sealed class TemplateParser
 
         public TemplateToken Peek => _next < list.Count ? list[_next] : End;
 
-        /// <summary><c>$a :=</c> or <c>$a, $b :=</c> comes next.</summary>
+        /// <summary>Whether the next tokens are <c>$a :=</c> or <c>$a, $b :=</c>.</summary>
         public bool DeclaresVariables
         {
             get

@@ -2,7 +2,7 @@ using System.Globalization;
 
 namespace Consul.Fast.Daemon.Config.Templates;
 
-/// <summary>Values in templates: texts, numbers, truth values, one address, or a list of addresses.</summary>
+/// <summary>Helpers for template values: strings, numbers, booleans, an address, or a list of addresses.</summary>
 internal static class TemplateValue
 {
     public static string Format(object value) => value switch

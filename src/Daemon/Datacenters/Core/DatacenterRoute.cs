@@ -1,24 +1,26 @@
 namespace Consul.Fast.Daemon.Datacenters.Core;
 
 /// <summary>
-/// The servers of one other datacenter, the one to ask in front, and when they are to be checked. Which server answers is found out
-/// by checks alone: a call that failed only moves its server to the end and asks for a check soon. Times count from any fixed moment.
+/// The servers of one remote datacenter in order of preference, and their health check schedule. Only health checks determine reachability:
+/// a failed RPC just moves its server to the end and schedules an early check. Times are relative to an arbitrary fixed origin.
 /// </summary>
-/// <param name="below">Gives a random number from 0 to below its argument.</param>
+/// <param name="below">Returns a random number from 0 up to, but excluding, its argument.</param>
 internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
 {
-    /// <summary>Between checks of servers that answer.</summary>
+    /// <summary>The interval between health checks while the datacenter is reachable.</summary>
     public static readonly TimeSpan CheckPause = TimeSpan.FromMinutes(2);
     public static readonly TimeSpan CheckSpread = TimeSpan.FromMinutes(1);
 
-    /// <summary>Between checks while none answers: short at first, for a server that only starts again.</summary>
+    /// <summary>
+    /// The initial backoff between health checks while no server is reachable. It is short because a server may only be restarting.
+    /// </summary>
     public static readonly TimeSpan OfflinePauseMin = TimeSpan.FromMilliseconds(250);
     public static readonly TimeSpan OfflinePauseMax = TimeSpan.FromSeconds(4);
 
-    /// <summary>However many calls fail, checks begin no sooner after each other.</summary>
+    /// <summary>The minimum interval between health checks triggered by failed RPCs.</summary>
     public static readonly TimeSpan SuspicionPause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Servers are equally near when they are not this much farther than the nearest.</summary>
+    /// <summary>Servers whose RTT is within this factor of the lowest RTT count as equally near.</summary>
     private const double NearFactor = 1.25;
     private const double NearSeconds = 0.002;
 
@@ -28,18 +30,18 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
     private bool _checking;
     private bool _news;
 
-    /// <summary>In the order in which they are asked.</summary>
+    /// <summary>The servers in order of preference.</summary>
     public IReadOnlyList<RpcServerAddress> Servers => _servers;
 
-    /// <summary>No server answered the last check, and no news came since.</summary>
+    /// <summary>Whether no server replied to the last health check, and no server has joined or changed since.</summary>
     public bool IsOffline { get; private set; }
 
-    /// <summary>When the next check begins; never while one runs.</summary>
+    /// <summary>When the next health check starts; <c>TimeSpan.MaxValue</c> while a check is running.</summary>
     public TimeSpan CheckDue => _checking ? TimeSpan.MaxValue : Due;
 
     private TimeSpan Due { get; set; } = now + CheckPause;
 
-    /// <summary>A server joined or changed: whatever was wrong may be over.</summary>
+    /// <summary>Adds or updates a server. This marks the datacenter as online again, because the outage may be over.</summary>
     public void Put(RpcServerAddress server, TimeSpan now)
     {
         int known = _servers.FindIndex(each => each.Node == server.Node);
@@ -48,16 +50,16 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
         _news = true;
         if (!IsOffline) return;
         Open();
-        // The others are not behind it: those that failed are still in front.
+        // Move this server to the front, ahead of the servers that failed.
         _servers.Remove(server);
         _servers.Insert(0, server);
         Due = now + CheckPause;
     }
 
-    /// <summary>A server left or was forgotten.</summary>
+    /// <summary>Removes a server that left or was reaped.</summary>
     public void Remove(string node) => _servers.RemoveAll(each => each.Node == node);
 
-    /// <summary>The pool holds a server for dead. It stays in the list, since the pool may be wrong.</summary>
+    /// <summary>Handles a server that gossip reports as failed. The server stays in the list, because gossip may be wrong.</summary>
     public void Suspect(string node, TimeSpan now)
     {
         int known = _servers.FindIndex(each => each.Node == node);
@@ -66,20 +68,22 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
         CheckSoon(now);
     }
 
-    /// <summary>A call to a server broke or could not be made.</summary>
+    /// <summary>Handles an RPC to a server that failed or could not be sent.</summary>
     public void Fail(RpcServerAddress server, TimeSpan now)
     {
         Rotate(server);
         CheckSoon(now);
     }
 
-    /// <summary>A server answers but cannot serve: the next call goes to another one, unless one did so already.</summary>
+    /// <summary>
+    /// Moves a server to the end of the list so that the next RPC uses another server, unless it has been rotated already.
+    /// </summary>
     public void Rotate(RpcServerAddress server)
     {
         if (_servers.Count > 1 && _servers[0] == server) MoveToEnd(0);
     }
 
-    /// <summary>Begins a check if one is due: each of the returned servers is to be asked whether it answers.</summary>
+    /// <summary>Starts a health check if one is due, and returns the servers to ping.</summary>
     public IReadOnlyList<RpcServerAddress> StartCheck(TimeSpan now)
     {
         if (now < CheckDue) return [];
@@ -89,8 +93,10 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
         return [.. _servers];
     }
 
-    /// <summary>Ends a check. Near servers that answered come first, in a random order, so that callers spread over them.</summary>
-    /// <param name="answered">The servers that answered, with the estimated round trip to each in seconds.</param>
+    /// <summary>
+    /// Finishes a health check. The nearest healthy servers move to the front in random order, to spread the load across them.
+    /// </summary>
+    /// <param name="answered">The servers that replied, each with its estimated RTT in seconds.</param>
     public void EndCheck(IReadOnlyList<(RpcServerAddress Server, double RoundTrip)> answered, TimeSpan now)
     {
         _checking = false;
@@ -102,7 +108,7 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
             return;
         }
 
-        // Somebody who came meanwhile was not asked.
+        // Stay online if a server joined during the check, because it was not pinged.
         IsOffline = !_news;
         _offlinePause = Clamp(_offlinePause * 2);
         Due = now + _offlinePause;

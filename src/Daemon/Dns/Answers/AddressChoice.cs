@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Chooses among the addresses that a node or a service has for the network and the family that is asked for.</summary>
+/// <summary>Selects a node's or service's address for the requested network (LAN or WAN) and address family.</summary>
 internal static class AddressChoice
 {
     private const string LanV4 = "lan_ipv4";
@@ -14,14 +14,14 @@ internal static class AddressChoice
     private const string WanV4 = "wan_ipv4";
     private const string WanV6 = "wan_ipv6";
 
-    /// <param name="isWan">The node is in another datacenter and is to be reached from outside.</param>
+    /// <param name="isWan">Whether the node is in another datacenter and its WAN address is preferred.</param>
     public static string Of(Node node, RecordType type, bool isWan)
     {
         SortedMap<string> tagged = node.TaggedAddresses ?? SortedMap<string>.Empty;
         return Choose(type, isWan, node.Address, name => tagged.TryGetValue(name, out string address) ? address : null);
     }
 
-    /// <summary>Empty when the service is reached at the address of its node.</summary>
+    /// <summary>Returns a service's address; empty if the service uses its node's address.</summary>
     public static string Of(NodeService service, RecordType type, bool isWan)
     {
         SortedMap<ServiceAddress> tagged = service.TaggedAddresses ?? SortedMap<ServiceAddress>.Empty;
@@ -32,17 +32,17 @@ internal static class AddressChoice
         isWan && service.TaggedAddresses is { } tagged && tagged.TryGetValue(Wan, out ServiceAddress wan) && wan.Port != 0
             ? (ushort)wan.Port : (ushort)service.Port;
 
-    /// <summary>4 or 16 bytes; null for the name of a host.</summary>
+    /// <summary>Parses an IP address into 4 or 16 bytes. Returns null for a host name.</summary>
     public static byte[]? Parse(string text)
     {
         if (!IPAddress.TryParse(text, out IPAddress? address)) return null;
         if (address.IsIPv4MappedToIPv6) return address.MapToIPv4().GetAddressBytes();
-        // Numbers alone and brackets are understood as well, but are no addresses here.
+        // IPAddress.TryParse also accepts bare numbers and brackets, which are not valid addresses here.
         bool isPlain = address.AddressFamily == AddressFamily.InterNetworkV6 ? !text.StartsWith('[') : address.ToString() == text;
         return isPlain ? address.GetAddressBytes() : null;
     }
 
-    /// <summary>Whether a question of this type is answered with addresses of this family.</summary>
+    /// <summary>Returns whether an address of this family belongs in the answer for this query type.</summary>
     public static bool Suits(RecordType type, byte[] address) => type switch
     {
         RecordType.Srv or RecordType.Any or RecordType.Ns or RecordType.Txt => true,

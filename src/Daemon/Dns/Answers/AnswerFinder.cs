@@ -3,10 +3,10 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Decides who answers a question, and makes the answer of what the zone knows. Thread safe.</summary>
+/// <summary>Routes a query to the local zone or the recursors, and builds the response for the local zone. Thread safe.</summary>
 internal sealed class AnswerFinder(ZoneSearch zone)
 {
-    /// <summary>No other server had an answer, or there is none to ask.</summary>
+    /// <summary>The SERVFAIL response for when all recursors failed or none is configured.</summary>
     public static readonly StoredAnswer NobodyKnows =
         new(ResponseCode.ServerFailure, AnswerSection.Empty, AnswerSection.Empty) { IsAuthoritative = false, IsRecursive = true };
 
@@ -16,7 +16,7 @@ internal sealed class AnswerFinder(ZoneSearch zone)
     private static readonly StoredAnswer s_failed = StoredAnswer.Empty(ResponseCode.ServerFailure);
     private static readonly StoredAnswer s_unsupported = StoredAnswer.Empty(ResponseCode.NotImplemented);
 
-    /// <summary>Null when other servers are to be asked.</summary>
+    /// <summary>Returns the response, or null if the query must be forwarded to the recursors.</summary>
     public ValueTask<StoredAnswer?> FindAsync(Inquiry inquiry)
     {
         DnsSettings settings = inquiry.Settings;
@@ -43,7 +43,7 @@ internal sealed class AnswerFinder(ZoneSearch zone)
 
         Finding finding = await zone.FindAsync(inquiry, labels);
         if (inquiry.IsUnchanged) return inquiry.Known;
-        // Names that do not exist are too many to be kept.
+        // Don't cache nonexistent names; their number is unbounded.
         if (finding.Kind is FindingKind.Unknown or FindingKind.Failed) inquiry.IsStorable = false;
         return finding.Kind switch
         {

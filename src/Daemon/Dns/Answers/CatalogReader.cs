@@ -7,15 +7,15 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Reads from the servers what answers are made of, as fresh as the configuration wants it. Thread safe.</summary>
-/// <param name="cache">What the agent keeps, if it is to be used; null on servers, whose own state is as near.</param>
-/// <param name="token">With whose rights.</param>
+/// <summary>Reads the catalog data for DNS responses from the servers, with the configured staleness. Thread safe.</summary>
+/// <param name="cache">The agent cache; null on servers, where the local state store is just as fast.</param>
+/// <param name="token">Returns the ACL token for DNS lookups.</param>
 internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Func<string> token, IMetrics metrics, ILogger logger)
 {
-    /// <summary>Older answers are counted.</summary>
+    /// <summary>Results staler than this are counted in the metrics.</summary>
     private static readonly TimeSpan StaleAfter = TimeSpan.FromSeconds(5);
 
-    /// <summary>Reads what the agent may keep.</summary>
+    /// <summary>Reads through the agent cache if it is enabled.</summary>
     public async ValueTask<RpcResult<T>> ReadAsync<TRequest, T>(CacheType<TRequest, T> type, TRequest request, Inquiry inquiry)
         where TRequest : QueryRequest
     {
@@ -56,7 +56,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         return services.CallAsync(method, request);
     }
 
-    /// <summary>Whether the leader has to be asked instead.</summary>
+    /// <summary>Returns whether a result is too stale, so that the leader must be queried instead.</summary>
     private bool IsTooOld<T>(in RpcResult<T> result, Inquiry inquiry)
     {
         if (result.Error is not null || result.Meta.LastContact <= StaleAfter) return false;

@@ -5,29 +5,31 @@ using Consul.Fast.Daemon.Dns.Wire;
 namespace Consul.Fast.Daemon.Dns.Answers;
 
 /// <summary>
-/// Answers by question, used again as long as the state is the one that they were made from. Thread safe; finding one allocates
-/// nothing.
+/// Caches responses by question. An entry is valid as long as the state it was built from is unchanged. Thread safe; lookups do not
+/// allocate.
 /// </summary>
-/// <param name="limit">In bytes. Beyond it all are forgotten, and what is in use comes back with its next question.</param>
+/// <param name="limit">The size limit in bytes. Exceeding it clears the cache, which later queries repopulate.</param>
 internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimit)
 {
     public const long DefaultLimit = 8 * 1024 * 1024;
 
     /// <summary>
-    /// After this time the state is asked again even if it has not changed: the rights of a token, and the age of what a server knows,
-    /// change without it.
+    /// Entries are revalidated after this time even if the state is unchanged, because a token's permissions and a server's staleness can
+    /// change independently.
     /// </summary>
     private const int FreshMs = 1000;
 
     private readonly ConcurrentDictionary<byte[], Entry> _entries = new(Comparer.Instance);
     private long _bytes;
 
-    /// <summary>Bytes of the answers that are kept, about.</summary>
+    /// <summary>The approximate size of the cached responses in bytes.</summary>
     public long Bytes => Volatile.Read(ref _bytes);
 
-    /// <summary>The answer to a question, if it is right for this state, and in any case what it was made of.</summary>
-    /// <param name="version">Of the state.</param>
-    /// <param name="now">Milliseconds of <see cref="Environment.TickCount64"/>.</param>
+    /// <summary>
+    /// Returns whether the cached response is valid for the given state. An outdated entry still yields its response and source rows.
+    /// </summary>
+    /// <param name="version">The current state version.</param>
+    /// <param name="now">The current <see cref="Environment.TickCount64"/>, in milliseconds.</param>
     public bool TryFind(
         ReadOnlySpan<byte> question, ulong version, DnsSettings settings, long now, out StoredAnswer? answer, out object? rows)
     {
@@ -40,7 +42,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
         return Volatile.Read(ref entry.Version) == version && now - Volatile.Read(ref entry.CheckedAt) < FreshMs;
     }
 
-    /// <summary>Keeps an answer, or notes that it is right for a later state as well.</summary>
+    /// <summary>Caches a response, or marks the cached response as valid for a newer state.</summary>
     public void Keep(byte[] question, ulong version, DnsSettings settings, long now, StoredAnswer answer, object? rows)
     {
         bool isKnown = _entries.TryGetValue(question, out Entry? known);
@@ -60,7 +62,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
 
     private sealed class Entry(StoredAnswer answer, DnsSettings settings, object? rows)
     {
-        /// <summary>What it takes in the table, about.</summary>
+        /// <summary>The approximate overhead per entry in bytes.</summary>
         public const int Bytes = 150;
 
         public ulong Version;
@@ -73,7 +75,7 @@ internal sealed class DnsResponseCache(long limit = DnsResponseCache.DefaultLimi
         public object? Rows => rows;
     }
 
-    /// <summary>Questions as keys, also looked up by span.</summary>
+    /// <summary>Compares question keys, and supports lookup by span.</summary>
     private sealed class Comparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
     {
         public static readonly Comparer Instance = new();

@@ -3,38 +3,38 @@ using Consul.Fast.Daemon.Rpc.Methods;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>What a search for a name of the zone has found.</summary>
+/// <summary>The result of looking up a name in the zone.</summary>
 internal enum FindingKind
 {
-    /// <summary>The name, with or without records.</summary>
+    /// <summary>The name exists, with or without records.</summary>
     Found,
 
-    /// <summary>The name, but no record of the type; the zone says so.</summary>
+    /// <summary>The name exists but has no records of the requested type (NODATA).</summary>
     NoData,
 
-    /// <summary>No such name.</summary>
+    /// <summary>The name does not exist (NXDOMAIN).</summary>
     Unknown,
 
-    /// <summary>The servers cannot tell.</summary>
+    /// <summary>The query to the servers failed (SERVFAIL).</summary>
     Failed,
 }
 
 /// <inheritdoc cref="FindingKind"/>
-/// <param name="Others">What goes with the answers without belonging to one of them.</param>
+/// <param name="Others">Records that accompany the answer section without belonging to a specific answer.</param>
 internal readonly record struct Finding(FindingKind Kind, AnswerSection Answers, AnswerSection Others)
 {
-    /// <summary>Holds for the network alone for which it was asked.</summary>
+    /// <summary>Whether the result is valid only for the client's subnet.</summary>
     public bool IsForSubnet { get; init; }
 
     public static readonly Finding Empty = new(FindingKind.Found, AnswerSection.Empty, AnswerSection.Empty);
 
     public static readonly Finding Unknown = Empty with { Kind = FindingKind.Unknown };
 
-    /// <summary>Records, or none of the type.</summary>
+    /// <summary>Returns a result with the given records, or NODATA if there are none.</summary>
     public static Finding Of(AnswerSection answers) =>
         new(answers.Parts.Count > 0 ? FindingKind.Found : FindingKind.NoData, answers, AnswerSection.Empty);
 
-    /// <summary>A datacenter or a query that nobody knows is a name that does not exist; anything else is a failure.</summary>
+    /// <summary>Maps an error to a result: NXDOMAIN for an unknown datacenter or prepared query, and a failure otherwise.</summary>
     public static Finding Of(string error)
     {
         bool isUnknown = error.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal)

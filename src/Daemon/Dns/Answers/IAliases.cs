@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Finds what stands behind the name of a host that somebody registered instead of an address.</summary>
+/// <summary>Resolves host names that were registered in place of an IP address.</summary>
 internal interface IAliases
 {
-    /// <summary>The records that the name leads to, all with their owners. Empty when nothing is known of it.</summary>
-    /// <param name="inquiry">The question in whose answer the name stands.</param>
+    /// <summary>Returns the records that the name resolves to, each with its owner name. Empty if the name cannot be resolved.</summary>
+    /// <param name="inquiry">The query whose answer contains the name.</param>
     ValueTask<IReadOnlyList<ResourceRecord>> FollowAsync(byte[] name, Inquiry inquiry);
 }

@@ -3,41 +3,41 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>A question on its way to its answer, with what the answer turns out to depend on.</summary>
-/// <param name="Name">The whole name in lower case.</param>
+/// <summary>The state of one DNS lookup: the question, and the data that its response depends on.</summary>
+/// <param name="Name">The full query name, in lowercase.</param>
 internal sealed record Inquiry(DnsSettings Settings, byte[] Name, RecordType Type)
 {
-    /// <summary>How often names within our own zones are followed.</summary>
+    /// <summary>The maximum length of a CNAME chain within the local domains.</summary>
     private const int FollowedMax = 3;
 
-    /// <summary>For whom it is asked: the network that the client named, or the client itself.</summary>
+    /// <summary>The client's address: the EDNS client subnet if present, otherwise the source address.</summary>
     public IPAddress Client { get; init; } = IPAddress.None;
 
     public bool HasEdns { get; init; }
 
-    /// <summary>Other names of our zones that may be followed from here.</summary>
+    /// <summary>How many more CNAMEs within the local domains may be followed.</summary>
     public int Level { get; init; } = FollowedMax;
 
-    /// <summary>Ends the search when nobody waits for it any more.</summary>
+    /// <summary>Cancels the lookup when its result is not needed anymore.</summary>
     public CancellationToken Cancellation { get; init; }
 
-    /// <summary>The answer comes from this process's own state alone and stays right as long as that does not change.</summary>
+    /// <summary>Whether the response can be cached: it depends only on the local state store, and stays valid until that changes.</summary>
     public bool IsStorable { get; set; } = true;
 
-    /// <summary>The rows that the answer was made of, when the same rows give the same answer.</summary>
+    /// <summary>The rows that the response was built from, if the same rows always produce the same response.</summary>
     public object? Rows { get; private set; }
 
-    /// <summary>An answer that was made for an earlier state; null for none.</summary>
+    /// <summary>The response cached for an earlier state, or null.</summary>
     public StoredAnswer? Known { get; init; }
 
-    /// <summary>The rows that it was made of.</summary>
+    /// <summary>The rows that <c>Known</c> was built from.</summary>
     public object? KnownRows { get; init; }
 
-    /// <summary>It is still right, and no other was made.</summary>
+    /// <summary>Whether <c>Known</c> is still valid, in which case no new response was built.</summary>
     public bool IsUnchanged { get; private set; }
 
-    /// <summary>Notes the rows that were found.</summary>
-    /// <returns>True when they are the known ones, so that nothing has to be made of them.</returns>
+    /// <summary>Records the rows that the lookup found.</summary>
+    /// <returns>True if they are the rows of the cached response, which then need not be rebuilt.</returns>
     public bool Note(object rows)
     {
         Rows = rows;

@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Where an instance of a service is reached: at an address, or at a host whose address has yet to be found.</summary>
-/// <param name="Address">4 or 16 bytes; null for a host.</param>
-/// <param name="Host">Null for an address.</param>
-/// <param name="IsNode">The address is that of the node, so that the node's name stands for it.</param>
+/// <summary>The target of a service instance: an IP address, or a host name that still has to be resolved.</summary>
+/// <param name="Address">4 or 16 bytes; null if the target is a host name.</param>
+/// <param name="Host">Null if the target is an IP address.</param>
+/// <param name="IsNode">Whether the address is the node's, so that the node's DNS name can be used as the target.</param>
 internal readonly record struct InstanceTarget(byte[]? Address, byte[]? Host, bool IsNode)
 {
     public static InstanceTarget Of(CheckServiceNode instance, string datacenter, Inquiry inquiry)
@@ -18,7 +18,7 @@ internal readonly record struct InstanceTarget(byte[]? Address, byte[]? Host, bo
             return nodeAddress is null ? OfHost(node) : new InstanceTarget(nodeAddress, null, node == instance.Node.Address);
         if (AddressChoice.Parse(service) is { } address) return new InstanceTarget(address, null, IsNode: false);
         InstanceTarget host = OfHost(service);
-        // A service that is registered at its own name would lead in a circle.
+        // A service whose address is its own DNS name would create a CNAME loop.
         bool isCircle = host.Host is not null && nodeAddress is not null && IsSame(host.Host, inquiry.Name);
         return isCircle ? new InstanceTarget(nodeAddress, null, IsNode: true) : host;
     }

@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Makes the records of nodes.</summary>
+/// <summary>Builds DNS records for nodes.</summary>
 internal static class NodeRecords
 {
-    /// <summary>The name of a node in the zone; null when it cannot be expressed.</summary>
+    /// <summary>Returns a node's name in the zone, or null if it is not a valid DNS name.</summary>
     public static byte[]? NameOf(string node, string datacenter, DnsSettings settings)
     {
         Span<byte> name = stackalloc byte[DnsName.BytesMax];
@@ -16,8 +16,10 @@ internal static class NodeRecords
         return isName ? [.. name[..length], .. settings.Domain] : null;
     }
 
-    /// <summary>The address of a node, or the host that is registered as its address with all that it leads to.</summary>
-    /// <param name="owner">Null for the name that was asked for.</param>
+    /// <summary>
+    /// Returns a node's address record. If the node's address is a host name, returns a CNAME and the records it resolves to.
+    /// </summary>
+    /// <param name="owner">Null for the query name.</param>
     public static async ValueTask<List<ResourceRecord>> AddressesAsync(
         Node node, RecordType type, byte[]? owner, Inquiry inquiry, IAliases aliases)
     {
@@ -29,7 +31,7 @@ internal static class NodeRecords
         return [DnsRecords.Name(owner, RecordType.Cname, ttl, host), .. await aliases.FollowAsync(host, inquiry)];
     }
 
-    /// <summary>Whether what is there has to be reached from outside.</summary>
+    /// <summary>Returns whether the given datacenter is reached through WAN addresses.</summary>
     public static bool IsWan(string datacenter, DnsSettings settings) =>
         settings.TranslatesWanAddresses && datacenter != settings.Datacenter;
 }

@@ -3,13 +3,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>The metadata of a node as texts, in the form of RFC 1464.</summary>
+/// <summary>Encodes node metadata as TXT records in RFC 1464 format.</summary>
 internal static class NodeText
 {
-    /// <summary>The values of such keys stand alone.</summary>
+    /// <summary>The values of keys with this prefix are emitted verbatim, without the key.</summary>
     private const string PlainPrefix = "rfc1035-";
 
-    /// <param name="owner">Null for the name that was asked for.</param>
+    /// <param name="owner">Null for the query name.</param>
     public static IEnumerable<ResourceRecord> Of(Node node, byte[]? owner, uint ttl)
     {
         foreach ((string key, string value) in node.Meta ?? SortedMap<string>.Empty)

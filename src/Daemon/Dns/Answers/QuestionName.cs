@@ -3,35 +3,35 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>What a name of the zone stands for.</summary>
+/// <summary>The kind of lookup that a name in the zone requests.</summary>
 internal enum NameKind
 {
-    /// <summary>Nothing.</summary>
+    /// <summary>An invalid name.</summary>
     None,
     Node,
     Service,
 
-    /// <summary>Instances that can be reached over the mesh.</summary>
+    /// <summary>A service's Connect-capable instances.</summary>
     Connect,
 
-    /// <summary>Gateways that expose a service.</summary>
+    /// <summary>The ingress gateways that expose a service.</summary>
     Ingress,
     Query,
 
-    /// <summary>An address that is written in the name.</summary>
+    /// <summary>An IP address encoded in the name.</summary>
     Address,
 }
 
-/// <summary>A name of the zone taken apart. All texts are in lower case.</summary>
-/// <param name="Subject">The node, the service, the query or the address.</param>
-/// <param name="Tag">Of a service; empty for any.</param>
-/// <param name="Datacenter">Empty for the agent's own.</param>
+/// <summary>A parsed name in the zone. All strings are lowercase.</summary>
+/// <param name="Subject">The node, service, prepared query or address.</param>
+/// <param name="Tag">The service tag; empty for any.</param>
+/// <param name="Datacenter">Empty for the local datacenter.</param>
 internal sealed record QuestionName(NameKind Kind, string Subject = "", string Tag = "", string Datacenter = "")
 {
     private static readonly QuestionName s_none = new(NameKind.None);
 
-    /// <param name="labels">The name without its zone, in lower case.</param>
-    /// <param name="type">A question for SRV may leave out the word <c>service</c>.</param>
+    /// <param name="labels">The name without the domain, in lowercase.</param>
+    /// <param name="type">The query type. SRV queries may omit the <c>service</c> label.</param>
     public static QuestionName Parse(ReadOnlySpan<byte> labels, RecordType type)
     {
         var words = new List<string>();
@@ -65,7 +65,7 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
     {
         NameKind.Service when subject is [['_', .. var service], ['_', .. var tag]] =>
             new(kind, service, tag == "tcp" ? "" : tag, datacenter),
-        // Tags, like the names of nodes and queries, may have dots in them.
+        // Tags, like node and query names, may contain dots.
         NameKind.Service => new(kind, subject[^1], string.Join('.', subject[..^1]), datacenter),
         NameKind.Connect or NameKind.Ingress => new(kind, subject[^1], "", datacenter),
         NameKind.Address => subject.Length == 1 ? new(kind, subject[0]) : s_none,

@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Names that stand for addresses, below <c>in-addr.arpa</c> and <c>ip6.arpa</c>.</summary>
+/// <summary>Parses reverse lookup names under <c>in-addr.arpa</c> and <c>ip6.arpa</c>.</summary>
 internal static class ReverseName
 {
     public static readonly byte[] Zone = DnsName.Parse("arpa")!;
@@ -13,12 +13,12 @@ internal static class ReverseName
     private static readonly byte[] s_zoneV4 = DnsName.Parse("in-addr.arpa")!;
     private static readonly byte[] s_zoneV6 = DnsName.Parse("ip6.arpa")!;
 
-    /// <summary>Labels of a whole address.</summary>
+    /// <summary>The number of labels in a complete address.</summary>
     private const int NumbersV4 = 4;
     private const int DigitsV6 = 32;
 
-    /// <summary>The address that a name stands for; null for a name that stands for none.</summary>
-    /// <param name="name">In lower case.</param>
+    /// <summary>Returns the address that a name encodes, or null if it is not a valid reverse name.</summary>
+    /// <param name="name">The name, in lowercase.</param>
     public static IPAddress? Address(ReadOnlySpan<byte> name)
     {
         bool isV6 = DnsName.IsWithin(name, s_zoneV6, out int length);

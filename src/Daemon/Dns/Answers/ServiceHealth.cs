@@ -2,11 +2,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Which instances are fit for use, and how much each of them takes.</summary>
+/// <summary>Filters service instances by health and computes their SRV weights.</summary>
 internal static class ServiceHealth
 {
-    /// <summary>Without those that are critical or in maintenance, which is a critical check as well.</summary>
-    /// <param name="onlyPassing">Warnings count like failures.</param>
+    /// <summary>Filters out critical instances, including those in maintenance mode, which is also a critical check.</summary>
+    /// <param name="onlyPassing">Whether instances with warnings are filtered out too.</param>
     public static IReadOnlyList<CheckServiceNode> Usable(IReadOnlyList<CheckServiceNode> instances, bool onlyPassing)
     {
         List<CheckServiceNode>? usable = null;

@@ -4,19 +4,19 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Makes the records of service instances. Thread safe.</summary>
+/// <summary>Builds DNS records for service instances. Thread safe.</summary>
 internal sealed class ServiceRecords(IAliases aliases)
 {
-    /// <summary>More do not fit into any message.</summary>
+    /// <summary>No message can hold more records than this.</summary>
     private const int AddressesMax = 4096;
     private const int ServicesMax = 1024;
 
-    /// <summary>What a host may lead to for clients that take little.</summary>
+    /// <summary>The maximum number of records resolved from a host name for clients without EDNS.</summary>
     private const int FollowedMax = 5;
 
-    /// <param name="instances">All of them fit for use.</param>
-    /// <param name="datacenter">Where they are.</param>
-    /// <param name="isShuffled">Every client gets them in another order.</param>
+    /// <param name="instances">The instances, already filtered by health.</param>
+    /// <param name="datacenter">The datacenter of the instances.</param>
+    /// <param name="isShuffled">Whether each response lists the instances in a random order.</param>
     public ValueTask<AnswerSection> MakeAsync(
         IReadOnlyList<CheckServiceNode> instances, string datacenter, uint ttl, bool isShuffled, Inquiry inquiry) =>
         inquiry.Type == RecordType.Srv
@@ -39,7 +39,7 @@ internal sealed class ServiceRecords(IAliases aliases)
 
         int limit = inquiry.Settings.Config.ARecordLimit;
         if (parts.Count > 0 || hosts.Count == 0) return new AnswerSection(parts, limit > 0 ? limit : AddressesMax, isShuffled);
-        // A name can have one alias at a time, so each client gets another one.
+        // A name can have only one CNAME, so pick a host per query and don't cache the response.
         inquiry.IsStorable = false;
         byte[] alias = hosts[isShuffled ? Random.Shared.Next(hosts.Count) : 0];
         parts.Add(new AnswerPart(DnsRecords.Name(null, RecordType.Cname, ttl, alias)));
@@ -60,7 +60,7 @@ internal sealed class ServiceRecords(IAliases aliases)
             if (!seen.Add((instance.Node.Name, AddressChoice.Of(instance.Service, RecordType.Srv, isWan), port))) continue;
             InstanceTarget target = InstanceTarget.Of(instance, datacenter, inquiry);
             byte[]? node = NodeRecords.NameOf(instance.Node.Name, datacenter, inquiry.Settings);
-            // The name of an address always can be expressed.
+            // Fall back to an addr name, which is always valid, unlike a node name.
             byte[]? name = target.Host ?? (target.IsNode ? node : null);
             if (name is null && target.Address is not null) name = NameOf(target.Address, datacenter, inquiry.Settings);
             if (name is null) continue;
@@ -76,7 +76,7 @@ internal sealed class ServiceRecords(IAliases aliases)
         return new AnswerSection(parts, ServicesMax, isShuffled);
     }
 
-    /// <summary>Hosts are looked for at the same time, and each only once.</summary>
+    /// <summary>Resolves the host names concurrently, each only once.</summary>
     private async ValueTask FollowAllAsync(List<(AnswerPart Part, byte[] Host)> hosts, uint ttl, Inquiry inquiry)
     {
         var searches = new Dictionary<string, Task<IReadOnlyList<ResourceRecord>>>(StringComparer.OrdinalIgnoreCase);
@@ -89,7 +89,7 @@ internal sealed class ServiceRecords(IAliases aliases)
         foreach ((AnswerPart part, byte[] host) in hosts) part.Glue.AddRange(await searches[DnsName.Format(host)]);
     }
 
-    /// <summary>Only what leads to addresses, and for as long as the service's own records may be kept.</summary>
+    /// <summary>Resolves a host name. Keeps only CNAME and address records, and gives them the service's TTL.</summary>
     private async ValueTask<IReadOnlyList<ResourceRecord>> FollowAsync(byte[] host, uint ttl, Inquiry inquiry)
     {
         IReadOnlyList<ResourceRecord> found = await aliases.FollowAsync(host, inquiry);
@@ -101,7 +101,7 @@ internal sealed class ServiceRecords(IAliases aliases)
         ];
     }
 
-    /// <summary>The name that stands for an address in the zone: its digits.</summary>
+    /// <summary>Returns the <c>addr</c> name for an address, which encodes it in hexadecimal.</summary>
     private static byte[]? NameOf(byte[] address, string datacenter, DnsSettings settings)
     {
         Span<byte> name = stackalloc byte[DnsName.BytesMax];
@@ -112,7 +112,7 @@ internal sealed class ServiceRecords(IAliases aliases)
         return isName ? [.. name[..length], .. settings.Domain] : null;
     }
 
-    /// <summary>An address of IPv4 as that of IPv6 that means the same.</summary>
+    /// <summary>Returns a key for deduplication, mapping an IPv4 address to its IPv6 equivalent.</summary>
     private static UInt128 KeyOf(byte[] address) => address.Length == DnsRecords.AddressBytesV4
         ? (UInt128)(0xffff_0000_0000UL | BinaryPrimitives.ReadUInt32BigEndian(address))
         : BinaryPrimitives.ReadUInt128BigEndian(address);

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
 
-/// <summary>Finds the names of the zone in the catalog. Thread safe.</summary>
+/// <summary>Resolves names in the Consul domain from the catalog. Thread safe.</summary>
 internal sealed class ZoneSearch : IAliases
 {
     private readonly CatalogReader _catalog;
@@ -19,7 +19,7 @@ internal sealed class ZoneSearch : IAliases
     private readonly ServiceRecords _services;
     private readonly ILogger _logger;
 
-    /// <param name="recursors">Know the hosts outside the zone.</param>
+    /// <param name="recursors">Resolve host names outside the zone.</param>
     public ZoneSearch(CatalogReader catalog, Recursors recursors, ILogger logger)
     {
         _catalog = catalog;
@@ -28,7 +28,7 @@ internal sealed class ZoneSearch : IAliases
         _logger = logger;
     }
 
-    /// <param name="labels">Bytes of the name before the zone.</param>
+    /// <param name="labels">The length in bytes of the labels before the domain.</param>
     public async ValueTask<Finding> FindAsync(Inquiry inquiry, int labels)
     {
         var name = QuestionName.Parse(inquiry.Name.AsSpan(0, labels), inquiry.Type);
@@ -48,7 +48,7 @@ internal sealed class ZoneSearch : IAliases
         }
     }
 
-    /// <summary>The servers of the zone with their addresses; empty when none is known.</summary>
+    /// <summary>Returns the zone's NS records with their glue addresses; empty if no server is known.</summary>
     public async ValueTask<AnswerSection> FindServersAsync(Inquiry inquiry)
     {
         const int ServersMax = 3;
@@ -81,12 +81,12 @@ internal sealed class ZoneSearch : IAliases
         return new AnswerSection(parts, ServersMax, IsShuffled: true);
     }
 
-    /// <summary>The first node, else the first service at an address; null when there is none.</summary>
+    /// <summary>Returns a PTR record for the first node with the address, or else the first service; null if there is neither.</summary>
     public async ValueTask<ResourceRecord?> FindByAddressAsync(IPAddress address, Inquiry inquiry)
     {
         DnsSettings settings = inquiry.Settings;
         string text = address.ToString();
-        // IPv6 has many spellings, so all nodes have to be looked at.
+        // An IPv6 address has many textual forms, so all nodes must be scanned.
         string filter = address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork ? $"Address == \"{text}\"" : "";
         RpcResult<IReadOnlyList<Node>> nodes =
             await _catalog.ReadAsync(CatalogMethods.ListNodes, new DcSpecificRequest { Filter = filter }, inquiry);
@@ -114,7 +114,7 @@ internal sealed class ZoneSearch : IAliases
 
     async ValueTask<IReadOnlyList<ResourceRecord>> IAliases.FollowAsync(byte[] name, Inquiry inquiry)
     {
-        // What it leads to may change without a change of the state.
+        // The resolved records can change independently of the state, so don't cache the response.
         inquiry.IsStorable = false;
         DnsSettings settings = inquiry.Settings;
         byte[] lower = new byte[name.Length];
@@ -200,7 +200,7 @@ internal sealed class ZoneSearch : IAliases
             Source = new QuerySource("", "", "", inquiry.Client.ToString()),
         };
         RpcResult<PreparedQueryExecuteResponse> found = await _catalog.ReadAsync(CacheTypes.PreparedQuery, request, inquiry);
-        // The servers choose the order anew for each who asks.
+        // Don't cache: the servers order the results separately for each query.
         inquiry.IsStorable = false;
         if (found.Error is { } error) return Fail(error, inquiry);
         PreparedQueryExecuteResponse result = found.Value;
@@ -212,7 +212,7 @@ internal sealed class ZoneSearch : IAliases
         };
     }
 
-    /// <summary>The query's own, else that of the service.</summary>
+    /// <summary>Returns the prepared query's TTL, or else the service's TTL.</summary>
     private uint TtlOf(PreparedQueryExecuteResponse result, QuestionName name, DnsSettings settings)
     {
         if (result.Dns.Ttl.Length == 0) return settings.ServiceTtl(result.Service);
@@ -221,7 +221,7 @@ internal sealed class ZoneSearch : IAliases
         return 0;
     }
 
-    /// <summary>The address stands in the name; nobody has to be asked.</summary>
+    /// <summary>Decodes the address from the name itself, without an RPC.</summary>
     private static Finding FindAddress(QuestionName name, int labels, Inquiry inquiry)
     {
         string digits = name.Subject;

@@ -9,16 +9,16 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Dns.Listeners;
 
 /// <summary>
-/// Questions over UDP on one address: one loop that takes all that has arrived, answers it, and sends the answers together.
+/// Serves DNS over UDP on one address. A single loop receives all pending queries, processes them, and sends the responses in a batch.
 /// </summary>
 internal sealed class DatagramListener : IAsyncDisposable
 {
     /// <summary>
-    /// What waits while the loop is busy. Small enough that the last question in it still gets its answer within milliseconds.
+    /// Buffers queries while the loop is busy. Small enough that the last buffered query still gets a response within milliseconds.
     /// </summary>
     private const int ReceiveBufferBytes = 512 * 1024;
 
-    /// <summary>What clients with EDNS take at most as a rule.</summary>
+    /// <summary>The largest payload size that EDNS clients typically advertise.</summary>
     private const int AnswerBytesMax = 4096;
 
     private readonly IDatagramEndpoint _endpoint;
@@ -27,7 +27,7 @@ internal sealed class DatagramListener : IAsyncDisposable
     private readonly ReplyWriter _writer = new((ulong)Random.Shared.NextInt64());
     private Task _loop = Task.CompletedTask;
 
-    /// <summary>For the answers that few clients take; made for the first of them.</summary>
+    /// <summary>A buffer for the rare larger responses; allocated on first use.</summary>
     private byte[]? _longAnswer;
     private long _dropped;
     private long _nextLog;
@@ -41,12 +41,12 @@ internal sealed class DatagramListener : IAsyncDisposable
 
     public IPEndPoint LocalEndPoint => _endpoint.LocalEndPoint;
 
-    /// <exception cref="IOException">The address cannot be listened on; the message names it and the cause.</exception>
+    /// <exception cref="IOException">The address cannot be bound; the message gives the address and the cause.</exception>
     public static DatagramListener Bind(IPEndPoint address, LateAnswers late, ILogger logger)
     {
         try
         {
-            // Clients take an answer only from the address that they asked, and a host may have many.
+            // Clients accept a response only from the address they queried, and a host may have several addresses.
             bool isAny = address.Address.Equals(IPAddress.Any) || address.Address.Equals(IPAddress.IPv6Any);
             var options = new DatagramOptions
             {
@@ -77,7 +77,7 @@ internal sealed class DatagramListener : IAsyncDisposable
         ValueTask<int> receiving = _endpoint.ReceiveAsync(queue.Next);
         while (true)
         {
-            // All that has arrived is taken first, so that a flood meets this queue and not the system's, which drops the newest.
+            // Drain the socket first, so that a flood overflows this queue instead of the kernel's buffer, which drops the newest queries.
             for (int taken = 0; taken < DatagramQueue.BatchesMax && (queue.IsEmpty || receiving.IsCompleted); taken++)
             {
                 if (await receiving == 0)
@@ -91,7 +91,7 @@ internal sealed class DatagramListener : IAsyncDisposable
             }
 
             DatagramBatch questions = queue.Take();
-            // An agent that nobody asks needs no room for answers.
+            // Allocate lazily, so that an agent without DNS traffic needs no response buffers.
             answers ??= new DatagramBatch(PinnedBlockPool.Large, DatagramBatch.DefaultCapacity, AnswerBytesMax);
             for (int i = 0; i < questions.Count; i++) Answer(questions, i, answers);
             if (answers.Count > 0) await _endpoint.SendAsync(answers);
@@ -134,16 +134,16 @@ internal sealed class DatagramListener : IAsyncDisposable
         }
         catch (Exception fault)
         {
-            // A fault of one question must not end the service.
+            // An exception in one query must not stop the listener.
             DnsLog.Broken(_logger, fault, client.ToString());
         }
     }
 
-    /// <summary>Apart from the rest, because what the delegate captures is allocated when its method begins.</summary>
+    /// <summary>A separate method, because the closure is allocated on entry to the method that contains the lambda.</summary>
     private void FinishLater(Search search, ReadOnlySpan<byte> message, PeerAddress client, PeerAddress local) =>
         _ = _late.FinishAsync(search, message, answer => SendAsync(client, local, answer));
 
-    /// <summary>Whether a question may have got no answer for want of room.</summary>
+    /// <summary>Returns whether a query allows a response larger than a batch slot, which may be why none was written.</summary>
     private static bool TakesLongAnswers(ReadOnlySpan<byte> message) =>
         DnsQuery.TryRead(message, out DnsQuery query) == QueryStatus.Valid && query.Edns.PayloadSize > AnswerBytesMax;
 

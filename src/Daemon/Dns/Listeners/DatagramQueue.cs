@@ -4,27 +4,27 @@ using Consul.Fast.Net.Datagrams;
 namespace Consul.Fast.Daemon.Dns.Listeners;
 
 /// <summary>
-/// What has arrived and not been answered yet, in batches. When more comes than can be answered the oldest go: their clients have waited
-/// longest and will ask again first. Belongs to one loop.
+/// A queue of received query batches. Under overload the oldest queries are dropped, because their clients have waited longest and will
+/// retry first. Owned by a single loop.
 /// </summary>
 internal sealed class DatagramQueue : IDisposable
 {
-    /// <summary>Batches that wait at most; with 32 questions in each this is some milliseconds of work.</summary>
+    /// <summary>The maximum number of queued batches. At 32 queries each, this is a few milliseconds of work.</summary>
     public const int BatchesMax = 32;
 
-    /// <summary>Longer questions are cut, and then most likely cannot be read.</summary>
+    /// <summary>Longer queries are truncated, and then most likely fail to parse.</summary>
     private const int QuestionBytesMax = 2000;
 
     private readonly Queue<DatagramBatch> _waiting = new();
     private readonly Stack<DatagramBatch> _spares = new();
 
-    /// <summary>The batch that is to be filled next.</summary>
+    /// <summary>The batch to receive into next.</summary>
     public DatagramBatch Next { get; private set; } = Make();
 
     public bool IsEmpty => _waiting.Count == 0;
 
-    /// <summary>Takes over <see cref="Next"/>, which has been filled.</summary>
-    /// <returns>Questions that had to go for it.</returns>
+    /// <summary>Enqueues <see cref="Next"/> after it has been filled.</summary>
+    /// <returns>The number of queries dropped to make room.</returns>
     public int Add()
     {
         int dropped = 0;
@@ -40,10 +40,13 @@ internal sealed class DatagramQueue : IDisposable
         return dropped;
     }
 
-    /// <summary>The oldest batch, of a queue that is not empty; to be given back with <see cref="Return"/>.</summary>
+    /// <summary>Dequeues the oldest batch; the queue must not be empty. Release the batch with <see cref="Return"/>.</summary>
     public DatagramBatch Take() => _waiting.Dequeue();
 
-    /// <summary>All are kept, at most 2 MiB after a flood: making them anew with each small burst would keep the collector busy.</summary>
+    /// <summary>
+    /// Returns a batch for reuse. All batches are retained (at most 2 MiB after a flood), because reallocating them for each small burst
+    /// would cause GC pressure.
+    /// </summary>
     public void Return(DatagramBatch batch) => _spares.Push(batch);
 
     public void Dispose()

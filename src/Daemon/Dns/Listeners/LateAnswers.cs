@@ -5,12 +5,12 @@ using Microsoft.Extensions.ObjectPool;
 namespace Consul.Fast.Daemon.Dns.Listeners;
 
 /// <summary>
-/// Finishes the questions that could not be answered at once, each on its own, so that none keeps others waiting. Questions for the
-/// zone and those for other name servers do not take each other's places. Thread safe.
+/// Completes the queries that could not be served synchronously, each independently so that none delays the others. Queries for the local
+/// zone and queries for recursors have separate limits. Thread safe.
 /// </summary>
 internal sealed class LateAnswers(Responder responder, ILogger logger)
 {
-    /// <summary>As many as a busy host may wait for within the second that a server needs at worst.</summary>
+    /// <summary>Enough for the queries of a busy host during the one second that a server takes at worst.</summary>
     private const int WaitingMax = 2048;
 
     private readonly WaitingQuestions _zone = new(WaitingMax);
@@ -19,13 +19,13 @@ internal sealed class LateAnswers(Responder responder, ILogger logger)
 
     public Responder Responder => responder;
 
-    /// <summary>Finds the answer and hands it over. Does not throw.</summary>
-    /// <param name="message">The question; it is copied before the method returns.</param>
-    /// <param name="send">Gets the answer; not called without one.</param>
+    /// <summary>Waits for the response and sends it. Does not throw.</summary>
+    /// <param name="message">The query; copied before the method returns.</param>
+    /// <param name="send">Sends the response; not called if there is none.</param>
     public Task FinishAsync(Search search, ReadOnlySpan<byte> message, Func<ReadOnlyMemory<byte>, ValueTask> send) =>
         FinishAsync(search, message.ToArray(), send);
 
-    /// <summary>Ends all waits.</summary>
+    /// <summary>Cancels all pending queries.</summary>
     public void Stop()
     {
         _zone.Clear();
@@ -44,7 +44,7 @@ internal sealed class LateAnswers(Responder responder, ILogger logger)
         }
         catch (Exception) when (search.Stop.IsCancellationRequested)
         {
-            // Nobody waits for it any more.
+            // The query was canceled.
         }
         catch (Exception fault)
         {

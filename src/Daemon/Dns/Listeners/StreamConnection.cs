@@ -11,20 +11,20 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Dns.Listeners;
 
 /// <summary>
-/// One connection with questions, many of them at once if the client likes. Answers that are known leave together, others when they are
-/// found. Idle it holds no buffer, and a client that takes no answers holds one, for as long as the time of writing allows.
+/// A DNS-over-TCP connection that supports pipelined queries. Responses available synchronously are written in a batch, the others as they
+/// complete. An idle connection holds no buffer; a client that stops reading holds one buffer until the write timeout.
 /// </summary>
 internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
 {
     private const int LengthBytes = 2;
 
-    /// <summary>Questions of one connection that wait for other servers; further ones are not read meanwhile.</summary>
+    /// <summary>The maximum number of pending queries per connection. Reading pauses at this limit.</summary>
     private const int WaitingMax = 64;
 
-    /// <summary>For the first question, as Consul gives it.</summary>
+    /// <summary>The read timeout for the first query, as in Consul.</summary>
     private static readonly TimeSpan FirstLimit = TimeSpan.FromSeconds(2);
 
-    /// <summary>For each one after it.</summary>
+    /// <summary>The read timeout for each subsequent query.</summary>
     private static readonly TimeSpan IdleLimit = TimeSpan.FromSeconds(8);
 
     private static readonly TimeSpan WriteLimit = TimeSpan.FromSeconds(2);
@@ -49,7 +49,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
 
     public void Abort(CloseReason reason) => _connection.Abort(reason);
 
-    /// <summary>Answers until the client ends the connection, or is silent for too long.</summary>
+    /// <summary>Serves queries until the client closes the connection or is idle for too long.</summary>
     public async Task RunAsync()
     {
         _timers.Schedule(this, FirstLimit);
@@ -68,7 +68,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
             if (read.IsCompleted) break;
         }
 
-        // The client may have closed its side only, and still wait.
+        // The client may have half-closed the connection and still be waiting for responses.
         _timers.Cancel(this);
         for (int i = 0; i < WaitingMax; i++) await _waiting.WaitAsync();
     }
@@ -81,8 +81,8 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
 
     protected override void OnTimer() => _connection.Abort(new CloseReason(CloseKind.Timeout, "i/o timeout"));
 
-    /// <summary>Answers all whole questions.</summary>
-    /// <returns>What is left of the next.</returns>
+    /// <summary>Processes all complete queries.</summary>
+    /// <returns>The remaining bytes of an incomplete query.</returns>
     private async ValueTask<ReadOnlySequence<byte>> AnswerAsync(ReadOnlySequence<byte> questions)
     {
         using IMemoryOwner<byte> answers = PinnedBlockPool.Large.Rent();
@@ -96,7 +96,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
                 Task room = _waiting.WaitAsync();
                 if (!room.IsCompleted && length > 0)
                 {
-                    // The client may need these answers before it asks less.
+                    // Flush before waiting, because the client may need these responses to make progress.
                     await SendAsync(answers.Memory[..length]);
                     length = 0;
                 }
@@ -119,7 +119,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
         return questions;
     }
 
-    /// <returns>Bytes written, the length in front included; less than 0 when there is too little room.</returns>
+    /// <returns>The number of bytes written, including the length prefix; negative if the buffer is too small.</returns>
     private int Answer(in ReadOnlySequence<byte> question, Span<byte> target, out Search? later)
     {
         later = null;
@@ -178,7 +178,7 @@ internal sealed class StreamConnection : TimerEntry, IAsyncDisposable
         return BinaryPrimitives.ReadUInt16BigEndian(length);
     }
 
-    /// <summary>Ends a connection whose client takes no answers.</summary>
+    /// <summary>Aborts a connection whose client stops reading responses.</summary>
     private sealed class WriteDeadline : TimerEntry, IDisposable
     {
         private readonly TcpConnection _connection;

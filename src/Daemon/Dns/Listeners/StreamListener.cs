@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns.Listeners;
 
-/// <summary>Questions over TCP. Thread safe.</summary>
+/// <summary>Serves DNS over TCP. Thread safe.</summary>
 internal sealed class StreamListener(LateAnswers late, TimerWheel timers, ILogger logger) : ITcpServer
 {
     private readonly ConcurrentDictionary<StreamConnection, bool> _open = new();

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Dns.Listeners;
 
 /// <summary>
-/// The questions that wait for other servers, at most so many: one more ends the wait of the oldest, whose client has most likely given
-/// up or asked again. Thread safe.
+/// A bounded list of queries that are waiting for other servers. When it is full, adding a query cancels the oldest, whose client has most
+/// likely timed out or retried. Thread safe.
 /// </summary>
 internal sealed class WaitingQuestions(int max)
 {
@@ -17,7 +17,7 @@ internal sealed class WaitingQuestions(int max)
         }
     }
 
-    /// <summary>Lets a question wait; the result goes to <see cref="Leave"/>.</summary>
+    /// <summary>Adds a pending query. Pass the result to <see cref="Leave"/>.</summary>
     public LinkedListNode<Search> Enter(Search search)
     {
         LinkedListNode<Search> place;
@@ -45,7 +45,7 @@ internal sealed class WaitingQuestions(int max)
         }
     }
 
-    /// <summary>Ends all waits.</summary>
+    /// <summary>Cancels all pending queries.</summary>
     public void Clear()
     {
         Search[] searches;

@@ -4,21 +4,21 @@ using Consul.Fast.Net.Names;
 
 namespace Consul.Fast.Daemon.Dns.Recursion;
 
-/// <summary>Another name server, and whether it has answered lately. Thread safe.</summary>
+/// <summary>An upstream DNS server and its recent health. Thread safe.</summary>
 /// <param name="text"><c>host:port</c>, as configured.</param>
 internal sealed class Recursor(string text)
 {
-    /// <summary>For so long a silent server is asked after the others only.</summary>
+    /// <summary>How long an unresponsive recursor is tried only after all others.</summary>
     private static readonly TimeSpan Rest = TimeSpan.FromSeconds(30);
 
     private volatile IPEndPoint? _address;
     private long _restsUntil = long.MinValue;
 
-    /// <summary>Whether it is better to ask others first.</summary>
-    /// <param name="now">Milliseconds of <see cref="Environment.TickCount64"/>.</param>
+    /// <summary>Returns whether this recursor failed recently, so that others should be tried first.</summary>
+    /// <param name="now">The current <see cref="Environment.TickCount64"/>, in milliseconds.</param>
     public bool IsResting(long now) => now < Volatile.Read(ref _restsUntil);
 
-    /// <summary>It did not answer in time. Until it does, one question now and then finds out whether it is back.</summary>
+    /// <summary>Records a timeout or failure. Until the recursor responds again, only an occasional query probes it.</summary>
     public void NoteSilence(long now) => Volatile.Write(ref _restsUntil, now + (long)Rest.TotalMilliseconds);
 
     public void NoteAnswer()
@@ -27,9 +27,10 @@ internal sealed class Recursor(string text)
     }
 
     /// <summary>
-    /// True for the one question that is to find out whether a silent server is back; the others go on to spare themselves the wait.
+    /// Returns true if the recursor is healthy, or for the one query that probes whether it has recovered. Other queries skip it to avoid
+    /// the timeout.
     /// </summary>
-    /// <param name="limit">Until when the answer is there.</param>
+    /// <param name="limit">The probe's timeout.</param>
     public bool TryProbe(long now, TimeSpan limit)
     {
         long until = Volatile.Read(ref _restsUntil);
@@ -37,8 +38,8 @@ internal sealed class Recursor(string text)
             || Interlocked.CompareExchange(ref _restsUntil, now + (long)limit.TotalMilliseconds, until) == until;
     }
 
-    /// <summary>Where it is, looked up once when it is given by name.</summary>
-    /// <exception cref="IOException">The name is not known.</exception>
+    /// <summary>Returns the recursor's endpoint. A host name is resolved once and cached.</summary>
+    /// <exception cref="IOException">The host name cannot be resolved.</exception>
     public async ValueTask<IPEndPoint> FindAsync(CancellationToken cancellation)
     {
         if (_address is { } known) return known;

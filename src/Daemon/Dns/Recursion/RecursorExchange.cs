@@ -5,17 +5,17 @@ using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns.Recursion;
 
-/// <summary>One question to another server over a socket of its own, whose port nobody can guess.</summary>
+/// <summary>Sends one query to a recursor over a dedicated socket, so that the source port is unpredictable.</summary>
 internal static class RecursorExchange
 {
     private const int LengthBytes = 2;
 
-    /// <summary>No server sends longer datagrams, whatever the client says that it takes.</summary>
+    /// <summary>No server sends larger datagrams, regardless of the payload size that the client advertises.</summary>
     private const int DatagramBytesMax = 8192;
 
-    /// <summary>Sends the question in one datagram and waits for the answer; whatever else arrives is ignored.</summary>
+    /// <summary>Sends the query over UDP and waits for the response, ignoring unrelated datagrams.</summary>
     /// <exception cref="SocketException">The server cannot be reached.</exception>
-    /// <exception cref="OperationCanceledException">The time is over.</exception>
+    /// <exception cref="OperationCanceledException">The timeout expired.</exception>
     public static async ValueTask<byte[]> DatagramAsync(
         IPEndPoint server, ReadOnlyMemory<byte> message, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -32,8 +32,10 @@ internal static class RecursorExchange
         }
     }
 
-    /// <summary>The same over a connection. Connecting, sending and waiting have the time each for itself.</summary>
-    /// <exception cref="IOException">The server ended the connection, or sent what is no answer.</exception>
+    /// <summary>
+    /// Sends the query over TCP and waits for the response. The timeout applies separately to connecting, sending and receiving.
+    /// </summary>
+    /// <exception cref="IOException">The server closed the connection, or its response does not match the query.</exception>
     public static async ValueTask<byte[]> StreamAsync(
         IPEndPoint server, ReadOnlyMemory<byte> message, TimeSpan timeout, CancellationToken cancellation)
     {

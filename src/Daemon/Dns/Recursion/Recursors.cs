@@ -6,12 +6,14 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Dns.Recursion;
 
-/// <summary>Asks other name servers for what is not ours, one after the other until one knows. Thread safe.</summary>
+/// <summary>
+/// Forwards queries for names outside the Consul domain to the recursors, trying each in turn until one succeeds. Thread safe.
+/// </summary>
 internal sealed class Recursors(ILogger logger)
 {
     private volatile Recursor[] _servers = [];
 
-    /// <summary>Takes over a configuration; what is known of servers that stay is kept.</summary>
+    /// <summary>Applies a new recursor list, preserving the state of the recursors that remain.</summary>
     public void Use(IReadOnlyList<string> addresses)
     {
         Recursor[] known = _servers;
@@ -22,8 +24,8 @@ internal sealed class Recursors(ILogger logger)
         _servers = servers;
     }
 
-    /// <summary>Passes a question on as it came, over the same transport.</summary>
-    /// <returns>The answer as it came; empty when no server has one.</returns>
+    /// <summary>Forwards a query unchanged, over the transport on which it arrived.</summary>
+    /// <returns>The unmodified response; empty if all recursors failed.</returns>
     public async ValueTask<byte[]> ForwardAsync(
         ReadOnlyMemory<byte> message, bool isStream, DnsConfig config, CancellationToken cancellation)
     {
@@ -41,7 +43,7 @@ internal sealed class Recursors(ILogger logger)
         return [];
     }
 
-    /// <summary>What a host leads to: its aliases and addresses of IPv4.</summary>
+    /// <summary>Resolves a host name to its CNAME and IPv4 address records.</summary>
     public async ValueTask<IReadOnlyList<ResourceRecord>> FindAddressesAsync(byte[] name, DnsConfig config, CancellationToken cancellation)
     {
         byte[] message = DnsQuery.Make((ushort)Random.Shared.Next(ushort.MaxValue + 1), name, RecordType.A);
@@ -54,7 +56,9 @@ internal sealed class Recursors(ILogger logger)
         return [];
     }
 
-    /// <summary>As configured; those that were silent lately come last, unless it is time to try one again.</summary>
+    /// <summary>
+    /// Returns the recursors in the configured order. Recently unresponsive recursors come last, unless one is due for a probe.
+    /// </summary>
     private IEnumerable<Recursor> InOrder(DnsConfig config)
     {
         Recursor[] servers = _servers;
@@ -71,7 +75,7 @@ internal sealed class Recursors(ILogger logger)
         return resting[false].Concat(resting[true]);
     }
 
-    /// <returns>The answer; empty without one.</returns>
+    /// <returns>The response; empty on failure.</returns>
     private async ValueTask<byte[]> AskAsync(
         Recursor server, ReadOnlyMemory<byte> message, bool isStream, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -88,7 +92,7 @@ internal sealed class Recursors(ILogger logger)
         }
         catch (OperationCanceledException)
         {
-            // Who gave up says nothing about the server.
+            // Cancellation by the caller does not count as a recursor failure.
             if (cancellation.IsCancellationRequested) return [];
             error = "i/o timeout";
         }

@@ -1,11 +1,11 @@
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>What a reply looks like beside its content.</summary>
-/// <param name="BytesMax">So long may it be.</param>
-/// <param name="AnswersMax">So many answers may it have.</param>
-/// <param name="IsRecursive">Other servers are asked for names that are not ours.</param>
-/// <param name="IsCompressed">Names that stand twice are written once.</param>
-/// <param name="MarksTruncated">A reply that lacks answers says so.</param>
-/// <param name="Now">Seconds since 1970.</param>
+/// <summary>Per-query limits and options for writing a response.</summary>
+/// <param name="BytesMax">The maximum response size in bytes.</param>
+/// <param name="AnswersMax">The maximum number of answer records.</param>
+/// <param name="IsRecursive">Whether recursion is available for names outside the Consul domain.</param>
+/// <param name="IsCompressed">Whether name compression is used.</param>
+/// <param name="MarksTruncated">Whether the TC flag is set when answer records are omitted.</param>
+/// <param name="Now">The current Unix time in seconds.</param>
 internal readonly record struct AnswerForm(
     int BytesMax, int AnswersMax, bool IsRecursive, bool IsCompressed, bool MarksTruncated, uint Now);

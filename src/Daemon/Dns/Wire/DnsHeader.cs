@@ -2,12 +2,12 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>The twelve bytes at the beginning of every message: id, flags and the counts of the four sections.</summary>
+/// <summary>The 12-byte DNS message header: ID, flags and the four section counts.</summary>
 internal static class DnsHeader
 {
     public const int Bytes = 12;
 
-    /// <summary>The message is an answer.</summary>
+    /// <summary>The QR flag: the message is a response.</summary>
     public const int Response = 0x8000;
     public const int Authoritative = 0x0400;
     public const int Truncated = 0x0200;

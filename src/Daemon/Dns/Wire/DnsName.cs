@@ -3,25 +3,25 @@ using System.Text;
 namespace Consul.Fast.Daemon.Dns.Wire;
 
 /// <summary>
-/// Names as they stand on the wire: labels with their lengths in front, and the empty label of the root at the end. Lengths are
-/// below every letter, so that a whole name can be lower-cased and compared byte by byte.
+/// Domain names in wire format: length-prefixed labels, terminated by the empty root label. Length bytes are smaller than any ASCII letter,
+/// so a whole name can be lowercased and compared bytewise.
 /// </summary>
 internal static class DnsName
 {
-    /// <summary>The longest name, with its root.</summary>
+    /// <summary>The maximum name length, including the root label.</summary>
     public const int BytesMax = 255;
 
     public const int LabelMax = 63;
 
-    /// <summary>The first byte of a pointer to an earlier name has these bits.</summary>
+    /// <summary>The bits set in the first byte of a compression pointer.</summary>
     public const int PointerMark = 0xc0;
 
-    /// <summary>Where a pointer can lead to ends here.</summary>
+    /// <summary>The exclusive upper bound of the offsets that a compression pointer can address.</summary>
     public const int PointerReach = 0x4000;
 
     public const int PointerBytes = 2;
 
-    /// <summary>Bytes of the name that begins here, up to its root. The name is known to be whole and without pointers.</summary>
+    /// <summary>Returns the length of a name in bytes, including the root label. The name must be complete and uncompressed.</summary>
     public static int Length(ReadOnlySpan<byte> name)
     {
         int at = 0;
@@ -29,15 +29,15 @@ internal static class DnsName
         return at + 1;
     }
 
-    /// <summary>Reads a name of a message with all its pointers.</summary>
-    /// <param name="at">Where it begins; afterwards what follows it.</param>
+    /// <summary>Reads a name from a message, following compression pointers.</summary>
+    /// <param name="at">The offset of the name; advanced past it on return.</param>
     /// <param name="target">At least <see cref="BytesMax"/> bytes.</param>
-    /// <returns>False for a name that ends nowhere, is too long, or whose pointers do not lead back.</returns>
+    /// <returns>False if the name is unterminated or too long, or has a pointer that does not point backwards.</returns>
     public static bool TryRead(ReadOnlySpan<byte> message, ref int at, Span<byte> target, out int length)
     {
         length = 0;
         int next = at;
-        // Every pointer must lead to before the place where the last one led to, so that none can be followed twice.
+        // Each pointer must point before the previous pointer's target, which prevents loops.
         int floor = at;
         bool isAhead = true;
         while ((uint)next < (uint)message.Length)
@@ -66,7 +66,7 @@ internal static class DnsName
         return false;
     }
 
-    /// <summary>Writes the name with lower-case letters.</summary>
+    /// <summary>Copies a name, converting it to lowercase.</summary>
     public static void ToLower(ReadOnlySpan<byte> name, Span<byte> target)
     {
         for (int i = 0; i < name.Length; i++)
@@ -76,8 +76,8 @@ internal static class DnsName
         }
     }
 
-    /// <summary>Whether the name is that of a zone or of something in it. Both in lower case.</summary>
-    /// <param name="rest">Bytes of the name before the zone.</param>
+    /// <summary>Returns whether a name equals a zone or is a subdomain of it. Both must be lowercase.</summary>
+    /// <param name="rest">The length in bytes of the labels before the zone.</param>
     public static bool IsWithin(ReadOnlySpan<byte> name, ReadOnlySpan<byte> zone, out int rest)
     {
         rest = name.Length - zone.Length;
@@ -87,9 +87,9 @@ internal static class DnsName
         return at == rest;
     }
 
-    /// <summary>Appends the labels of a name that is written with dots; no root yet.</summary>
-    /// <param name="text">Nothing in it has a special meaning but the dots; one at the end does not count.</param>
-    /// <returns>False when a label is empty or too long, or the whole name is.</returns>
+    /// <summary>Appends the labels of a dotted name, without the root label.</summary>
+    /// <param name="text">Only dots are special, with no escapes; a trailing dot is ignored.</param>
+    /// <returns>False if a label is empty or too long, or the whole name is too long.</returns>
     public static bool TryAppend(string text, Span<byte> target, ref int length)
     {
         ReadOnlySpan<char> rest = text.AsSpan();
@@ -99,7 +99,7 @@ internal static class DnsName
             int dot = rest.IndexOf('.');
             ReadOnlySpan<char> label = dot < 0 ? rest : rest[..dot];
             int bytes = label.Length > LabelMax ? int.MaxValue : Encoding.UTF8.GetByteCount(label);
-            // Room for the root as well.
+            // Leave room for the root label.
             if (bytes is 0 or > LabelMax || length + bytes + 2 > BytesMax) return false;
             target[length] = (byte)bytes;
             Encoding.UTF8.GetBytes(label, target[(length + 1)..]);
@@ -109,7 +109,9 @@ internal static class DnsName
         }
     }
 
-    /// <summary>The whole name of a text; null when it is none. The root is an empty text or a dot.</summary>
+    /// <summary>
+    /// Converts a dotted name to wire format, or returns null if it is invalid. An empty string or a single dot is the root.
+    /// </summary>
     public static byte[]? Parse(string text)
     {
         if (text is "" or ".") return [0];
@@ -120,7 +122,7 @@ internal static class DnsName
         return name[..length].ToArray();
     }
 
-    /// <summary>The name with dots, the root's included, as it is written in zone files.</summary>
+    /// <summary>Formats a name in zone file notation, with a trailing dot.</summary>
     public static string Format(ReadOnlySpan<byte> name)
     {
         if (name[0] == 0) return ".";

@@ -2,28 +2,26 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>What is to be done with a message that came to a server.</summary>
+/// <summary>The result of parsing an incoming message.</summary>
 internal enum QueryStatus
 {
-    /// <summary>It asks something.</summary>
+    /// <summary>A valid query.</summary>
     Valid,
 
-    /// <summary>No answer: it is none of ours, and whoever sent it may not be who it says.</summary>
+    /// <summary>Not a query. It gets no response, because its source address may be spoofed.</summary>
     Dropped,
 
-    /// <summary>It cannot be understood.</summary>
+    /// <summary>The message cannot be parsed.</summary>
     Malformed,
 
-    /// <summary>It wants something else than an answer.</summary>
+    /// <summary>The opcode is not supported.</summary>
     Unsupported,
 }
 
-/// <summary>
-/// A question as it came, read in place: nothing of it is copied, and no count or length in it is trusted.
-/// </summary>
+/// <summary>A DNS query parsed in place, without copying. Its counts and lengths are treated as untrusted.</summary>
 internal readonly ref struct DnsQuery
 {
-    /// <summary>Type and class behind the name.</summary>
+    /// <summary>The size of the type and class fields after the name.</summary>
     private const int TypeAndClassBytes = 4;
 
     private const int AnswersMax = 1;
@@ -37,10 +35,10 @@ internal readonly ref struct DnsQuery
         Edns = edns;
     }
 
-    /// <summary>All of it.</summary>
+    /// <summary>The whole message.</summary>
     public ReadOnlySpan<byte> Message { get; }
 
-    /// <summary>Bytes of the name, with its root.</summary>
+    /// <summary>The length of the name in bytes, including the root label.</summary>
     public int NameLength { get; }
 
     public Edns Edns { get; }
@@ -49,12 +47,12 @@ internal readonly ref struct DnsQuery
 
     public int Flags => DnsHeader.Flags(Message);
 
-    /// <summary>As the client wrote it.</summary>
+    /// <summary>The query name, in the client's original case.</summary>
     public ReadOnlySpan<byte> Name => Message.Slice(DnsHeader.Bytes, NameLength);
 
     public RecordType Type => (RecordType)BinaryPrimitives.ReadUInt16BigEndian(Message[(DnsHeader.Bytes + NameLength)..]);
 
-    /// <summary>Name, type and class, to be repeated in the answer.</summary>
+    /// <summary>The question section (name, type and class), which the response echoes.</summary>
     public ReadOnlySpan<byte> Question => Message.Slice(DnsHeader.Bytes, NameLength + TypeAndClassBytes);
 
     public static QueryStatus TryRead(ReadOnlySpan<byte> message, out DnsQuery query)
@@ -81,7 +79,7 @@ internal readonly ref struct DnsQuery
         return QueryStatus.Valid;
     }
 
-    /// <summary>A question to another server, which is to ask others in turn.</summary>
+    /// <summary>Builds a query for a recursor, with the RD flag set.</summary>
     public static byte[] Make(ushort id, byte[] name, RecordType type)
     {
         const ushort ClassInternet = 1;
@@ -93,7 +91,7 @@ internal readonly ref struct DnsQuery
         return message;
     }
 
-    /// <summary>Nothing stands before the name of a question that it could point to.</summary>
+    /// <summary>Reads the question's name. It cannot be compressed, because no name precedes it.</summary>
     private static bool TryReadName(ReadOnlySpan<byte> message, out int length)
     {
         length = 0;

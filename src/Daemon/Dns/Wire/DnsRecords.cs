@@ -3,18 +3,18 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>Makes the records that answers consist of. An owner that is null is the name that was asked for.</summary>
+/// <summary>Builds resource records. A null owner means the query name.</summary>
 internal static class DnsRecords
 {
-    /// <summary>Bytes of an address of IPv4; others have 16.</summary>
+    /// <summary>The size of an IPv4 address; IPv6 addresses have 16 bytes.</summary>
     public const int AddressBytesV4 = 4;
 
-    /// <summary>Priority, weight and port.</summary>
+    /// <summary>The size of an SRV record's priority, weight and port.</summary>
     private const int ServiceHeadBytes = 6;
 
     private const ushort ServicePriority = 1;
 
-    /// <summary>Serial number and four times.</summary>
+    /// <summary>The size of an SOA record's serial number and four timers.</summary>
     private const int AuthorityTailBytes = 20;
 
     private const int TextMax = 255;
@@ -23,7 +23,7 @@ internal static class DnsRecords
     public static ResourceRecord Address(byte[]? owner, uint ttl, byte[] address) =>
         new(owner, address.Length == AddressBytesV4 ? RecordType.A : RecordType.Aaaa, ttl, address);
 
-    /// <param name="type">One of those whose data is a name.</param>
+    /// <param name="type">A record type whose data is a single name.</param>
     public static ResourceRecord Name(byte[]? owner, RecordType type, uint ttl, byte[] name) => new(owner, type, ttl, name, NameAt: 0);
 
     public static ResourceRecord Service(byte[]? owner, uint ttl, ushort weight, ushort port, byte[] target)
@@ -36,7 +36,7 @@ internal static class DnsRecords
         return new ResourceRecord(owner, RecordType.Srv, ttl, data, ServiceHeadBytes);
     }
 
-    /// <summary>One text; what is too long for a string of the protocol goes on in the next.</summary>
+    /// <summary>Builds a TXT record, splitting text longer than 255 bytes into several strings.</summary>
     public static ResourceRecord Text(byte[]? owner, uint ttl, string text)
     {
         ReadOnlySpan<byte> rest = Encoding.UTF8.GetBytes(text);
@@ -52,8 +52,8 @@ internal static class DnsRecords
         return new ResourceRecord(owner, RecordType.Txt, ttl, [.. data]);
     }
 
-    /// <summary>The start of authority. Its serial number is filled into each reply.</summary>
-    /// <param name="times">Refresh, retry, expire and the smallest time to live, which is that of the record as well.</param>
+    /// <summary>Builds the SOA record. Its serial number is filled in for each response.</summary>
+    /// <param name="times">Refresh, retry, expire and minimum TTL. The minimum is also the record's TTL.</param>
     public static ResourceRecord Authority(
         byte[] owner, byte[] server, byte[] mailbox, (uint Refresh, uint Retry, uint Expire, uint Minimum) times)
     {

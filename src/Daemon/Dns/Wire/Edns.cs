@@ -2,18 +2,18 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>What a client tells of itself in the record OPT: the answers that it takes, and the network that it asks for.</summary>
+/// <summary>A query's EDNS OPT record: the client's UDP payload size and optional client subnet.</summary>
 internal readonly struct Edns
 {
-    /// <summary>OPT without options: root, type, class, time to live, length.</summary>
+    /// <summary>The size of an OPT record without options: root name, type, class, TTL and data length.</summary>
     private const int RecordBytes = 11;
 
-    /// <summary>Code and length of an option.</summary>
+    /// <summary>The size of an option's code and length.</summary>
     private const int OptionHeadBytes = 4;
 
     private const int SubnetCode = 8;
 
-    /// <summary>Family and the two lengths of prefixes.</summary>
+    /// <summary>The size of the address family and the source and scope prefix lengths.</summary>
     private const int SubnetHeadBytes = 4;
 
     private const int FamilyV4 = 1;
@@ -41,26 +41,26 @@ internal readonly struct Edns
 
     public bool IsThere { get; }
 
-    /// <summary>Bytes that an answer may have over UDP, as the client says.</summary>
+    /// <summary>The maximum UDP response size that the client advertises.</summary>
     public ushort PayloadSize { get; }
 
-    /// <summary>Whether the client named the network for which it asks.</summary>
+    /// <summary>Whether the query has an EDNS client subnet option.</summary>
     public bool HasSubnet { get; }
 
-    /// <summary>Bits of the network.</summary>
+    /// <summary>The prefix length of the client subnet.</summary>
     public byte SubnetPrefix { get; }
 
-    /// <summary>Bytes of the record that answers this one.</summary>
+    /// <summary>The size of the response's OPT record in bytes.</summary>
     public int ReplyBytes => !IsThere ? 0 : HasSubnet ? RecordBytes + OptionHeadBytes + SubnetHeadBytes + SubnetBytes : RecordBytes;
 
     private int SubnetBytes => (SubnetPrefix + 7) / 8;
 
     /// <param name="record">An OPT record of the message.</param>
-    /// <returns>False when an option does not fit, or names a network that there cannot be.</returns>
+    /// <returns>False if an option overruns the record or has an invalid subnet.</returns>
     public static bool TryRead(ReadOnlySpan<byte> message, in RecordReader record, out Edns edns)
     {
         edns = new Edns(record.Class);
-        // It speaks of the message, so its owner can only be the root.
+        // An OPT record applies to the whole message, so its owner must be the root.
         if (message[record.NameAt] != 0) return false;
         ReadOnlySpan<byte> options = message.Slice(record.DataAt, record.DataLength);
         while (options.Length > 0)
@@ -77,7 +77,7 @@ internal readonly struct Edns
         return true;
     }
 
-    /// <summary>The address of the network, 4 or 16 bytes.</summary>
+    /// <summary>Writes the client subnet's address and returns its length, 4 or 16 bytes.</summary>
     public int WriteSubnet(Span<byte> target)
     {
         Span<byte> address = stackalloc byte[AddressBytesMax];
@@ -87,8 +87,8 @@ internal readonly struct Edns
         return length;
     }
 
-    /// <summary>Writes the record of the answer, <see cref="ReplyBytes"/> long.</summary>
-    /// <param name="isForSubnet">The answer holds for this network alone.</param>
+    /// <summary>Writes the response's OPT record, which is <see cref="ReplyBytes"/> long.</summary>
+    /// <param name="isForSubnet">Whether the response is valid only for the client's subnet.</param>
     public void WriteReply(Span<byte> target, bool isForSubnet)
     {
         int length = ReplyBytes;
@@ -114,14 +114,14 @@ internal readonly struct Edns
         if (option.Length < SubnetHeadBytes) return false;
         int family = BinaryPrimitives.ReadUInt16BigEndian(option);
         byte prefix = option[2];
-        // Without any bits of an address the family may be left out.
+        // Family 0 is allowed if the prefix length is zero.
         int bitsMax = family switch { 0 => 0, FamilyV4 => 32, FamilyV6 => 128, _ => -1 };
         ReadOnlySpan<byte> bytes = option[SubnetHeadBytes..];
         if (prefix > bitsMax || option[3] > bitsMax || bytes.Length > Math.Max(0, bitsMax / 8)) return false;
         Span<byte> address = stackalloc byte[AddressBytesMax];
         address.Clear();
         bytes.CopyTo(address);
-        // What stands behind the prefix is nobody's business.
+        // Discard the address bits beyond the prefix.
         UInt128 mask = prefix == 0 ? UInt128.Zero : UInt128.MaxValue << (128 - prefix);
         edns = new Edns(payloadSize, (byte)family, prefix, BinaryPrimitives.ReadUInt128BigEndian(address) & mask);
         return true;

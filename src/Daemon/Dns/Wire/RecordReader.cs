@@ -3,14 +3,14 @@ using System.Buffers.Binary;
 namespace Consul.Fast.Daemon.Dns.Wire;
 
 /// <summary>One record of a message, read in place.</summary>
-/// <param name="NameAt">Where its owner's name begins.</param>
-/// <param name="DataAt">Where its data begins; it lies within the message.</param>
+/// <param name="NameAt">The offset of the owner name.</param>
+/// <param name="DataAt">The offset of the record's data, which is verified to lie within the message.</param>
 internal readonly record struct RecordReader(int NameAt, RecordType Type, ushort Class, uint Ttl, int DataAt, int DataLength)
 {
-    /// <summary>Type, class, time to live and the length of the data.</summary>
+    /// <summary>The size of the type, class, TTL and data length fields.</summary>
     private const int FixedBytes = 10;
 
-    /// <param name="at">Where the record begins; afterwards what follows it.</param>
+    /// <param name="at">The offset of the record; advanced past it on return.</param>
     public static bool TryRead(ReadOnlySpan<byte> message, ref int at, out RecordReader record)
     {
         record = default;

@@ -3,15 +3,15 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>Puts the records of an answer into the form of the wire, one part after the other.</summary>
+/// <summary>Encodes a response's records in wire format, one part at a time.</summary>
 internal sealed class RecordStore
 {
-    /// <summary>Type, class, time to live and the length of the data.</summary>
+    /// <summary>The size of the type, class, TTL and data length fields.</summary>
     private const int FixedBytes = 10;
 
     private const ushort ClassInternet = 1;
 
-    /// <summary>Where the serial number stands in a SOA record, from its end.</summary>
+    /// <summary>The offset of the serial number from the end of an SOA record.</summary>
     private const int SerialFromEnd = 20;
 
     private readonly List<byte> _data = [];
@@ -40,8 +40,8 @@ internal sealed class RecordStore
 
     public (byte[] Data, StoredRecord[] Records, int SerialAt) End() => ([.. _data], [.. _records], _serialAt);
 
-    /// <param name="name">A whole name that stands before the record; empty for none.</param>
-    /// <param name="nameAt">Where it stands.</param>
+    /// <param name="name">An uncompressed name that precedes the record and can be a compression target; empty for none.</param>
+    /// <param name="nameAt">The offset of that name.</param>
     private void Add(ResourceRecord record, ReadOnlySpan<byte> name, int nameAt)
     {
         int labelsAt = _data.Count, labels = 0, tailAt = -1, tailLength = 0;
@@ -64,8 +64,10 @@ internal sealed class RecordStore
         _records.Add(new StoredRecord(labelsAt, labels, tailAt, tailLength, bodyAt, _data.Count - bodyAt));
     }
 
-    /// <summary>Bytes of the owner before the longest end that it has in common with the name; all of them without one.</summary>
-    /// <param name="tail">Where that end begins in the name; -1 without one.</param>
+    /// <summary>
+    /// Returns the number of owner bytes before the longest suffix shared with the name, or the whole length if there is none.
+    /// </summary>
+    /// <param name="tail">The offset of the shared suffix in the name; -1 if there is none.</param>
     private static int OwnLabels(ReadOnlySpan<byte> owner, ReadOnlySpan<byte> name, out int tail)
     {
         for (int labels = 0; owner[labels] != 0; labels += owner[labels] + 1)

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>Types of records and questions by their numbers on the wire; others are carried as numbers.</summary>
+/// <summary>Record and query types with their wire values. Unlisted types are passed through as numbers.</summary>
 internal enum RecordType : ushort
 {
     None = 0,

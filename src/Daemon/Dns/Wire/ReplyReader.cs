@@ -1,11 +1,13 @@
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>Reads what other servers answer.</summary>
+/// <summary>Parses responses from recursors.</summary>
 internal static class ReplyReader
 {
     private const int TypeAndClassBytes = 4;
 
-    /// <summary>Whether a message answers a question: the same id, and the same question if it repeats one.</summary>
+    /// <summary>
+    /// Returns whether a message is the response to a query: the ID must match, and so must the question if it is echoed.
+    /// </summary>
     public static bool Answers(ReadOnlySpan<byte> message, in DnsQuery query)
     {
         if (message.Length < DnsHeader.Bytes || DnsHeader.Id(message) != query.Id) return false;
@@ -16,9 +18,7 @@ internal static class ReplyReader
         return questions == 1 && rest.Length >= query.Question.Length && IsSame(rest[..query.Question.Length], query.Question);
     }
 
-    /// <summary>
-    /// The records of the answer that lead to addresses: aliases and the addresses themselves. Null when the message cannot be read.
-    /// </summary>
+    /// <summary>Returns the CNAME and address records in the answer section, or null if the message is malformed.</summary>
     public static List<ResourceRecord>? TryReadAddresses(ReadOnlySpan<byte> message)
     {
         if (message.Length < DnsHeader.Bytes) return null;
@@ -44,7 +44,7 @@ internal static class ReplyReader
         return records;
     }
 
-    /// <summary>Null for a record that leads to no address, or is damaged.</summary>
+    /// <summary>Returns the data of a CNAME or address record, or null if the record has another type or is malformed.</summary>
     private static byte[]? Data(ReadOnlySpan<byte> message, in RecordReader record)
     {
         ReadOnlySpan<byte> data = message.Slice(record.DataAt, record.DataLength);
@@ -62,7 +62,7 @@ internal static class ReplyReader
         }
     }
 
-    /// <summary>Letters may come back in another case.</summary>
+    /// <summary>Compares case-insensitively, because a server may change the case of the name.</summary>
     private static bool IsSame(ReadOnlySpan<byte> left, ReadOnlySpan<byte> right)
     {
         for (int i = 0; i < left.Length; i++)

@@ -2,10 +2,10 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>What fits into a reply.</summary>
+/// <summary>Determines which records fit in a response.</summary>
 internal sealed partial class ReplyWriter
 {
-    /// <summary>Which additional records there are.</summary>
+    /// <summary>Which additional records are included.</summary>
     private enum Extras
     {
         None,
@@ -13,24 +13,24 @@ internal sealed partial class ReplyWriter
         All,
     }
 
-    /// <summary>What goes into a reply, in parts, and how long it is without EDNS.</summary>
+    /// <summary>The number of parts selected for a response, and its size without the OPT record.</summary>
     private readonly record struct Choice(int Answers, int Authority, Extras Extras, int Bytes);
 
-    /// <summary>Adds up the sizes of parts, just as they are written.</summary>
-    /// <param name="head">Bytes before the first record.</param>
+    /// <summary>Sums the sizes of parts exactly as they will be written.</summary>
+    /// <param name="head">The number of bytes before the first record.</param>
     private readonly ref struct Fit(ReplyWriter writer, StoredAnswer answer, AnswerForm form, int nameLength, int head)
     {
-        /// <summary>What the name that was asked for takes more than a pointer to it.</summary>
+        /// <summary>The extra bytes that the query name takes compared with a compression pointer.</summary>
         private readonly int _written = form.IsCompressed ? 0 : nameLength - DnsName.PointerBytes;
 
-        /// <summary>Null when these do not fit together.</summary>
+        /// <summary>Returns the given selection, or null if it exceeds the size limit.</summary>
         public Choice? Whole(int answers, int authority, Extras extras)
         {
             Choice choice = Sum(answers, authority, extras);
             return choice.Bytes > form.BytesMax ? null : choice;
         }
 
-        /// <summary>However long it is.</summary>
+        /// <summary>Returns the given selection with its size, ignoring the size limit.</summary>
         public Choice Sum(int answers, int authority, Extras extras)
         {
             int mains = head, others = 0;
@@ -39,7 +39,7 @@ internal sealed partial class ReplyWriter
             return new Choice(answers, authority, extras, mains + others);
         }
 
-        /// <summary>As many answers as fit with their glue, and one in any case.</summary>
+        /// <summary>Selects as many answers as fit with their glue, but at least one.</summary>
         public Choice Most(int answers)
         {
             int mains = head, others = 0;
@@ -63,7 +63,7 @@ internal sealed partial class ReplyWriter
                 mains += main.LabelsLength + main.BodyLength + (main.HasQuestionName ? DnsName.PointerBytes + _written : 0);
             }
 
-            // The same condition under which tails are written as pointers.
+            // Must match the condition under which name suffixes are written as pointers.
             bool reaches = form.IsCompressed && mains <= DnsName.PointerReach;
             if (extras != Extras.None) others += Bytes(part.Glue, reaches);
             if (extras == Extras.All) others += Bytes(part.Notes, reaches);
@@ -73,7 +73,7 @@ internal sealed partial class ReplyWriter
             extras.Bytes + (extras.QuestionNames * _written) + (reaches ? 0 : extras.Tails);
     }
 
-    /// <summary>The end of a reply that is being written.</summary>
+    /// <summary>The write cursor of a response.</summary>
     private ref struct Output(Span<byte> target, int length, ReadOnlySpan<byte> name, AnswerForm form)
     {
         private readonly Span<byte> _target = target;
@@ -88,7 +88,7 @@ internal sealed partial class ReplyWriter
             Length += bytes.Length;
         }
 
-        /// <summary>The name that was asked for, which stands behind the header.</summary>
+        /// <summary>Writes the query name, or a pointer to it in the question section.</summary>
         public void AddQuestionName()
         {
             if (_form.IsCompressed) AddPointer(DnsHeader.Bytes);
@@ -101,7 +101,7 @@ internal sealed partial class ReplyWriter
             Length += DnsName.PointerBytes;
         }
 
-        /// <summary>Whether names can point to a record that ends here.</summary>
+        /// <summary>Returns whether compression pointers can address a record that ends at this offset.</summary>
         public readonly bool Reaches(int end) => _form.IsCompressed && end <= DnsName.PointerReach;
 
         public readonly void SetNow(int at) => BinaryPrimitives.WriteUInt32BigEndian(_target[at..], _form.Now);

@@ -1,29 +1,29 @@
 namespace Consul.Fast.Daemon.Dns.Wire;
 
 /// <summary>
-/// Copies stored answers into replies: chooses what fits, in a new order where that is wanted, and fills in what differs from
-/// reply to reply. Kept by one worker and reused; allocates nothing once it has met the largest answer.
+/// Writes responses from pre-encoded answers: selects the records that fit, shuffles them if required, and fills in the per-query fields.
+/// Owned and reused by one worker; allocates only when it sees a larger answer than before.
 /// </summary>
-/// <param name="seed">Of the orders.</param>
+/// <param name="seed">The random seed for shuffling.</param>
 internal sealed partial class ReplyWriter(ulong seed)
 {
-    /// <summary>The smallest room for the order of parts; more is made when an answer has more.</summary>
+    /// <summary>The minimum capacity of the per-part arrays, which grow on demand.</summary>
     private const int RoomMin = 64;
 
     private ulong _state = seed;
 
-    /// <summary>Some order of the numbers below <see cref="_ordered"/>. Every shuffle may begin with the one before.</summary>
+    /// <summary>A permutation of the numbers below <see cref="_ordered"/>. Each shuffle can start from the previous permutation.</summary>
     private int[] _order = [];
     private int _ordered;
 
-    /// <summary>By part: where its main record's body stands in the reply.</summary>
+    /// <summary>For each part, the offset of its main record's body in the response.</summary>
     private int[] _starts = [];
 
-    /// <summary>Answers of the last reply that would have been in one with more room, and how many are in it.</summary>
+    /// <summary>The number of answers written to the last response, and the number it would have had without truncation.</summary>
     public (int Kept, int Total) Last { get; private set; }
 
-    /// <summary>Writes the reply to a question.</summary>
-    /// <returns>Its bytes; 0 when <paramref name="target"/> has no room for it.</returns>
+    /// <summary>Writes the response to a query.</summary>
+    /// <returns>The response length in bytes; 0 if it does not fit in <paramref name="target"/>.</returns>
     public int Write(StoredAnswer answer, in DnsQuery query, in AnswerForm form, Span<byte> target)
     {
         Edns edns = answer.HasEdns ? query.Edns : default;
@@ -49,7 +49,7 @@ internal sealed partial class ReplyWriter(ulong seed)
         return output.Length;
     }
 
-    /// <summary>Tells that a message cannot be answered, with nothing but a header.</summary>
+    /// <summary>Writes a header-only error response.</summary>
     /// <param name="status">Malformed or unsupported.</param>
     public static int WriteError(ReadOnlySpan<byte> message, QueryStatus status, Span<byte> target)
     {
@@ -74,15 +74,15 @@ internal sealed partial class ReplyWriter(ulong seed)
     }
 
     /// <summary>
-    /// Finds how much fits. First the notes go, then the authority, then answers from the end; one answer stays in any case, since a
-    /// client that takes no more may still read it.
+    /// Selects the records that fit. Drops the optional additional records first, then the authority section, then answers from the end.
+    /// One answer is always kept, because a client may be able to read it despite its advertised limit.
     /// </summary>
     private Choice Choose(StoredAnswer answer, in AnswerForm form, int nameLength, int head)
     {
         int total = answer.Answers.Chosen;
         int answers = Math.Min(total, form.AnswersMax);
         int authority = answer.Authority.Chosen;
-        // The parts are chosen here already, since they differ in size.
+        // Shuffle before measuring, because the parts differ in size.
         Shuffle(answer.Answers, answers);
         Shuffle(answer.Authority, authority);
         var fit = new Fit(this, answer, form, nameLength, head);
@@ -91,7 +91,7 @@ internal sealed partial class ReplyWriter(ulong seed)
         return answers <= 1 ? fit.Sum(answers, authority, Extras.None) : fit.Most(answers);
     }
 
-    /// <returns>Records written.</returns>
+    /// <returns>The number of records written.</returns>
     private int WriteMains(StoredAnswer answer, in StoredSection section, int count, ref Output output)
     {
         int written = 0;
@@ -113,7 +113,7 @@ internal sealed partial class ReplyWriter(ulong seed)
         return written;
     }
 
-    /// <returns>Records written.</returns>
+    /// <returns>The number of records written.</returns>
     private int WriteExtras(StoredAnswer answer, in StoredSection section, int count, Extras extras, ref Output output)
     {
         int written = 0;
@@ -151,7 +151,9 @@ internal sealed partial class ReplyWriter(ulong seed)
         if (_starts.Length < answer.Parts.Length) _starts = new int[Math.Max(RoomMin, answer.Parts.Length)];
     }
 
-    /// <summary>Puts the first <paramref name="wanted"/> places in a new order; each part is as likely at each as any other.</summary>
+    /// <summary>
+    /// Fills the first <paramref name="wanted"/> positions with a uniformly random selection of parts (partial Fisher-Yates shuffle).
+    /// </summary>
     private void Shuffle(in StoredSection section, int wanted)
     {
         if (!section.IsShuffled) return;
@@ -169,7 +171,7 @@ internal sealed partial class ReplyWriter(ulong seed)
         }
     }
 
-    /// <summary>SplitMix64.</summary>
+    /// <summary>Returns a random number below the bound, using SplitMix64.</summary>
     private int Below(int bound)
     {
         _state += 0x9e3779b97f4a7c15;

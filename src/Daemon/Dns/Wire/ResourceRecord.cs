@@ -1,27 +1,27 @@
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>A record of an answer that is being put together.</summary>
-/// <param name="Owner">Whose record it is; null for the name that is asked for, in the spelling of each client.</param>
-/// <param name="Data">As on the wire; names in it are whole.</param>
-/// <param name="NameAt">Where in the data a name begins that owners of other records may have in common with it; -1 for none.</param>
+/// <summary>A resource record for a response that is being built.</summary>
+/// <param name="Owner">The owner name; null for the query name, which is echoed in each client's original case.</param>
+/// <param name="Data">The record data in wire format, with uncompressed names.</param>
+/// <param name="NameAt">The offset in the data of a name that other records' owners can point to for compression; -1 for none.</param>
 internal sealed record ResourceRecord(byte[]? Owner, RecordType Type, uint Ttl, byte[] Data, int NameAt = -1);
 
-/// <summary>A record with what belongs to it: it comes and goes as a whole when an answer has to be shortened.</summary>
-/// <param name="main">Null for additional records that belong to no answer.</param>
+/// <summary>A record and its additional records. Truncation keeps or drops a part as a whole.</summary>
+/// <param name="main">Null for additional records that belong to no answer record.</param>
 internal sealed class AnswerPart(ResourceRecord? main)
 {
     public ResourceRecord? Main => main;
 
-    /// <summary>Additional records that spare the client another question.</summary>
+    /// <summary>Additional records that save the client another query.</summary>
     public List<ResourceRecord> Glue { get; } = [];
 
-    /// <summary>Additional records that are left out first.</summary>
+    /// <summary>Optional additional records, which truncation drops first.</summary>
     public List<ResourceRecord> Notes { get; } = [];
 }
 
-/// <summary>The records of a section, and how many of them each answer has.</summary>
-/// <param name="Max">So many parts at most.</param>
-/// <param name="IsShuffled">Every answer has them in an order of its own.</param>
+/// <summary>The parts of a message section, and how each response selects from them.</summary>
+/// <param name="Max">The maximum number of parts per response.</param>
+/// <param name="IsShuffled">Whether each response has the parts in a random order.</param>
 internal readonly record struct AnswerSection(IReadOnlyList<AnswerPart> Parts, int Max = int.MaxValue, bool IsShuffled = false)
 {
     public static readonly AnswerSection Empty = new([]);

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Dns.Wire;
 
-/// <summary>What became of a question, by its number on the wire.</summary>
+/// <summary>DNS response codes (RCODE) with their wire values.</summary>
 internal enum ResponseCode
 {
     NoError = 0,

@@ -1,15 +1,15 @@
 namespace Consul.Fast.Daemon.Dns.Wire;
 
 /// <summary>
-/// An answer in the form of the wire, made once and copied into every reply by <see cref="ReplyWriter"/>. Only what differs from
-/// reply to reply is open: id and flags, the spelling of the name, the order, and how much of it fits. Immutable.
+/// A response pre-encoded in wire format, which <see cref="ReplyWriter"/> copies for each query. Only the ID, flags, case of the query
+/// name, record order and truncation vary per query. Immutable.
 /// </summary>
 internal sealed class StoredAnswer
 {
-    /// <summary>The objects themselves, about.</summary>
+    /// <summary>The approximate overhead of the objects themselves.</summary>
     private const int ObjectBytes = 250;
 
-    /// <exception cref="ArgumentException">Both sections are to be shuffled; a writer keeps one order.</exception>
+    /// <exception cref="ArgumentException">Both sections are shuffled, but a writer has only one permutation.</exception>
     public StoredAnswer(ResponseCode code, AnswerSection answers, AnswerSection authority)
     {
         if (answers.IsShuffled && authority.IsShuffled) throw new ArgumentException("Only one section can be shuffled.", nameof(authority));
@@ -29,23 +29,23 @@ internal sealed class StoredAnswer
 
     public ResponseCode Code { get; }
 
-    /// <summary>Comes from this agent's own data.</summary>
+    /// <summary>Whether the response comes from this agent's own data (the AA flag).</summary>
     public bool IsAuthoritative { get; init; } = true;
 
-    /// <summary>Other servers were asked, or would have been.</summary>
+    /// <summary>Whether the query was forwarded to the recursors, or would have been.</summary>
     public bool IsRecursive { get; init; }
 
-    /// <summary>The client's EDNS is answered.</summary>
+    /// <summary>Whether the response includes an OPT record if the query has one.</summary>
     public bool HasEdns { get; init; } = true;
 
-    /// <summary>Holds for the network alone for which it was asked.</summary>
+    /// <summary>Whether the response is valid only for the client's subnet.</summary>
     public bool IsForSubnet { get; init; }
 
     public StoredSection Answers { get; }
 
     public StoredSection Authority { get; }
 
-    /// <summary>Memory that it takes, about.</summary>
+    /// <summary>The approximate memory usage in bytes.</summary>
     public int Bytes => ObjectBytes + Data.Length + (Records.Length * StoredRecord.Bytes) + (Parts.Length * StoredPart.Bytes);
 
     internal byte[] Data { get; }
@@ -54,43 +54,45 @@ internal sealed class StoredAnswer
 
     internal StoredPart[] Parts { get; }
 
-    /// <summary>Where the serial number of a SOA record stands in the data, -1 without one. It is the time of each reply.</summary>
+    /// <summary>
+    /// The offset of the SOA serial number in the data, or -1 if there is no SOA record. Each response sets it to the current time.
+    /// </summary>
     internal int SerialAt { get; }
 
-    /// <summary>An answer without records.</summary>
+    /// <summary>Creates a response without records.</summary>
     public static StoredAnswer Empty(ResponseCode code) => new(code, AnswerSection.Empty, AnswerSection.Empty);
 }
 
-/// <summary>The parts of a section and how they are chosen.</summary>
+/// <summary>The range of parts in a section, and how responses select from them.</summary>
 /// <param name="First">Index of the first part.</param>
 internal readonly record struct StoredSection(int First, int Count, int Max, bool IsShuffled)
 {
-    /// <summary>Parts in an answer that has room for all.</summary>
+    /// <summary>The number of parts in an untruncated response.</summary>
     public int Chosen => Math.Min(Count, Max);
 }
 
-/// <summary>One record in the bytes of an answer.</summary>
-/// <param name="LabelsAt">Labels of the owner that are its own, with the root when there is no tail.</param>
-/// <param name="TailAt">Where the rest of the owner stands in the data of the part's main record; -1 without one.</param>
-/// <param name="BodyAt">All that follows the owner.</param>
+/// <summary>The location of one record in the encoded data.</summary>
+/// <param name="LabelsAt">The offset of the owner's unshared labels, which include the root label if there is no shared suffix.</param>
+/// <param name="TailAt">The offset of the owner's shared suffix in the data of the part's main record; -1 if there is none.</param>
+/// <param name="BodyAt">The offset of the fields that follow the owner name.</param>
 internal readonly record struct StoredRecord(int LabelsAt, int LabelsLength, int TailAt, int TailLength, int BodyAt, int BodyLength)
 {
     public const int Bytes = 24;
 
-    /// <summary>It belongs to the name that was asked for.</summary>
+    /// <summary>Whether the owner is the query name.</summary>
     public bool HasQuestionName => LabelsLength == 0 && TailAt < 0;
 }
 
-/// <summary>A record and those that come with it.</summary>
-/// <param name="Main">Index of the record; -1 for none.</param>
-/// <param name="FirstExtra">Index of the first additional record; the glue stands before the notes.</param>
+/// <summary>A main record and its additional records.</summary>
+/// <param name="Main">The index of the main record; -1 for none.</param>
+/// <param name="FirstExtra">The index of the first additional record. Glue records precede the notes.</param>
 internal readonly record struct StoredPart(int Main, int FirstExtra, StoredExtras Glue, StoredExtras Notes)
 {
     public const int Bytes = 40;
 }
 
-/// <summary>What additional records take in a reply.</summary>
-/// <param name="Bytes">With every name as short as it can be.</param>
-/// <param name="Tails">What the ends of names take more when they are written out.</param>
-/// <param name="QuestionNames">How many belong to the name that was asked for.</param>
+/// <summary>The size of a group of additional records in a response.</summary>
+/// <param name="Bytes">The size with every name fully compressed.</param>
+/// <param name="Tails">The extra bytes needed if shared suffixes are written uncompressed.</param>
+/// <param name="QuestionNames">The number of records whose owner is the query name.</param>
 internal readonly record struct StoredExtras(int Count, int Bytes, int Tails, int QuestionNames);
