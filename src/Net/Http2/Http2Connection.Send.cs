@@ -6,27 +6,29 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Http2;
 
-/// <content>The combining writer: answers to frames and heads go first, then streams in turn, one frame each.</content>
+/// <content>The combining writer. Control frames and headers are sent first, then the streams round-robin, one frame each.</content>
 public sealed partial class Http2Connection
 {
-    /// <summary>Most that a frame carries in either direction, besides its own head.</summary>
+    /// <summary>Maximum frame payload in either direction.</summary>
     internal const int FrameMax = 16 * 1024;
 
-    /// <summary>With more than this unsent nothing more is read: a peer that sends and does not read waits for itself.</summary>
+    /// <summary>
+    /// Reading pauses while more than this many control bytes are unsent, so a peer that sends without reading only blocks itself.
+    /// </summary>
     private const int ControlMax = 64 * 1024;
 
-    /// <summary>A smaller piece of a longer part is not worth a frame at the end of a block.</summary>
+    /// <summary>Minimum size of a partial DATA frame that is worth adding at the end of a block.</summary>
     private const int PieceMin = 1024;
 
     private const int PingSize = 8;
 
-    /// <summary>Whole frames without data, in order.</summary>
+    /// <summary>Queued non-DATA frames, in order.</summary>
     private readonly BlockBuffer _control;
 
     private Http2Stream? _firstReady;
     private Http2Stream? _lastReady;
 
-    /// <summary>Room that the peer has for all streams together, and for each new one.</summary>
+    /// <summary>The connection's send window, and the initial send window of new streams.</summary>
     private long _sendWindow = FirstWindow;
     private int _firstSendWindow = FirstWindow;
     private bool _isWriting;
@@ -69,7 +71,7 @@ public sealed partial class Http2Connection
             if (stream.IsClosed) return;
             ReadOnlySpan<byte> head = stream.HasHead ? default : _service.ResponseHead.Span;
             QueueFrame(Http2FrameType.Headers, Http2Flags.EndHeaders | Http2Flags.EndStream, stream.Id, head, trailers);
-            // The rest of a request that was answered early is not wanted.
+            // The response finished before the request did, so tell the peer to stop sending.
             if (!stream.IsRequestOver) QueueError(stream.Id, Http2Error.None);
             Remove(stream);
         }
@@ -77,7 +79,7 @@ public sealed partial class Http2Connection
         Flush();
     }
 
-    /// <summary>Writes what is queued unless somebody does already.</summary>
+    /// <summary>Writes the queued frames unless another thread is already writing.</summary>
     private void Flush()
     {
         bool isWriter;
@@ -102,7 +104,7 @@ public sealed partial class Http2Connection
         }
     }
 
-    /// <summary>Asks a silent peer whether it is there.</summary>
+    /// <summary>Sends a keepalive PING to an idle peer.</summary>
     private void Ask()
     {
         Span<byte> nothing = stackalloc byte[PingSize];
@@ -132,13 +134,13 @@ public sealed partial class Http2Connection
         lock (_gate) QueueError(id, code);
     }
 
-    /// <summary>The answer to a frame that wants one.</summary>
+    /// <summary>Queues the ACK for a PING or SETTINGS frame.</summary>
     private void QueueAnswer(Http2FrameType type, ReadOnlySpan<byte> payload)
     {
         lock (_gate) QueueFrame(type, Http2Flags.Ack, 0, payload);
     }
 
-    /// <summary>Completes when the peer has taken the answers to what it sent.</summary>
+    /// <summary>Completes when the control frame queue is no longer over its limit.</summary>
     private Task AwaitRoomAsync()
     {
         lock (_gate)
@@ -149,7 +151,7 @@ public sealed partial class Http2Connection
         }
     }
 
-    /// <summary>Under the lock, as all below.</summary>
+    /// <summary>Queues a RST_STREAM frame. The caller must hold the lock.</summary>
     private void QueueError(int id, Http2Error code)
     {
         Span<byte> payload = stackalloc byte[sizeof(int)];
@@ -227,14 +229,14 @@ public sealed partial class Http2Connection
         return stream;
     }
 
-    /// <summary>True when the caller has to write; it then calls <see cref="Pump"/> without the lock.</summary>
+    /// <summary>Returns true if the caller has become the writer. It must then call <see cref="Pump"/> without holding the lock.</summary>
     private bool ClaimWriter()
     {
         if (_isWriting || !HasWork) return false;
         return _isWriting = true;
     }
 
-    /// <summary>Writes until nothing is left. The caller must have claimed the writing.</summary>
+    /// <summary>Writes until nothing is queued. The caller must have claimed the writer role.</summary>
     private void Pump()
     {
         try
@@ -276,10 +278,10 @@ public sealed partial class Http2Connection
         Pump();
     }
 
-    /// <summary>Ends the connection under a reader or writer that would wait for ever.</summary>
+    /// <summary>Closes the connection to unblock a reader or writer that would otherwise wait forever.</summary>
     private void BreakWrite() => _output.Dispose();
 
-    /// <summary>Waits for the last write, as long as the peer takes it.</summary>
+    /// <summary>Waits for the last write, and aborts it if the peer does not accept it in time.</summary>
     private async Task EndWritingAsync()
     {
         Task ends;
@@ -296,7 +298,9 @@ public sealed partial class Http2Connection
         await ends;
     }
 
-    /// <summary>Puts frames into the output block. 0 when there are none; then writing has stopped.</summary>
+    /// <summary>
+    /// Fills the output block with frames and returns its length. Returns 0 and releases the writer role if there are no frames.
+    /// </summary>
     private int FillBlock()
     {
         lock (_gate)
@@ -330,7 +334,9 @@ public sealed partial class Http2Connection
         _room = null;
     }
 
-    /// <summary>Most events fit into a small block, which is warm; a write that hangs then holds little, too.</summary>
+    /// <summary>
+    /// Rents the output block. Most events fit in a small block, which is cache-hot and ties up little memory if the write stalls.
+    /// </summary>
     private void RentBlock()
     {
         long wanted = _control.Length + (_firstReady is { } first ? Http2FrameHeader.Size + first.Unsent.Length : 0);

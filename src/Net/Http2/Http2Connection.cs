@@ -7,23 +7,23 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Net.Http2;
 
 /// <summary>
-/// The server's side of HTTP/2 (RFC 9113) for calls with a short request and an answer that may go on for months. Thousands of such
-/// connections sleep on a server: one that is silent holds no buffer, no thread and no table.
+/// A server-side HTTP/2 (RFC 9113) connection for RPCs with a short request and a response that may stream for months. A server has
+/// thousands of idle connections, so an idle connection holds no buffer, thread or HPACK table.
 /// </summary>
 /// <remarks>
-/// One read loop handles frames and starts answers. Writing has no thread: whoever has something to send while nobody writes becomes
-/// the writer and takes along what others add meanwhile. One lock guards the streams and what is queued; nothing of the owners runs
-/// under it. Priorities, pushes and uploads are not offered.
+/// A single read loop handles frames and starts responses. There is no writer thread: the first sender becomes the writer and also sends
+/// what others queue in the meantime. One lock guards the streams and queues; service code never runs under it. Priorities, server push and
+/// streaming uploads are not supported.
 /// </remarks>
 public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, IDisposable
 {
-    /// <summary>What a client sends before its first frame.</summary>
+    /// <summary>The client connection preface, sent before the first frame.</summary>
     public static ReadOnlySpan<byte> Preface => "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8;
 
-    /// <summary>An agent has one stream for each service that is watched through it.</summary>
+    /// <summary>Maximum concurrent streams. An agent opens one stream per watched service.</summary>
     public const int StreamsMax = 64 * 1024;
 
-    /// <summary>A peer that still reads gets this long to take the reason why its connection ends.</summary>
+    /// <summary>How long to wait for the peer to accept the final frames, such as GOAWAY.</summary>
     private static readonly TimeSpan FarewellLimit = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -34,8 +34,8 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
     private readonly Dictionary<int, Http2Stream> _streams = [];
     private bool _isOver;
 
-    /// <param name="input">Where frames are read, behind the preface.</param>
-    /// <param name="output">Where frames are written; plain or TLS.</param>
+    /// <param name="input">The source of frames, positioned after the preface.</param>
+    /// <param name="output">The plain or TLS stream that frames are written to.</param>
     public Http2Connection(Stream output, PipeReader input, IHttp2Service service, TimerWheel timers)
     {
         ArgumentNullException.ThrowIfNull(service);
@@ -46,13 +46,13 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         _control = new BlockBuffer(PinnedBlockPool.Small);
     }
 
-    /// <summary>Silence after which the peer is asked whether it is there. Agents send pings more often.</summary>
+    /// <summary>Idle time after which the peer is pinged. Agents send their own pings more often than this.</summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>How long it may think about that.</summary>
+    /// <summary>How long to wait for a reply to the ping.</summary>
     public TimeSpan PingTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
-    /// <summary>Streams whose answers go on.</summary>
+    /// <summary>Number of open streams.</summary>
     internal int StreamCount
     {
         get
@@ -61,8 +61,8 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         }
     }
 
-    /// <summary>Serves the connection until its end, and leaves closing it to the caller.</summary>
-    /// <returns>What the peer did wrong, or null.</returns>
+    /// <summary>Serves the connection until it ends. The caller must close it.</summary>
+    /// <returns>The peer's protocol error, or null.</returns>
     public async Task<string?> RunAsync()
     {
         Greet();
@@ -82,7 +82,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
-            // The streams learn of it below.
+            // Finish() below notifies the streams.
         }
 
         if (fault is { } wrong) SayGoodbye(wrong);
@@ -91,20 +91,20 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         return fault?.Text;
     }
 
-    /// <summary>After its end.</summary>
+    /// <summary>Releases the buffers. Call after the connection has ended.</summary>
     public void Dispose()
     {
         lock (_gate) _control.Dispose();
     }
 
-    /// <summary>What <see cref="OnTimer"/> found to do.</summary>
+    /// <summary>Sends the ping or closes the connection, as decided by <see cref="OnTimer"/>.</summary>
     void IThreadPoolWorkItem.Execute()
     {
         if (_isSilent) BreakWrite();
         else Ask();
     }
 
-    /// <summary>Looks whether anything has come since the last time.</summary>
+    /// <summary>Checks whether anything has been received since the last timer tick.</summary>
     protected internal override void OnTimer()
     {
         if (_hasHeard)
@@ -130,7 +130,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         }
     }
 
-    /// <summary>Ends all streams: there is no peer any more.</summary>
+    /// <summary>Closes all streams once the connection has ended.</summary>
     private void Finish()
     {
         Http2Stream[] left;
@@ -145,7 +145,7 @@ public sealed partial class Http2Connection : TimerEntry, IThreadPoolWorkItem, I
         foreach (Http2Stream stream in left) stream.GoneSource?.Cancel();
     }
 
-    /// <summary>Forgets a stream; whoever writes to it learns that nobody reads. Under the lock.</summary>
+    /// <summary>Removes a stream and fails its pending write. The caller must hold the lock.</summary>
     private void Remove(Http2Stream stream)
     {
         _streams.Remove(stream.Id);

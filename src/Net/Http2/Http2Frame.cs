@@ -16,7 +16,7 @@ internal enum Http2FrameType : byte
     Continuation = 9,
 }
 
-/// <summary>What a bit means depends on the type of the frame.</summary>
+/// <summary>Frame flags. The meaning of a bit depends on the frame type.</summary>
 [Flags]
 internal enum Http2Flags : byte
 {
@@ -28,7 +28,7 @@ internal enum Http2Flags : byte
     Priority = 0x20,
 }
 
-/// <summary>The codes of RFC 9113, section 7.</summary>
+/// <summary>Error codes from RFC 9113, section 7.</summary>
 internal enum Http2Error
 {
     None = 0,
@@ -49,16 +49,16 @@ internal enum Http2Setting
     MaxHeaderListSize = 6,
 }
 
-/// <summary>Why a connection cannot go on.</summary>
+/// <summary>A fatal connection error.</summary>
 internal readonly record struct Http2Fault(Http2Error Code, string Text);
 
-/// <summary>The nine bytes in front of every frame.</summary>
-/// <param name="Length">Of what follows.</param>
+/// <summary>The nine-byte frame header.</summary>
+/// <param name="Length">The payload length.</param>
 internal readonly record struct Http2FrameHeader(int Length, Http2FrameType Type, Http2Flags Flags, int Stream)
 {
     public const int Size = 9;
 
-    /// <summary>Without the bit that means nothing.</summary>
+    /// <summary>Masks out the reserved bit of a stream ID.</summary>
     public const int StreamMask = int.MaxValue;
 
     public static Http2FrameHeader Read(ReadOnlySpan<byte> bytes) => new(

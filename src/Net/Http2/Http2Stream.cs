@@ -3,7 +3,7 @@ using System.Threading.Tasks.Sources;
 namespace Consul.Fast.Net.Http2;
 
 /// <summary>
-/// One request and its answer. The answer belongs to one loop, which writes and then ends it; the rest is guarded by the connection.
+/// One request and its response. A single task writes and ends the response; all other state is guarded by the connection.
 /// </summary>
 public sealed class Http2Stream : IValueTaskSource<bool>
 {
@@ -22,32 +22,32 @@ public sealed class Http2Stream : IValueTaskSource<bool>
 
     public string Path { get; }
 
-    /// <summary>What had come of the request when its answer began.</summary>
+    /// <summary>The request body received before the response started.</summary>
     public ReadOnlyMemory<byte> Body => _body.AsMemory(0, _bodyLength);
 
-    /// <summary>Fires when nobody is there any more who would read the answer.</summary>
+    /// <summary>Cancelled when the peer resets the stream or the connection ends.</summary>
     public CancellationToken Gone => _connection.GoneOf(this);
 
     internal int Id { get; }
 
-    /// <summary>The peer sends nothing more.</summary>
+    /// <summary>True once the peer has finished sending the request.</summary>
     internal bool IsRequestOver { get; set; }
 
-    /// <summary>The answer has begun; more of the request is not needed.</summary>
+    /// <summary>True once the response has started; further request data is discarded.</summary>
     internal bool IsAnswered { get; set; }
 
-    /// <summary>The head of the answer is on its way.</summary>
+    /// <summary>True once the response headers are queued.</summary>
     internal bool HasHead { get; set; }
 
     internal bool IsClosed { get; set; }
 
-    /// <summary>Can become negative when the peer changes its mind.</summary>
+    /// <summary>Can become negative if the peer reduces the initial window size.</summary>
     internal long SendWindow { get; set; }
 
-    /// <summary>What the owner has written and no frame has taken yet: its own memory, not a copy.</summary>
+    /// <summary>Response data not yet framed. References the writer's memory; it is not a copy.</summary>
     internal ReadOnlyMemory<byte> Unsent { get; set; }
 
-    /// <summary>Its place among the streams that take turns.</summary>
+    /// <summary>The next stream in the round-robin send queue.</summary>
     internal Http2Stream? NextReady { get; set; }
 
     internal bool IsReady { get; set; }
@@ -55,14 +55,16 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     internal CancellationTokenSource? GoneSource { get; set; }
 
     /// <summary>
-    /// Sends a part of the answer, and completes when it has been taken. It must not change until then. Who does not read is not
-    /// waited for by others, and costs no copy.
+    /// Sends part of the response. The memory must not change until the task completes, once the data has been framed. A stream whose peer
+    /// does not read neither blocks other streams nor causes a copy.
     /// </summary>
-    /// <returns>False when the peer has gone.</returns>
+    /// <returns>False if the stream is closed.</returns>
     public ValueTask<bool> WriteAsync(ReadOnlyMemory<byte> part) => _connection.WriteAsync(this, part);
 
-    /// <summary>Ends the answer. The last part has been taken.</summary>
-    /// <param name="trailers">From <see cref="HeaderEncoder.Encode"/>; at most a frame's length together with the head.</param>
+    /// <summary>Ends the response. The last write must have completed.</summary>
+    /// <param name="trailers">
+    /// Trailers from <see cref="HeaderEncoder.Encode"/>. Together with the response headers, they must fit in one frame.
+    /// </param>
     public void End(ReadOnlySpan<byte> trailers) => _connection.End(this, trailers);
 
     internal void AddBody(ReadOnlySpan<byte> bytes)
@@ -73,7 +75,7 @@ public sealed class Http2Stream : IValueTaskSource<bool>
         _bodyLength = length;
     }
 
-    /// <summary>Under the connection's lock, as the next one.</summary>
+    /// <summary>Waits for the pending write. The caller must hold the connection's lock.</summary>
     internal ValueTask<bool> WaitWritten()
     {
         _written.Reset();
@@ -81,7 +83,7 @@ public sealed class Http2Stream : IValueTaskSource<bool>
         return new ValueTask<bool>(this, _written.Version);
     }
 
-    /// <summary>The waiting owner goes on, on a thread of the pool.</summary>
+    /// <summary>Resumes the waiting writer on the thread pool. The caller must hold the connection's lock.</summary>
     internal void Wake(bool isWritten)
     {
         if (!_isWaiting) return;

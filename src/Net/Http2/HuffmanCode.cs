@@ -1,17 +1,15 @@
 namespace Consul.Fast.Net.Http2;
 
-/// <summary>
-/// The fixed code in which HTTP/2 shortens texts of headers (RFC 7541, appendix B). It is canonical: the lengths say everything.
-/// </summary>
+/// <summary>HPACK's static Huffman code (RFC 7541, appendix B). The code is canonical, so the code lengths fully define it.</summary>
 internal static class HuffmanCode
 {
     private const int ShortestCode = 5;
     private const int LongestCode = 30;
 
-    /// <summary>The symbol behind all bytes; its beginning fills the last byte of a text.</summary>
+    /// <summary>The EOS symbol, whose prefix pads the last byte of a string.</summary>
     private const int End = 256;
 
-    /// <summary>Bits of each symbol.</summary>
+    /// <summary>Code length of each symbol, in bits.</summary>
     private static readonly byte[] s_lengths =
     [
         13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 28,
@@ -25,17 +23,17 @@ internal static class HuffmanCode
         30,
     ];
 
-    /// <summary>All symbols in the order of their codes.</summary>
+    /// <summary>All symbols, sorted by code.</summary>
     private static readonly short[] s_symbols =
         [.. Enumerable.Range(0, s_lengths.Length).OrderBy(static symbol => s_lengths[symbol]).Select(static symbol => (short)symbol)];
 
-    /// <summary>By length: the first code, and how many symbols have shorter ones.</summary>
+    /// <summary>For each code length: the first code, and the number of symbols with shorter codes.</summary>
     private static readonly (uint Code, int Before)[] s_first = FirstCodes();
 
-    /// <summary>Bytes that the text of so many encoded ones can have at most.</summary>
+    /// <summary>Returns the maximum decoded length for an encoded length.</summary>
     public static int DecodedMax(int encoded) => encoded * 8 / ShortestCode;
 
-    /// <returns>The length of the text; -1 when the bytes are none.</returns>
+    /// <returns>The decoded length, or -1 if the input is malformed.</returns>
     public static int Decode(ReadOnlySpan<byte> encoded, Span<byte> text)
     {
         int length = 0;
@@ -53,7 +51,9 @@ internal static class HuffmanCode
         }
     }
 
-    /// <summary>The symbol that the last <paramref name="count"/> bits begin with; of size 0 when they are too few.</summary>
+    /// <summary>
+    /// Decodes the symbol at the start of the low <paramref name="count"/> bits. The size is 0 if there are too few bits.
+    /// </summary>
     private static (int Symbol, int Size) Find(ulong bits, int count)
     {
         for (int size = ShortestCode; size <= Math.Min(count, LongestCode); size++)

@@ -1,17 +1,16 @@
 namespace Consul.Fast.Net.Http2;
 
-/// <summary>What is behind the requests of a connection. Thread safe.</summary>
+/// <summary>Handles the requests of an HTTP/2 connection. Thread safe.</summary>
 public interface IHttp2Service
 {
-    /// <summary>The head of every answer, from <see cref="HeaderEncoder.Answer"/>.</summary>
+    /// <summary>The headers of every response, from <see cref="HeaderEncoder.Answer"/>.</summary>
     ReadOnlyMemory<byte> ResponseHead { get; }
 
-    /// <summary>Whether this much of a request's body is enough to answer. What comes later is dropped.</summary>
+    /// <summary>Returns whether enough of the request body has arrived to respond. Later data is discarded.</summary>
     bool IsEnough(ReadOnlySpan<byte> body);
 
     /// <summary>
-    /// Answers a request and ends its stream. Runs on the thread that reads the connection until it waits for the first time, and
-    /// throws nothing.
+    /// Responds to a request and ends its stream. Runs on the connection's read loop until its first await, and must not throw.
     /// </summary>
     Task AnswerAsync(Http2Stream stream);
 }

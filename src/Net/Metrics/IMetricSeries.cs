@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Net.Metrics;
 
-/// <summary>One metric with one set of labels, kept by code that records often. Thread safe; recording allocates nothing.</summary>
+/// <summary>A metric with a fixed label set, for caching on hot paths. Thread safe; recording does not allocate.</summary>
 public interface IMetricSeries
 {
     /// <summary>Adds to a counter, records a sample, or sets a gauge.</summary>

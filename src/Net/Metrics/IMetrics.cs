@@ -3,8 +3,8 @@ using System.Diagnostics;
 namespace Consul.Fast.Net.Metrics;
 
 /// <summary>
-/// Where every part reports its measurements. Names are dotted and without the program's prefix (<c>raft.apply</c>); use
-/// constants, because a new name costs an allocation and a known one costs none. Thread safe.
+/// The metrics sink for all components. Names are dotted and omit the global prefix (<c>raft.apply</c>). Use constant names: a new name
+/// allocates, while a known name does not. Thread safe.
 /// </summary>
 public interface IMetrics
 {
@@ -14,11 +14,11 @@ public interface IMetrics
     /// <summary>Records one value of a distribution; times are milliseconds.</summary>
     void AddSample(string name, double value);
 
-    /// <summary>Sets the current value of something that rises and falls.</summary>
+    /// <summary>Sets the current value of a gauge.</summary>
     void SetGauge(string name, double value);
 
-    /// <summary>One metric with its labels. Finding it costs an allocation, so callers keep it.</summary>
-    /// <param name="name">As elsewhere: without the program's prefix.</param>
+    /// <summary>Returns the series for a metric and its labels. The lookup allocates, so callers should cache the result.</summary>
+    /// <param name="name">The metric name, without the global prefix.</param>
     IMetricSeries Series(MetricKind kind, string name, params MetricLabel[] labels);
 
     /// <summary>
@@ -28,7 +28,7 @@ public interface IMetrics
     void MeasureSince(string name, long startTimestamp) => AddSample(name, Stopwatch.GetElapsedTime(startTimestamp).TotalMilliseconds);
 }
 
-/// <summary>Drops everything; for tests and tools.</summary>
+/// <summary>Discards all metrics. Used by tests and tools.</summary>
 public sealed class NoMetrics : IMetrics, IMetricSeries
 {
     public static readonly NoMetrics Instance = new();

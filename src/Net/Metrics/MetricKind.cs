@@ -1,14 +1,14 @@
 namespace Consul.Fast.Net.Metrics;
 
-/// <summary>How the values of a metric are put together.</summary>
+/// <summary>How a metric's values are aggregated.</summary>
 public enum MetricKind
 {
-    /// <summary>They are added up.</summary>
+    /// <summary>Values are summed.</summary>
     Counter,
 
-    /// <summary>They are a distribution; times are milliseconds.</summary>
+    /// <summary>Values form a distribution; times are in milliseconds.</summary>
     Sample,
 
-    /// <summary>The last one counts.</summary>
+    /// <summary>The last value wins.</summary>
     Gauge,
 }

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Net.Metrics;
 
-/// <summary>One name and value that distinguishes series of the same metric.</summary>
+/// <summary>A name/value pair that distinguishes series of the same metric.</summary>
 public readonly record struct MetricLabel(string Name, string Value)
 {
-    /// <summary>Names another member of the cluster, which may go for good.</summary>
+    /// <summary>True if the label identifies another cluster member, which may leave permanently.</summary>
     public bool IsMember => Name is "peer_id" or "server";
 
-    /// <summary>All labels as one text, by which series are found and ordered.</summary>
+    /// <summary>Joins the labels into the string used to look up and sort series.</summary>
     public static string Join(IEnumerable<MetricLabel> labels) =>
         string.Concat(labels.Select(static label => $";{label.Name}={label.Value}"));
 }

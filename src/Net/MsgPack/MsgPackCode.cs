@@ -1,6 +1,6 @@
 namespace Consul.Fast.Net.MsgPack;
 
-/// <summary>First bytes of msgpack objects (msgpack specification, both dialects).</summary>
+/// <summary>Format bytes from the msgpack specification, in both its old and new versions.</summary>
 internal static class MsgPackCode
 {
     public const byte FixMap = 0x80;

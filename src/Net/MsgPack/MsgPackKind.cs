@@ -1,6 +1,6 @@
 namespace Consul.Fast.Net.MsgPack;
 
-/// <summary>What kind of object comes next, for data whose shape is not known beforehand.</summary>
+/// <summary>The kind of the next object, for decoding data without a known schema.</summary>
 public enum MsgPackKind
 {
     /// <summary>The end of the input or an unused code.</summary>
@@ -13,14 +13,14 @@ public enum MsgPackKind
     UnsignedInteger,
     Float,
 
-    /// <summary>Text or bytes of the old dialect, which does not distinguish them.</summary>
+    /// <summary>A string or bytes in the old format, which does not distinguish them.</summary>
     Raw,
 
-    /// <summary>Byte strings of the newer dialect.</summary>
+    /// <summary>A byte string in the new format.</summary>
     Bin,
     Array,
     Map,
 
-    /// <summary>A typed byte string of the newer dialect.</summary>
+    /// <summary>An extension value in the new format.</summary>
     Extension,
 }

@@ -3,22 +3,22 @@ using System.Buffers.Binary;
 namespace Consul.Fast.Net.MsgPack;
 
 /// <summary>
-/// Finds where an object ends while its bytes are still coming. Remembers its place, so the work over all calls is one pass;
-/// needs no memory for nesting.
+/// Incrementally finds the end of an object as its bytes arrive. Resumes where it stopped, so all calls add up to a single pass, and uses
+/// constant memory regardless of nesting.
 /// </summary>
 public struct MsgPackMeasure
 {
     private long _pending;
     private bool _started;
 
-    /// <summary>Bytes of the object that are understood; its length once <see cref="Advance"/> gave true.</summary>
+    /// <summary>Bytes parsed so far; the object's length once <see cref="Advance"/> has returned true.</summary>
     public long Length { get; private set; }
 
-    /// <summary>The bytes are no msgpack.</summary>
+    /// <summary>True if the input is not valid msgpack.</summary>
     public bool Malformed { get; private set; }
 
-    /// <summary>Goes on with all bytes of the object that are there, from its first one.</summary>
-    /// <returns>True when the whole object is there.</returns>
+    /// <summary>Continues the scan, given all of the object's bytes received so far.</summary>
+    /// <returns>True if the object is complete.</returns>
     public bool Advance(ReadOnlySpan<byte> data)
     {
         if (!_started)
@@ -32,7 +32,7 @@ public struct MsgPackMeasure
             if (Malformed || Length >= data.Length) return false;
             ReadOnlySpan<byte> rest = data[(int)Length..];
             if (!TryMeasureHead(rest, out int head, out long payload, out long children)) return false;
-            // A payload may end after what has come so far; the object then goes on in the next call.
+            // The payload is incomplete; resume at this value in the next call.
             if (head + payload > rest.Length) return false;
             Length += head + payload;
             _pending += children - 1;

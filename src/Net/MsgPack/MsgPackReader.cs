@@ -5,17 +5,17 @@ using System.Text;
 namespace Consul.Fast.Net.MsgPack;
 
 /// <summary>
-/// Reads msgpack as Consul's peers do: every integer width, nil as the zero value, str8 wherever raw is allowed, bin only for byte
-/// strings. Never throws on input: the first fault makes <see cref="Failed"/> true for good and every later read return a zero
-/// value, so that a decoder can read a whole record and test once.
+/// Reads msgpack as Consul does: accepts any integer width, nil as the zero value, str8 wherever raw is allowed, and bin only for byte
+/// strings. Never throws on bad input: after the first error, <see cref="Failed"/> stays true and every read returns a zero value, so a
+/// decoder can read a whole record and check once.
 /// </summary>
 /// <remarks>
-/// Bounded: a length can never exceed the bytes that are there, so no allocation is sized by the sender, and <see cref="Skip()"/>
-/// keeps its own depth limit.
+/// A declared length can never exceed the remaining input, so the sender cannot force a large allocation. <see cref="Skip()"/> is iterative
+/// and safe at any nesting depth.
 /// </remarks>
 public ref struct MsgPackReader(ReadOnlySpan<byte> input)
 {
-    /// <summary>Deepest nesting that is followed; real records stay below ten.</summary>
+    /// <summary>Maximum nesting depth; real records stay below ten.</summary>
     public const int MaxDepth = 64;
 
     private readonly ReadOnlySpan<byte> _input = input;
@@ -30,7 +30,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
 
     public readonly bool AtEnd => _position >= _input.Length;
 
-    /// <summary>Marks the input as malformed; decoders call it for values that are well-formed but impossible.</summary>
+    /// <summary>Marks the input as malformed. Decoders call this for values that are well-formed but invalid.</summary>
     public bool Fail()
     {
         Failed = true;
@@ -38,7 +38,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return false;
     }
 
-    /// <summary>The kind of the next object, without reading it.</summary>
+    /// <summary>Returns the kind of the next object without consuming it.</summary>
     public readonly MsgPackKind Peek() => Failed || AtEnd ? MsgPackKind.None : _input[_position] switch
     {
         < MsgPackCode.FixMap or >= 0xe0 => MsgPackKind.SignedInteger,
@@ -64,12 +64,12 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return true;
     }
 
-    /// <summary>Number of pairs that follow, or -1 for nil.</summary>
+    /// <summary>Returns the number of pairs that follow, or -1 for nil.</summary>
     public int ReadMapHeader() => ReadHeader(MsgPackCode.FixMap, 0xf0, MsgPackCode.Map16, minBytesPerItem: 2);
 
     /// <summary>
-    /// Begins a structure: the number of pairs that follow, 0 for nil. Structures inside each other deeper than
-    /// <see cref="MaxDepth"/> are malformed. <see cref="LeaveMap"/> must follow.
+    /// Begins a struct and returns its number of fields, 0 for nil. Nesting deeper than <see cref="MaxDepth"/> is malformed. Must be paired
+    /// with <see cref="LeaveMap"/>.
     /// </summary>
     public int EnterMap()
     {
@@ -79,7 +79,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
 
     public void LeaveMap() => _depth--;
 
-    /// <summary>Number of items that follow, or -1 for nil.</summary>
+    /// <summary>Returns the number of items that follow, or -1 for nil.</summary>
     public int ReadArrayHeader() => ReadHeader(MsgPackCode.FixArray, 0xf0, MsgPackCode.Array16, minBytesPerItem: 1);
 
     public bool ReadBool()
@@ -106,7 +106,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return Failed ? 0 : value;
     }
 
-    /// <summary>An unsigned value above the signed range wraps, as in the reference.</summary>
+    /// <summary>Reads a signed integer. An unsigned value above the signed range wraps, as in Consul.</summary>
     public long ReadInt64()
     {
         ReadInteger(out ulong value, out _);
@@ -142,19 +142,18 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         }
     }
 
-    /// <summary>Text; nil reads as the empty string. Bytes that are not UTF-8 become U+FFFD.</summary>
+    /// <summary>Reads a string; nil yields the empty string. Invalid UTF-8 becomes U+FFFD.</summary>
     public string ReadString()
     {
         ReadOnlySpan<byte> raw = ReadRaw(allowBin: false, out _);
         return raw.IsEmpty ? string.Empty : Encoding.UTF8.GetString(raw);
     }
 
-    /// <summary>The bytes of a text in place, valid as long as the input is; nil reads as empty. For map keys.</summary>
+    /// <summary>Reads a string, typically a map key, as a slice of the input. Nil yields an empty span.</summary>
     public ReadOnlySpan<byte> ReadKey() => ReadRaw(allowBin: false, out _);
 
     /// <summary>
-    /// A byte string, copied. Nil gives null, and so does a zero-length raw: that is how the reference decodes one into a
-    /// field that was null.
+    /// Reads a copy of a byte string. Both nil and a zero-length raw yield null, matching how Consul decodes them into a nil field.
     /// </summary>
     public byte[]? ReadBytes()
     {
@@ -162,10 +161,10 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return raw.IsEmpty ? null : raw.ToArray();
     }
 
-    /// <summary>A byte string in place, valid as long as the input is. <paramref name="isNil"/> distinguishes nil from empty.</summary>
+    /// <summary>Reads a byte string as a slice of the input. <paramref name="isNil"/> distinguishes nil from empty.</summary>
     public ReadOnlySpan<byte> ReadBytesInPlace(out bool isNil) => ReadRaw(allowBin: true, out isNil);
 
-    /// <summary>The data of an extension in place, without its type.</summary>
+    /// <summary>Reads an extension's data, without its type, as a slice of the input.</summary>
     public ReadOnlySpan<byte> ReadExtensionInPlace()
     {
         if (!TryTake(1, out ReadOnlySpan<byte> code)) return default;
@@ -189,7 +188,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
     }
 
     /// <summary>
-    /// A time stamp as UTC: 15 bytes, or 16 in the form whose zone has seconds. Nil and the zero time give
+    /// Reads a Go timestamp as UTC: 15 bytes, or 16 if the zone offset has seconds. Nil and the zero time yield
     /// <see cref="DateTime.MinValue"/>.
     /// </summary>
     public DateTime ReadTime()
@@ -213,7 +212,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return new DateTime((seconds * TimeSpan.TicksPerSecond) + (nanoseconds / 100), DateTimeKind.Utc);
     }
 
-    /// <summary>Skips one object and returns its encoded bytes in place.</summary>
+    /// <summary>Skips one object and returns its encoded bytes as a slice of the input.</summary>
     public ReadOnlySpan<byte> ReadEncoded()
     {
         int start = _position;
@@ -221,7 +220,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return Failed ? default : _input[start.._position];
     }
 
-    /// <summary>Skips one object of any kind, however deep it goes.</summary>
+    /// <summary>Skips one object of any kind and depth.</summary>
     public void Skip()
     {
         for (long left = 1; left > 0 && !Failed;)
@@ -231,8 +230,8 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         }
     }
 
-    /// <summary>Skips an object without what it contains.</summary>
-    /// <returns>How many objects that is.</returns>
+    /// <summary>Skips an object, but not its children.</summary>
+    /// <returns>The number of child objects.</returns>
     private long SkipHead()
     {
         if (AtEnd)
@@ -302,7 +301,9 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return Failed ? 0 : (int)count;
     }
 
-    /// <summary>With one way out: the compiler passes a span that comes from several through memory, which doubles the cost.</summary>
+    /// <summary>
+    /// Reads a raw value. Keep a single return: with several, the compiler passes the span through memory, which doubles the cost.
+    /// </summary>
     private ReadOnlySpan<byte> ReadRaw(bool allowBin, out bool isNil)
     {
         int code = AtEnd ? -1 : _input[_position++];
@@ -318,7 +319,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return _input.Slice(_position - length, length);
     }
 
-    /// <returns>Negative for what is no text or too long for any.</returns>
+    /// <returns>Negative if the value is not a string or its length overflows.</returns>
     private int ReadRawLength(int code, bool allowBin)
     {
         int lengthBytes = code switch
@@ -330,7 +331,7 @@ public ref struct MsgPackReader(ReadOnlySpan<byte> input)
         return lengthBytes > 0 && TryTake(lengthBytes, out ReadOnlySpan<byte> length) ? (int)ReadBigEndian(length) : -1;
     }
 
-    /// <summary>The two's complement bits of an integer of any width; <paramref name="negative"/> gives the sign.</summary>
+    /// <summary>Reads an integer of any width as two's complement bits; <paramref name="negative"/> holds the sign.</summary>
     private void ReadInteger(out ulong value, out bool negative)
     {
         value = 0;

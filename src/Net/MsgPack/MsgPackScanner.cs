@@ -1,15 +1,15 @@
 namespace Consul.Fast.Net.MsgPack;
 
-/// <summary>What a <see cref="MsgPackScanner"/> knows after a piece of input.</summary>
+/// <summary>The state of a <see cref="MsgPackScanner"/> after a chunk of input.</summary>
 public enum MsgPackScanStatus
 {
-    /// <summary>The value goes on after the piece.</summary>
+    /// <summary>The value continues past this chunk.</summary>
     NeedMore,
 
-    /// <summary>The value ends in this piece.</summary>
+    /// <summary>The value ends in this chunk.</summary>
     Done,
 
-    /// <summary>No msgpack.</summary>
+    /// <summary>The input is not valid msgpack.</summary>
     Malformed,
 
     /// <summary>The value, or its declared length, exceeds the limit.</summary>
@@ -17,10 +17,10 @@ public enum MsgPackScanStatus
 }
 
 /// <summary>
-/// Finds the end of one msgpack value whose bytes come in pieces. Every byte is looked at once, payloads are stepped over,
-/// and the state is a few numbers however deep the value nests: only the count of values still to come matters.
+/// Finds the end of a msgpack value that arrives in chunks. Reads each byte at most once and skips payloads. Its state is constant in size
+/// regardless of nesting, because it only counts the values still expected.
 /// </summary>
-/// <remarks>A default value is ready to use; one scanner serves one value.</remarks>
+/// <remarks>The default value is ready to use. Use one scanner per value.</remarks>
 public struct MsgPackScanner
 {
     private long _values;
@@ -33,18 +33,18 @@ public struct MsgPackScanner
     /// <summary>Bytes of the value seen so far; its length once the status is <see cref="MsgPackScanStatus.Done"/>.</summary>
     public long Length { get; private set; }
 
-    /// <summary>True between the first byte of a value and its end.</summary>
+    /// <summary>True if a value has started and is not yet complete.</summary>
     public readonly bool InProgress => Length > 0;
 
-    /// <summary>Payload bytes that are announced and not yet seen: the least that has to come.</summary>
+    /// <summary>Payload bytes declared but not yet seen; a lower bound on the remaining length.</summary>
     public readonly long Announced => _skip;
 
-    /// <summary>Goes on with the next piece.</summary>
-    /// <param name="piece">The bytes that follow those of the last call.</param>
+    /// <summary>Scans the next chunk.</summary>
+    /// <param name="piece">The bytes that follow the previous chunk.</param>
     /// <param name="maxBytes">
-    /// Longest value allowed. A value is refused as soon as what it announces cannot fit, before its bytes come.
+    /// Maximum value size. A value is rejected as soon as its declared lengths exceed this, before the bytes arrive.
     /// </param>
-    /// <param name="used">Bytes of the piece that belong to the value: all of them unless it ends here.</param>
+    /// <param name="used">Bytes of the chunk that belong to the value; the whole chunk unless the value ends in it.</param>
     public MsgPackScanStatus Advance(ReadOnlySpan<byte> piece, long maxBytes, out int used)
     {
         if (!_started)
@@ -88,7 +88,7 @@ public struct MsgPackScanner
                 break;
             }
 
-            // Each value that is still to come has at least one byte.
+            // Each remaining value takes at least one byte.
             if (Length + position + _skip + _values > maxBytes)
             {
                 status = MsgPackScanStatus.TooLarge;
@@ -101,9 +101,11 @@ public struct MsgPackScanner
         return status;
     }
 
-    /// <summary>Short texts, small numbers and flags, which most values are, while they are whole and within the limit.</summary>
-    /// <param name="left">Values that are still to come.</param>
-    /// <returns>The position behind them.</returns>
+    /// <summary>
+    /// Fast path: skips short strings, small integers, booleans and nils, as long as they are complete and within the limit.
+    /// </summary>
+    /// <param name="left">Number of values still expected.</param>
+    /// <returns>The position after the skipped values.</returns>
     internal static int PassShortValues(ReadOnlySpan<byte> piece, int position, ref long left, long room)
     {
         long values = left;

@@ -3,11 +3,11 @@ using System.IO.Pipelines;
 
 namespace Consul.Fast.Net.MsgPack;
 
-/// <summary>Single values on a byte stream that goes on with something else.</summary>
+/// <summary>Reads individual msgpack values from a stream that continues with other data.</summary>
 public static class MsgPackStream
 {
-    /// <summary>Takes exactly one value; the next byte of the stream is that behind it.</summary>
-    /// <returns>Its bytes; null when the stream ends before, or the bytes are malformed or exceed the limit.</returns>
+    /// <summary>Reads exactly one value and leaves the stream positioned after it.</summary>
+    /// <returns>The encoded value, or null if it is truncated, malformed or too large.</returns>
     public static async ValueTask<byte[]?> ReadValueAsync(PipeReader input, int maxBytes, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(input);

@@ -5,10 +5,10 @@ using System.Text;
 namespace Consul.Fast.Net.MsgPack;
 
 /// <summary>
-/// Writes the old msgpack dialect of Consul: text and bytes are both "raw" (never str8 or bin), integers take the shortest form
-/// with non-negative values always unsigned, floats keep their full width.
+/// Writes the old msgpack format that Consul uses: strings and bytes are both "raw" (never str8 or bin), integers use the shortest form and
+/// are unsigned if non-negative, and floats keep their full width.
 /// </summary>
-/// <remarks>A value type over the caller's buffer: one thread, no flush, nothing kept after the last call.</remarks>
+/// <remarks>A stateless wrapper around the caller's buffer that needs no flush. Not thread safe.</remarks>
 public readonly ref struct MsgPackWriter(IBufferWriter<byte> output)
 {
     private readonly IBufferWriter<byte> _output = output;
@@ -124,10 +124,10 @@ public readonly ref struct MsgPackWriter(IBufferWriter<byte> output)
         _output.Write(value);
     }
 
-    /// <summary>Begins a byte string whose bytes the caller writes after it.</summary>
+    /// <summary>Writes the header of a byte string. The caller then writes the bytes.</summary>
     public void WriteBytesHeader(int length) => WriteHeader(length, MsgPackCode.FixRaw, 31, MsgPackCode.Raw16);
 
-    /// <summary>A null array becomes nil and an empty one an empty raw: replicas distinguish the two.</summary>
+    /// <summary>Writes nil for a null array and an empty raw for an empty array, because replicas distinguish the two.</summary>
     public void WriteBytesOrNil(byte[]? value)
     {
         if (value is null) WriteNil();
@@ -159,7 +159,7 @@ public readonly ref struct MsgPackWriter(IBufferWriter<byte> output)
         _output.Advance(utf8Key.Length + 1);
     }
 
-    /// <summary>The 15-byte time stamp; UTC is written as such (zone <c>ff ff</c>).</summary>
+    /// <summary>Writes a timestamp in Go's 15-byte binary form, marked as UTC (zone <c>ff ff</c>).</summary>
     public void WriteTime(DateTime utc)
     {
         Span<byte> raw = stackalloc byte[15];

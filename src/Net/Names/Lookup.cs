@@ -1,18 +1,18 @@
 namespace Consul.Fast.Net.Names;
 
-/// <summary>What is known of a name; the better it is, the more threads its look-up may choose from.</summary>
+/// <summary>How a host name performed in its last lookup. Faster names may use more of the resolver's threads.</summary>
 internal enum NameStanding
 {
-    /// <summary>Was answered quickly the last time.</summary>
+    /// <summary>The last lookup was fast.</summary>
     Quick,
 
     Unknown,
 
-    /// <summary>Held its thread for long the last time.</summary>
+    /// <summary>The last lookup blocked its thread for a long time.</summary>
     Slow,
 }
 
-/// <summary>One look-up in progress, shared by its callers. The resolver's lock guards its fields.</summary>
+/// <summary>A pending lookup, shared by its callers. The resolver's lock guards its fields.</summary>
 internal sealed class Lookup
 {
     private readonly TaskCompletionSource<NameAnswer> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -28,10 +28,10 @@ internal sealed class Lookup
 
     public NameStanding Standing { get; }
 
-    /// <summary>In the queue while no thread has taken it.</summary>
+    /// <summary>The lookup's queue node; linked until a thread picks the lookup up.</summary>
     public LinkedListNode<Lookup> Place { get; }
 
-    /// <summary>How many wait for the answer.</summary>
+    /// <summary>Number of callers waiting for the result.</summary>
     public int Callers { get; set; }
 
     public Task<NameAnswer> Answer => _answer.Task;

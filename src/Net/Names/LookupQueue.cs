@@ -1,21 +1,20 @@
 namespace Consul.Fast.Net.Names;
 
 /// <summary>
-/// Decides which name is looked up next. Names that were answered quickly go first and may use every thread; names that held
-/// theirs for long use half of them, and new names leave some free. So dead names, however many, delay each other and not
-/// the others. Not thread safe.
+/// Schedules lookups. Previously fast names go first and may use all threads, slow names may use half, and new names must leave some free.
+/// Unresponsive names therefore delay only each other, however many there are. Not thread safe.
 /// </summary>
 internal sealed class LookupQueue
 {
     private const int Standings = 3;
 
-    /// <summary>Names that are kept; beyond them the table starts anew.</summary>
+    /// <summary>Maximum number of remembered names. The table is cleared when it is full.</summary>
     private const int KnownMax = 4096;
 
     private readonly LinkedList<Lookup>[] _waiting = [new(), new(), new()];
     private readonly int[] _running = new int[Standings];
 
-    /// <summary>By standing: threads that may be busy with names of this standing and worse ones.</summary>
+    /// <summary>For each standing, the maximum number of threads used by names of that standing or worse.</summary>
     private readonly int[] _shares;
     private readonly Dictionary<string, NameStanding> _known = new(StringComparer.OrdinalIgnoreCase);
 
@@ -30,7 +29,7 @@ internal sealed class LookupQueue
         return lookup;
     }
 
-    /// <summary>False when a thread has it already.</summary>
+    /// <summary>Removes a queued lookup. Returns false if a thread has already picked it up.</summary>
     public bool Remove(Lookup lookup)
     {
         if (lookup.Place.List is null) return false;
@@ -38,7 +37,7 @@ internal sealed class LookupQueue
         return true;
     }
 
-    /// <summary>The next name to look up on a free thread; null when no name waits or no thread is free.</summary>
+    /// <summary>Dequeues the next lookup. Returns null if none is queued or no thread is available.</summary>
     public Lookup? Take()
     {
         for (int standing = 0; standing < Standings; standing++)
@@ -53,7 +52,7 @@ internal sealed class LookupQueue
         return null;
     }
 
-    /// <summary>The thread is free again.</summary>
+    /// <summary>Releases a finished lookup's thread and records whether the name was slow.</summary>
     public void Ended(Lookup lookup, bool wasSlow)
     {
         _running[(int)lookup.Standing]--;

@@ -4,16 +4,16 @@ using System.Net;
 namespace Consul.Fast.Net.Names;
 
 /// <summary>
-/// Finds the addresses of hosts. The system's resolver blocks its caller, for many seconds when a name server is silent, and the
-/// framework lets it do so on the pool's threads, which everything else needs; here it has a bounded number of its own, which end
-/// when there is nothing to look up. Each purpose has its own resolver, so that none waits for the names of another. Thread safe.
+/// Resolves host names on a bounded set of dedicated threads, which exit when idle. The system resolver blocks for many seconds if a name
+/// server is unresponsive, and .NET would run it on the shared thread pool. Each subsystem has its own resolver, so that one cannot delay
+/// another. Thread safe.
 /// </summary>
 public sealed class NameResolver
 {
-    /// <summary>Names that may wait for a thread. More are refused at once.</summary>
+    /// <summary>Maximum number of queued lookups. Further lookups fail immediately.</summary>
     internal const int WaitingMax = 4096;
 
-    /// <summary>Ample for the resolver and for what hosts plug into it; only what is touched costs memory.</summary>
+    /// <summary>Ample for the system resolver and its plugins; only touched stack pages use memory.</summary>
     private const int StackBytes = 512 * 1024;
 
     private readonly Lock _gate = new();
@@ -29,28 +29,28 @@ public sealed class NameResolver
         _find = find ?? SystemNames.Find;
     }
 
-    /// <summary>For health checks: many names, and any of them may be dead.</summary>
+    /// <summary>The resolver for health checks, which have many names, any of which may be unresponsive.</summary>
     public static NameResolver Checks { get; } = new("checks", threads: 64);
 
-    /// <summary>For joining and for other agents.</summary>
+    /// <summary>The resolver for join addresses and other agents.</summary>
     public static NameResolver Cluster { get; } = new("cluster", threads: 16);
 
-    /// <summary>For the name servers that DNS questions are passed on to.</summary>
+    /// <summary>The resolver for DNS recursor addresses.</summary>
     public static NameResolver Recursors { get; } = new("recursors", threads: 2);
 
-    /// <summary>For where metrics go.</summary>
+    /// <summary>The resolver for metrics sinks.</summary>
     public static NameResolver Telemetry { get; } = new("telemetry", threads: 4);
 
-    /// <summary>How long a caller waits at most, whatever its own deadline is.</summary>
+    /// <summary>Maximum time a caller waits, regardless of its own deadline.</summary>
     internal TimeSpan Limit { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>A look-up that held its thread for longer was slow.</summary>
+    /// <summary>A lookup that takes longer than this is classified as slow.</summary>
     internal TimeSpan SlowAfter { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// The addresses of a host name or a literal address. Concurrent calls for one name share a look-up. Errors are in the answer.
+    /// Resolves a host name or IP literal. Concurrent calls for the same name share one lookup. Errors are returned in the result.
     /// </summary>
-    /// <exception cref="OperationCanceledException">The caller gave up.</exception>
+    /// <exception cref="OperationCanceledException">The caller cancelled the lookup.</exception>
     public async ValueTask<NameAnswer> ResolveAsync(string host, CancellationToken cancellation)
     {
         ArgumentNullException.ThrowIfNull(host);
@@ -72,7 +72,7 @@ public sealed class NameResolver
         }
     }
 
-    /// <summary>Joins the look-up that is under way, or begins one. Null when too many wait.</summary>
+    /// <summary>Joins the pending lookup for the host, or starts one. Returns null if the queue is full.</summary>
     private Lookup? Enter(string host)
     {
         Lookup? lookup, next;
@@ -93,7 +93,7 @@ public sealed class NameResolver
         return lookup;
     }
 
-    /// <summary>Drops look-ups without a caller from the queue.</summary>
+    /// <summary>Unregisters a caller, and dequeues the lookup if no callers remain.</summary>
     private void Leave(Lookup lookup)
     {
         lock (_gate)
@@ -110,13 +110,13 @@ public sealed class NameResolver
         }
         catch (OutOfMemoryException)
         {
-            // The system has no thread to give; the next look-up tries again.
+            // The OS cannot create another thread; the next lookup will try again.
             End(first, wasSlow: false);
             first.Complete(NameAnswer.Failed(first.Host, "no thread is left"));
         }
     }
 
-    /// <summary>The loop of a thread: looks up one name after the other until the queue is empty.</summary>
+    /// <summary>Runs lookups on a worker thread until the queue is empty.</summary>
     private void Run(Lookup first)
     {
         for (Lookup? lookup = first; lookup is not null;)

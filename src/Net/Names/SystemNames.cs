@@ -3,10 +3,10 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Net.Names;
 
-/// <summary>The system's resolver: the hosts file, the name servers, and whatever else the host is set up to ask.</summary>
+/// <summary>The system resolver: the hosts file, DNS, and any other configured source.</summary>
 internal static class SystemNames
 {
-    /// <summary>Blocks until the resolver answers or gives up, which takes many seconds when a name server is silent.</summary>
+    /// <summary>Resolves a host name synchronously. Blocks for many seconds if a name server is unresponsive.</summary>
     public static NameAnswer Find(string host)
     {
         try
@@ -20,7 +20,7 @@ internal static class SystemNames
         }
         catch (ArgumentException)
         {
-            // Longer than any name, or with characters that no name has.
+            // The name is too long or contains invalid characters.
             return NameAnswer.Failed(host, "no such host");
         }
     }

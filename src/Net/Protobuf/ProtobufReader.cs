@@ -4,12 +4,12 @@ using System.Text;
 namespace Consul.Fast.Net.Protobuf;
 
 /// <summary>
-/// Reads protobuf 3. Never throws on input: the first fault makes <see cref="Failed"/> true for good, ends the message and makes
-/// every later read return a zero value, so that a decoder can read a whole message and test once.
+/// Reads proto3 messages. Never throws on bad input: after the first error, <see cref="Failed"/> stays true, the message ends and every
+/// read returns a zero value, so a decoder can read a whole message and check once.
 /// </summary>
 /// <remarks>
-/// <see cref="ReadTag"/> tells the next field; then its value must be read or skipped. A length can never exceed the bytes that are
-/// there, so no allocation is sized by the sender.
+/// After each <see cref="ReadTag"/>, the field's value must be read or skipped. A declared length can never exceed the remaining input, so
+/// the sender cannot force a large allocation.
 /// </remarks>
 public ref struct ProtobufReader(ReadOnlySpan<byte> input)
 {
@@ -26,14 +26,14 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> input)
     /// <summary>True after malformed or truncated input.</summary>
     public bool Failed { get; private set; }
 
-    /// <summary>Marks the input as malformed; decoders call it for values that are well-formed but impossible.</summary>
+    /// <summary>Marks the input as malformed. Decoders call this for values that are well-formed but invalid.</summary>
     public void Fail()
     {
         Failed = true;
         _position = _end;
     }
 
-    /// <summary>The number of the next field, 0 at the end of the message or part.</summary>
+    /// <summary>Returns the next field number, or 0 at the end of the current message.</summary>
     public int ReadTag()
     {
         if (Failed || _position == _end) return 0;
@@ -46,7 +46,7 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> input)
 
     public bool ReadFlag() => ReadUInt64() != 0;
 
-    /// <summary>The lower half, as other readers take it.</summary>
+    /// <summary>Reads a varint and truncates it to 32 bits, as other protobuf readers do.</summary>
     public int ReadInt32() => (int)ReadUInt64();
 
     public long ReadInt64() => (long)ReadUInt64();
@@ -65,14 +65,14 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> input)
         return 0;
     }
 
-    /// <summary>Text; bytes that are not UTF-8 become U+FFFD.</summary>
+    /// <summary>Reads a string. Invalid UTF-8 becomes U+FFFD.</summary>
     public string ReadText()
     {
         ReadOnlySpan<byte> raw = ReadBytes();
         return raw.IsEmpty ? "" : Encoding.UTF8.GetString(raw);
     }
 
-    /// <summary>A byte string in place, valid as long as the input is.</summary>
+    /// <summary>Reads a byte string as a slice of the input.</summary>
     public ReadOnlySpan<byte> ReadBytes()
     {
         if (_kind == Bytes) return Take(TakeVarint());
@@ -80,7 +80,7 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> input)
         return default;
     }
 
-    /// <summary>Begins a part, whose fields come next. <see cref="Leave"/> must follow.</summary>
+    /// <summary>Enters a nested message. Must be paired with <see cref="Leave"/>.</summary>
     /// <returns>The argument for <see cref="Leave"/>.</returns>
     public int Enter()
     {
@@ -91,7 +91,7 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> input)
         return outer;
     }
 
-    /// <summary>Goes on behind a part.</summary>
+    /// <summary>Leaves a nested message and continues after it.</summary>
     public void Leave(int outer)
     {
         _position = Failed ? outer : _end;
@@ -115,7 +115,7 @@ public ref struct ProtobufReader(ReadOnlySpan<byte> input)
                 Take(4);
                 break;
             default:
-                // Groups, which this version of the format does not have.
+                // Groups are not supported in proto3.
                 Fail();
                 break;
         }

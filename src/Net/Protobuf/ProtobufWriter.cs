@@ -4,8 +4,8 @@ using System.Text;
 namespace Consul.Fast.Net.Protobuf;
 
 /// <summary>
-/// Writes protobuf 3 into memory of its own, which is kept from message to message. Values that are zero or empty are left
-/// out, as the format wants it; parts and byte strings are always written. One thread.
+/// Writes proto3 messages to an internal, reusable buffer. Zero and empty values are omitted, as proto3 specifies; nested messages and byte
+/// strings are always written. Not thread safe.
 /// </summary>
 public sealed class ProtobufWriter
 {
@@ -18,7 +18,7 @@ public sealed class ProtobufWriter
 
     public int Length { get; private set; }
 
-    /// <summary>What was written; valid until the next write.</summary>
+    /// <summary>The written bytes; valid until the next write.</summary>
     public Span<byte> Written => _bytes.AsSpan(0, Length);
 
     public void Clear() => Length = 0;
@@ -28,7 +28,7 @@ public sealed class ProtobufWriter
         if (value.Length > 0) WriteItem(number, value);
     }
 
-    /// <summary>A text in a list or a map, where an empty one counts.</summary>
+    /// <summary>Writes a string even if it is empty, as required in a repeated field or map.</summary>
     public void WriteItem(int number, string value)
     {
         int length = Encoding.UTF8.GetByteCount(value);
@@ -48,7 +48,7 @@ public sealed class ProtobufWriter
 
     public void WriteInt32(int number, int value) => WriteInt64(number, value);
 
-    /// <summary>Negative values take ten bytes, in fields of 32 bits too.</summary>
+    /// <summary>Writes a signed integer. Negative values take ten bytes, even in 32-bit fields.</summary>
     public void WriteInt64(int number, long value) => WriteUInt64(number, (ulong)value);
 
     public void WriteUInt64(int number, ulong value)
@@ -56,29 +56,29 @@ public sealed class ProtobufWriter
         if (value != 0) WriteVariant(number, value);
     }
 
-    /// <summary>A number that is written even when it is zero, because its presence has a meaning.</summary>
+    /// <summary>Writes an integer even if it is zero, for fields whose presence is significant.</summary>
     public void WriteVariant(int number, ulong value)
     {
         WriteTag(number, Varint);
         WriteVarint(value);
     }
 
-    /// <summary>Written even when it is zero; no structure of Consul's has such a field by itself.</summary>
+    /// <summary>Writes a double even if it is zero. No Consul message has a standalone double field.</summary>
     public void WriteFloat(int number, double value)
     {
         WriteTag(number, Fixed64);
         BinaryPrimitives.WriteDoubleLittleEndian(Take(8), value);
     }
 
-    /// <summary>Copies what is encoded already.</summary>
+    /// <summary>Copies already encoded bytes.</summary>
     public void WriteRaw(ReadOnlySpan<byte> encoded) => encoded.CopyTo(Take(encoded.Length));
 
-    /// <summary>Begins a part; what is written until <see cref="End"/> is in it.</summary>
+    /// <summary>Begins a nested message, which extends to the matching <see cref="End"/>.</summary>
     /// <returns>The argument for <see cref="End"/>.</returns>
     public int Begin(int number)
     {
         WriteTag(number, Bytes);
-        // Most parts are short; others are moved when their length is known.
+        // Reserve one length byte, which suffices for most messages. End() shifts longer ones.
         Take(1);
         return Length;
     }

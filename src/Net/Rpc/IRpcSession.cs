@@ -1,33 +1,33 @@
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>The client's end of a multiplexed connection. Thread safe.</summary>
+/// <summary>The client side of a multiplexed connection. Thread safe.</summary>
 internal interface IRpcSession
 {
-    /// <summary>Why no stream can be opened now; null while one can.</summary>
+    /// <summary>The reason no stream can be opened, or null if one can.</summary>
     string? OpenFailure { get; }
 
-    /// <summary>Why the session ended; null before.</summary>
+    /// <summary>The reason the session ended; null while it is open.</summary>
     string? CloseText { get; }
 
-    /// <summary>Completes when the connection is over; never fails.</summary>
+    /// <summary>Completes when the connection has closed. Never faults.</summary>
     Task Completion { get; }
 
-    /// <summary>False when the session is over or the call has to wait for the peer.</summary>
+    /// <summary>Opens a stream. Returns false if the session has ended or opening would have to wait for the peer.</summary>
     bool TryOpenStream(out IRpcStream? stream);
 
-    /// <summary>Null when the session is over.</summary>
+    /// <summary>Opens a stream, waiting if necessary. Returns null if the session has ended.</summary>
     ValueTask<IRpcStream?> OpenStreamAsync(CancellationToken cancellation);
 
-    /// <summary>Closes the connection; its streams end.</summary>
+    /// <summary>Closes the connection and all its streams.</summary>
     ValueTask CloseAsync();
 }
 
 /// <summary>Opens multiplexed connections.</summary>
 internal interface IRpcConnector
 {
-    /// <summary>Gives a session, or the text of what went wrong.</summary>
+    /// <summary>Connects to a server. Returns a session or an error message.</summary>
     ValueTask<RpcConnected> ConnectAsync(RpcServerAddress server, CancellationToken cancellation);
 }
 
-/// <summary>A session or an error text, never both.</summary>
+/// <summary>Either a session or an error message.</summary>
 internal readonly record struct RpcConnected(IRpcSession? Session, string? Error);

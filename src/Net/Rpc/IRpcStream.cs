@@ -3,23 +3,23 @@ using System.IO.Pipelines;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// What calls travel on: a stream of a multiplexed session, or a whole connection. Both ends are single-user; closing and
-/// resetting may come from any thread.
+/// The transport for RPCs: a stream of a multiplexed session, or a whole connection. The input and the output each allow one user at a
+/// time; closing and resetting are thread safe.
 /// </summary>
 internal interface IRpcStream : IDuplexPipe
 {
-    /// <summary>Why the stream broke; null while it has not, and after an orderly end.</summary>
+    /// <summary>The reason the stream failed; null if it is open or was closed cleanly.</summary>
     string? Failure { get; }
 
-    /// <summary>True once nothing that is written can reach the other side any more. Any thread.</summary>
+    /// <summary>True once writes can no longer reach the peer. Thread safe.</summary>
     bool IsBroken { get; }
 
-    /// <summary>Ends the own direction after what is written.</summary>
+    /// <summary>Half-closes the stream after the written data.</summary>
     void Close();
 
-    /// <summary>Ends both directions at once.</summary>
+    /// <summary>Aborts both directions immediately.</summary>
     void Reset();
 
-    /// <summary>The last thing its user does with a stream.</summary>
+    /// <summary>Releases the stream, which must not be used afterwards.</summary>
     void Release();
 }

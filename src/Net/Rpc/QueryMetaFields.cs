@@ -3,17 +3,17 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// The metadata in every reply to a read, which stand among the reply's own fields. Servers send neither the consistency level nor
-/// a backend other than the first; the caller knows both.
+/// Encodes the query metadata, whose fields are interleaved with a read reply's own fields. Servers always send an empty consistency level
+/// and the default backend, because the caller knows both.
 /// </summary>
 public static class QueryMetaFields
 {
     public const int Count = 6;
 
-    /// <summary>How many are written beyond <see cref="Count"/>: what later versions of Consul added, where it is set.</summary>
+    /// <summary>Returns the number of fields written beyond <see cref="Count"/>: those added by later Consul versions, if set.</summary>
     public static int Extra(in QueryMeta meta) => meta.FilteredByAcls ? 1 : 0;
 
-    /// <summary>How many of them come before a key.</summary>
+    /// <summary>Returns the number of metadata fields that sort before a key.</summary>
     public static int CountBefore(ReadOnlySpan<byte> key)
     {
         int count = 0;
@@ -21,7 +21,7 @@ public static class QueryMetaFields
         return count;
     }
 
-    /// <summary>Writes those from one place to before another.</summary>
+    /// <summary>Writes the metadata fields in the index range [from, to).</summary>
     public static void Write(MsgPackWriter writer, in QueryMeta meta, int from, int to)
     {
         for (int field = from; field < to; field++)
@@ -54,7 +54,7 @@ public static class QueryMetaFields
         }
     }
 
-    /// <summary>Keys ascend with the place.</summary>
+    /// <summary>Returns the key of a field. The keys are in sorted order.</summary>
     private static ReadOnlySpan<byte> KeyOf(int field) => field switch
     {
         0 => "Backend"u8,
@@ -66,7 +66,7 @@ public static class QueryMetaFields
     };
 }
 
-/// <summary>Collects the same fields while a reply is read.</summary>
+/// <summary>Collects the query metadata fields while a reply is decoded.</summary>
 public struct QueryMetaReader
 {
     private ulong _index;
@@ -78,7 +78,7 @@ public struct QueryMetaReader
     public readonly QueryMeta Meta => new(_index, _lastContactNs, _knownLeader, _notModified) { FilteredByAcls = _filtered };
 
     /// <summary>Reads the value of a metadata field.</summary>
-    /// <returns>False for another key; nothing is read then.</returns>
+    /// <returns>False, without reading anything, if the key is not a metadata field.</returns>
     public bool TryRead(ref MsgPackReader reader, scoped ReadOnlySpan<byte> key)
     {
         if (key.SequenceEqual("Index"u8)) _index = reader.ReadUInt64();

@@ -1,8 +1,6 @@
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>
-/// A token bucket for the calls that this node starts: a call takes a token or fails at once, none waits. Thread safe.
-/// </summary>
+/// <summary>A token bucket for this node's outgoing RPCs. An RPC takes a token or fails immediately; it never waits. Thread safe.</summary>
 public sealed class RateLimiter
 {
     private readonly Lock _gate = new();
@@ -13,8 +11,8 @@ public sealed class RateLimiter
     private long _filledAt;
     private bool _unlimited;
 
-    /// <param name="ratePerSecond">Tokens that come in per second; negative for no limit, zero for none but the first ones.</param>
-    /// <param name="burst">Most tokens that wait in the bucket, and what it starts with.</param>
+    /// <param name="ratePerSecond">Tokens added per second. Negative means unlimited; zero allows only the initial burst.</param>
+    /// <param name="burst">The bucket's capacity and initial token count.</param>
     public RateLimiter(double ratePerSecond, int burst, TimeProvider? time = null)
     {
         _time = time ?? TimeProvider.System;
@@ -35,7 +33,7 @@ public sealed class RateLimiter
         }
     }
 
-    /// <summary>Takes a token; without one the call fails with <see cref="RpcErrors.RateLimited"/>.</summary>
+    /// <summary>Takes a token. If none is available, the RPC fails with <see cref="RpcErrors.RateLimited"/>.</summary>
     public bool TryTake()
     {
         if (Volatile.Read(ref _unlimited)) return true;

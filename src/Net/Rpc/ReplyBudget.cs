@@ -1,11 +1,11 @@
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// What encoded answers may hold in memory until their peers take them. Above it, further answers are not encoded before
-/// others have left; what they are made of is shared with the state and costs nothing. Thread safe.
+/// Limits the memory held by encoded replies that peers have not yet read. Over the limit, further replies wait to be encoded; until then
+/// they share their data with the state store and use no extra memory. Thread safe.
 /// </summary>
-/// <param name="totalMax">Bytes over all connections.</param>
-/// <param name="connectionMax">Bytes of one connection.</param>
+/// <param name="totalMax">Maximum bytes across all connections.</param>
+/// <param name="connectionMax">Maximum bytes per connection.</param>
 internal sealed class ReplyBudget(long totalMax, long connectionMax)
 {
     private long _held;
@@ -24,7 +24,7 @@ internal sealed class ReplyBudget(long totalMax, long connectionMax)
         Interlocked.Exchange(ref _released, null)?.TrySetResult();
     }
 
-    /// <summary>Completes with the next answer that has left.</summary>
+    /// <summary>Completes the next time a reply releases its memory.</summary>
     internal Task NextReleaseAsync()
     {
         if (Volatile.Read(ref _released) is { } present) return present.Task;
@@ -33,10 +33,10 @@ internal sealed class ReplyBudget(long totalMax, long connectionMax)
     }
 }
 
-/// <summary>The part of the budget that one connection holds. Thread safe.</summary>
+/// <summary>One connection's share of the budget. Thread safe.</summary>
 internal sealed class ReplyShare(ReplyBudget budget)
 {
-    /// <summary>A connection that holds less than this may always answer, however much others hold.</summary>
+    /// <summary>A connection that holds less than this may always reply, even if the global budget is exhausted.</summary>
     internal const long AlwaysMax = 1024 * 1024;
 
     private long _held;
@@ -55,13 +55,13 @@ internal sealed class ReplyShare(ReplyBudget budget)
         budget.Remove(bytes);
     }
 
-    /// <summary>Completes once there is room, on the thread pool.</summary>
+    /// <summary>Completes on the thread pool once the budget has room.</summary>
     public async Task WhenRoomAsync(CancellationToken cancellation)
     {
         while (!HasRoom)
         {
             Task released = budget.NextReleaseAsync();
-            // What was released between the two looks is not announced again.
+            // Check again: a release before the task was obtained does not signal it.
             if (HasRoom) return;
             await released.WaitAsync(cancellation).ConfigureAwait(false);
         }

@@ -5,8 +5,8 @@ using System.Net;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// A call that a method has to answer. One object per stream, used for its calls one after the other: a method must not
-/// keep it after its task has ended.
+/// An incoming RPC that a method must reply to. Each stream reuses one instance for all its RPCs, so a method must not retain it after its
+/// task completes.
 /// </summary>
 public sealed class RpcCall
 {
@@ -32,38 +32,38 @@ public sealed class RpcCall
         Cancellation = cancellation;
     }
 
-    /// <summary>The request: one whole msgpack value in one piece. Valid until <see cref="ReleaseBody"/> or the end of the call.</summary>
+    /// <summary>The request body: one contiguous msgpack value. Valid until <see cref="ReleaseBody"/> or the end of the RPC.</summary>
     public ReadOnlyMemory<byte> Body { get; private set; }
 
-    /// <summary>The caller's number of the call.</summary>
+    /// <summary>The sequence number assigned by the caller.</summary>
     public ulong Seq { get; private set; }
 
     public IPEndPoint Remote { get; }
 
-    /// <summary>Ends with the server only: a caller that goes away does not cancel what it started.</summary>
+    /// <summary>Cancelled only on server shutdown. A caller that disconnects does not cancel its RPCs.</summary>
     public CancellationToken Cancellation { get; }
 
     internal bool IsAnswered { get; private set; }
 
-    /// <summary>True when nothing may follow on the stream.</summary>
+    /// <summary>True if the stream must be closed after this RPC.</summary>
     internal bool ClosesStream { get; private set; }
 
     /// <summary>
-    /// False while peers, this one or all together, leave too many answers untaken: a method then awaits
-    /// <see cref="WhenReplyRoomAsync"/> before it answers.
+    /// False while this connection, or all connections together, have too many unread reply bytes. A method must then await
+    /// <see cref="WhenReplyRoomAsync"/> before replying.
     /// </summary>
     public bool HasReplyRoom => _replies.HasRoom;
 
     /// <summary>
-    /// True when the caller has gone. To be checked before an answer is encoded: when a connection with many waiting calls ends,
-    /// their answers would all be wasted. The method then calls <see cref="Abandon"/>.
+    /// True if the caller has disconnected. Check this before encoding a reply, and call <see cref="Abandon"/> instead, to avoid wasted
+    /// work when a connection with many blocking queries closes.
     /// </summary>
     public bool IsAbandoned => _stream.IsBroken;
 
-    /// <summary>Completes once there is room for an answer.</summary>
+    /// <summary>Completes once the reply budget has room.</summary>
     public Task WhenReplyRoomAsync() => _replies.WhenRoomAsync(Cancellation);
 
-    /// <summary>Writes the header of a success; the method writes exactly one msgpack value to what is returned.</summary>
+    /// <summary>Writes a success header. The method must write exactly one msgpack value to the returned writer.</summary>
     public IBufferWriter<byte> Succeed()
     {
         BeginAnswer();
@@ -71,33 +71,33 @@ public sealed class RpcCall
         return _output;
     }
 
-    /// <summary>Answers with an error text; the stream stays open for the next call.</summary>
+    /// <summary>Replies with an error. The stream stays open for the next RPC.</summary>
     public void Fail(string error)
     {
         ArgumentNullException.ThrowIfNull(error);
         BeginAnswer();
-        // An empty text means success to the caller.
+        // The caller would interpret an empty error as success.
         RpcHeaders.WriteFailure(_output, Seq, _encodedName.Span, error.Length == 0 ? RpcErrors.EmptyText : error);
     }
 
-    /// <summary>Leaves the call without an answer, because it <see cref="IsAbandoned"/>.</summary>
+    /// <summary>Ends the RPC without a reply, because it <see cref="IsAbandoned"/>.</summary>
     public void Abandon()
     {
         BeginAnswer();
         ClosesStream = true;
     }
 
-    /// <summary>Answers with an error text and closes the stream: the request made no sense.</summary>
+    /// <summary>Replies to an invalid request with an error and closes the stream.</summary>
     public void Reject(string error)
     {
         ClosesStream = true;
         Fail(error);
     }
 
-    /// <summary>Answers that the body cannot be decoded, and closes the stream.</summary>
+    /// <summary>Replies that the body cannot be decoded, and closes the stream.</summary>
     public void RejectBody() => Reject(RpcErrors.UndecodableBody(Body.Span));
 
-    /// <summary>Gives the memory of <see cref="Body"/> back early; for methods that wait after they have decoded it.</summary>
+    /// <summary>Releases <see cref="Body"/> early, for methods that block after decoding it.</summary>
     public void ReleaseBody()
     {
         Body = default;

@@ -5,8 +5,8 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Serves the calls of one stream, strictly one after the other. Its loop runs wherever data arrives: inline methods stay
-/// on that thread, the others continue on the thread pool.
+/// Serves the RPCs of one stream sequentially. The loop runs on the thread that delivers the data; inline methods stay on that thread, and
+/// other methods move to the thread pool.
 /// </summary>
 internal sealed class RpcChannel
 {
@@ -39,12 +39,12 @@ internal sealed class RpcChannel
         _call = new RpcCall(stream, _reader, _output, remote, replies, server.Stopping);
     }
 
-    /// <summary>Neighbours in the server's list of channels, under its lock.</summary>
+    /// <summary>Link in the server's channel list, guarded by the server's lock.</summary>
     internal RpcChannel? Next { get; set; }
 
     internal RpcChannel? Previous { get; set; }
 
-    /// <summary>What <see cref="TakeRequest"/> found.</summary>
+    /// <summary>The result of <see cref="TakeRequest"/>.</summary>
     private enum Step
     {
         Wait,
@@ -55,7 +55,7 @@ internal sealed class RpcChannel
 
     private bool IsIdle => !_hasHeader && !_reader.HasPending;
 
-    /// <summary>Serves until either side ends the stream. Never throws.</summary>
+    /// <summary>Serves RPCs until either side closes the stream. Never throws.</summary>
     public async Task RunAsync()
     {
         try
@@ -106,7 +106,7 @@ internal sealed class RpcChannel
         }
         catch (Exception exception)
         {
-            // A connection that breaks shows in its stream as one of these; anything else must not be lost in a task.
+            // Connection errors are expected; any other exception must be logged so that it is not lost in the task.
             if (CloseReason.IsLoss(exception))
                 RpcLog.StreamClosed(_server.Logger, exception.Message, _remote);
             else RpcLog.StreamDefect(_server.Logger, _remote, exception);
@@ -118,13 +118,13 @@ internal sealed class RpcChannel
         }
     }
 
-    /// <summary>Lets an idle channel look whether the server drains. Any thread.</summary>
+    /// <summary>Wakes an idle channel so that it notices that the server is draining. Thread safe.</summary>
     public void Wake() => _input.CancelPendingRead();
 
-    /// <summary>Ends the channel whatever it does. Any thread.</summary>
+    /// <summary>Aborts the channel, even during an RPC. Thread safe.</summary>
     public void Abort() => _stream.Reset();
 
-    /// <summary>Only an answer that has to wait for its peer counts as held; the others have left already.</summary>
+    /// <summary>Flushes the reply. It counts against the reply budget only if the flush has to wait for the peer.</summary>
     private ValueTask<FlushResult> FlushAsync(long bytes)
     {
         ValueTask<FlushResult> flush = _output.FlushAsync();
@@ -186,7 +186,7 @@ internal sealed class RpcChannel
         return true;
     }
 
-    /// <summary>Nothing can be answered to a header that cannot be read.</summary>
+    /// <summary>Closes the stream without a reply, because there is no valid header to reply to.</summary>
     private Step CloseWith(RpcReadStatus status)
     {
         if (status == RpcReadStatus.End) return Step.Close;
@@ -205,13 +205,13 @@ internal sealed class RpcChannel
     {
         if (exception is OperationCanceledException && _server.Stopping.IsCancellationRequested)
         {
-            // Its caller reads an end of file, and may ask another server.
+            // The caller sees EOF and may retry on another server.
             _over = true;
             return;
         }
 
         RpcLog.MethodDefect(_server.Logger, method.Name, _remote, exception);
-        // Half an answer cannot be taken back; only a broken stream shows that it is incomplete.
+        // A partial reply cannot be undone; resetting the stream is the only way to signal that it is incomplete.
         if (_call.IsAnswered) _over = _reset = true;
         else _call.Reject(RpcErrors.Internal(method.Name));
     }

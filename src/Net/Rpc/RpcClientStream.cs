@@ -4,13 +4,12 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// The client's end of a stream: carries one call at a time, and between calls waits in its connection's free list. Its
-/// loop reads all the time, so that a stream that the server ends while it is idle leaves the list.
+/// The client side of a stream. It carries one RPC at a time and otherwise waits in its connection's free list. Its loop always has a read
+/// pending, so an idle stream that the server closes is removed from the list.
 /// </summary>
 /// <remarks>
-/// A call belongs to whoever takes it out of <see cref="_call"/>: the loop with an answer or an error, the sender that finds
-/// the stream ended, or a cancellation. The underlying stream goes back when its last user leaves, because a sender may
-/// still write while the loop ends.
+/// An RPC is owned by the party that removes it from <see cref="_call"/>: the read loop on a reply or error, the sender if the stream has
+/// ended, or a cancellation. The underlying stream is reference counted, because a sender may still be writing when the loop ends.
 /// </remarks>
 internal sealed class RpcClientStream
 {
@@ -41,12 +40,12 @@ internal sealed class RpcClientStream
 
     private RpcPoolSettings Settings => _connection.Pool.Settings;
 
-    /// <summary>Starts the loop; returns as soon as it waits.</summary>
+    /// <summary>Starts the read loop and returns at its first wait.</summary>
     public void Start() => _ = RunAsync();
 
     /// <summary>
-    /// Sends a call; only by whoever took the stream out of the free list. False when the stream had ended: then nothing
-    /// was sent and the call is free for another stream.
+    /// Sends an RPC. Only the caller that took the stream from the free list may call this. Returns false if the stream had already ended;
+    /// nothing was sent then, and the RPC can use another stream.
     /// </summary>
     public bool TrySend(RpcPendingCall call, CancellationToken cancellation)
     {
@@ -67,10 +66,10 @@ internal sealed class RpcClientStream
         return true;
     }
 
-    /// <summary>Takes the call off the stream; true for one caller at most, who must then end it.</summary>
+    /// <summary>Removes the RPC from the stream. Returns true for at most one caller, which must then complete the RPC.</summary>
     public bool TryTakeBack(RpcPendingCall call) => Interlocked.CompareExchange(ref _call, null, call) == call;
 
-    /// <summary>Both parties of a call have left the stream: it becomes free or ends.</summary>
+    /// <summary>Returns the stream to the free list or closes it, once both the sender and the receiver are done with it.</summary>
     public void GiveBack(bool keep)
     {
         if (_connection.Return(this, keep)) return;
@@ -80,7 +79,7 @@ internal sealed class RpcClientStream
         Leave();
     }
 
-    /// <summary>Ends both directions at once; whatever the loop or a flush waits for ends with them. Any thread.</summary>
+    /// <summary>Aborts both directions immediately, which also ends any pending read or flush. Thread safe.</summary>
     public void Reset()
     {
         if (!TryEnter()) return;
@@ -95,7 +94,7 @@ internal sealed class RpcClientStream
         {
             RpcHeaders.WriteRequest(_output, Interlocked.Increment(ref s_seq), call.Name);
             call.WriteRequest(_output);
-            // A flush that is given up would leave half a request behind; a call given up resets its stream instead.
+            // Cancelling the flush would leave a partial request on the stream; a cancelled RPC resets the stream instead.
             flush = _output.FlushAsync(CancellationToken.None);
         }
         catch (Exception exception)
@@ -111,7 +110,7 @@ internal sealed class RpcClientStream
             return;
         }
 
-        // A failure shows at the reading end as well.
+        // The read loop reports any failure, so the result can be ignored.
         _ = flush.Result;
         call.Sent();
     }
@@ -135,7 +134,7 @@ internal sealed class RpcClientStream
         call.Sent();
     }
 
-    /// <summary>The encoder failed, which is a defect of ours: the caller gets the exception.</summary>
+    /// <summary>Handles an exception from the request encoder. This is a bug, so the exception is passed to the caller.</summary>
     private void OnSendFailed(RpcPendingCall call, Exception exception)
     {
         bool taken = TryTakeBack(call);
@@ -186,7 +185,7 @@ internal sealed class RpcClientStream
         }
         catch (Exception exception)
         {
-            // A broken connection is ordinary; anything else is a defect of a decoder and must reach the caller as an error.
+            // Connection errors are expected. Anything else is a decoder bug, which must still reach the caller as an error.
             failure = exception.Message;
             if (!CloseReason.IsLoss(exception)) RpcLog.ClientDefect(_connection.Pool.Logger, _connection.Server.Node, exception);
         }
@@ -202,11 +201,11 @@ internal sealed class RpcClientStream
         _ => RpcErrors.UndecodableReply,
     };
 
-    /// <summary>Ends the call with what came; false when nothing more is to be read.</summary>
+    /// <summary>Completes the pending RPC with the reply. Returns false if the stream should not be read any further.</summary>
     private bool TryComplete(ReadOnlySpan<byte> body, bool large)
     {
         RpcPendingCall? call = Interlocked.Exchange(ref _call, null);
-        // Cancelled, or an answer without a call.
+        // The RPC was cancelled, or the reply is unsolicited.
         if (call is null) return false;
         RpcOutcome outcome = RpcOutcome.Success;
         string? error = null;
@@ -216,7 +215,7 @@ internal sealed class RpcClientStream
         if (error is not null && RpcErrors.IsEofLike(error)) _connection.Drop(error);
         bool keep = error is null;
         if (error is not null) error = RpcErrors.MakingCallPrefix + error;
-        // The caller may do anything now, but this loop has to go on reading for the next call.
+        // The caller's continuation may run arbitrary code, but this loop must keep reading for the next RPC.
         if (large) call.FinishOnThreadPool(outcome, error, keep);
         else call.Finish(outcome, error, keep);
         return keep;
@@ -238,12 +237,12 @@ internal sealed class RpcClientStream
     private void End(string? failure)
     {
         Volatile.Write(ref _ended, true);
-        // A full fence against the sender, which publishes its call first and looks at the flag afterwards.
+        // A full fence that pairs with the sender, which publishes its RPC before checking the flag.
         RpcPendingCall? call = Interlocked.Exchange(ref _call, null);
         _connection.Forget(this);
         _reader.Close();
         _input.Complete();
-        // A server that answers before it has read the request does not read the rest: the flush would wait for it.
+        // A server that replies early does not read the rest of the request, so a pending flush would hang.
         if (Volatile.Read(ref _flushing)) _stream.Reset();
         else _stream.Close();
         Leave();

@@ -6,18 +6,18 @@ namespace Consul.Fast.Net.Rpc;
 public delegate void RpcEncoder<in T>(MsgPackWriter writer, T value);
 
 /// <summary>
-/// Reads one value. Wrong input makes the reader fail and gives a value that is not used; nothing is thrown, and nothing
-/// that is kept may point into the input.
+/// Decodes one value. On bad input, a decoder must fail the reader instead of throwing, and its result is ignored. The result must not
+/// reference the input.
 /// </summary>
 public delegate T RpcDecoder<out T>(ref MsgPackReader reader);
 
-/// <summary>The argument or result of a method that has none: an empty map on the wire.</summary>
+/// <summary>An empty request or reply, encoded as an empty map.</summary>
 public readonly record struct RpcNothing;
 
-/// <summary>Codecs of <see cref="RpcNothing"/>.</summary>
+/// <summary>Codecs for <see cref="RpcNothing"/>.</summary>
 public static class RpcCodecs
 {
-    /// <summary>Takes a structure of any content, or nil.</summary>
+    /// <summary>Skips any struct, or nil.</summary>
     public static RpcNothing ReadNothing(ref MsgPackReader reader)
     {
         if (reader.Peek() is MsgPackKind.Map or MsgPackKind.Array or MsgPackKind.Nil) reader.Skip();

@@ -3,31 +3,31 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Error texts of the protocol and what they mean. Errors cross the wire as text only, and peers test for parts of them, so
-/// these are as frozen as the bytes.
+/// RPC error messages and their classification. Errors cross the wire only as strings, and peers match on substrings, so these messages are
+/// part of the protocol and must not change.
 /// </summary>
 public static class RpcErrors
 {
-    /// <summary>What an end of stream in the middle of a call is called.</summary>
+    /// <summary>The error for a stream that ends during an RPC.</summary>
     public const string EndOfFile = "EOF";
 
     public const string NoLeader = "No cluster leader";
 
-    /// <summary>Raft knows a leader that the gossip pool does not.</summary>
+    /// <summary>The leader known to Raft is not in the gossip pool.</summary>
     public const string LeaderNotTracked = "Raft leader not found in server lookup mapping";
 
     public const string NoPathToDatacenter = "No path to datacenter";
 
-    /// <summary>The datacenter is known, but none of its servers answers.</summary>
+    /// <summary>The datacenter is known, but none of its servers is reachable.</summary>
     public const string DatacenterUnreachable = "Remote DC has no server currently reachable";
 
-    /// <summary>A client agent's, when it knows no server.</summary>
+    /// <summary>Returned by a client agent that knows no servers.</summary>
     public const string NoServers = "No known Consul servers";
 
     public const string NotReady = "Not ready to serve consistent reads";
     public const string PermissionDenied = "Permission denied";
 
-    /// <summary>The token of a call is unknown or was deleted.</summary>
+    /// <summary>The request's token is unknown or was deleted.</summary>
     public const string TokenNotFound = "ACL not found";
 
     public const string ResubmitForRechunking = "please resubmit call for rechunking";
@@ -36,13 +36,13 @@ public static class RpcErrors
     public const string LeadFailed = "rpc error: lead thread didn't get connection";
     public const string PoolShutdown = "rpc error: shutdown";
 
-    /// <summary>The error of a cancelled call.</summary>
+    /// <summary>The error for a cancelled RPC.</summary>
     public const string Canceled = "context canceled";
 
-    /// <summary>Before the cause when no connection or stream could be had.</summary>
+    /// <summary>Prefix of errors from failing to get a connection or stream.</summary>
     public const string GettingClientPrefix = "rpc error getting client: ";
 
-    /// <summary>Before the text of a call that failed. A server that forwards adds it as well, once per hop.</summary>
+    /// <summary>Prefix of errors from a failed RPC. Each forwarding server adds it again.</summary>
     public const string MakingCallPrefix = "rpc error making call: ";
 
     internal const string GetConnectionPrefix = GettingClientPrefix + "failed to get conn: ";
@@ -55,8 +55,8 @@ public static class RpcErrors
     internal const string ReplyTooLarge = "codec.decoder: the reply is too large";
 
     /// <summary>
-    /// True for errors that mean the connection or the stream is gone rather than that the call was refused, whether here
-    /// or one hop further on.
+    /// Returns true if the error means that a connection or stream was lost, on this hop or the next, rather than that the RPC was
+    /// rejected.
     /// </summary>
     public static bool IsEofLike(string error)
     {
@@ -67,9 +67,7 @@ public static class RpcErrors
             || error.Contains(SessionShutdown, StringComparison.Ordinal);
     }
 
-    /// <summary>
-    /// True when a failed call may be made again: it certainly changed nothing, or it is a read and only its stream broke.
-    /// </summary>
+    /// <summary>Returns true if a failed RPC is safe to retry: it definitely changed nothing, or it is a read whose stream broke.</summary>
     public static bool CanRetry(bool isRead, string error)
     {
         ArgumentNullException.ThrowIfNull(error);
@@ -78,9 +76,7 @@ public static class RpcErrors
             || (isRead && IsEofLike(error));
     }
 
-    /// <summary>
-    /// True for the error of a call that a server on the way could not forward. It did not run anywhere, so it may be repeated.
-    /// </summary>
+    /// <summary>Returns true if a server failed to forward the RPC. The RPC did not run anywhere, so it is safe to retry.</summary>
     public static bool NeverArrived(string error)
     {
         ArgumentNullException.ThrowIfNull(error);
@@ -103,8 +99,8 @@ public static class RpcErrors
     internal static string Internal(string name) => $"rpc: internal error in {name}";
 
     /// <summary>
-    /// The text for a request body that its method cannot read. For a value that is no structure at all it is the
-    /// reference's, number of the kind included.
+    /// Returns the error for a request body that cannot be decoded. If the body is not a struct, the message matches Consul's, including
+    /// the value type number.
     /// </summary>
     internal static string UndecodableBody(ReadOnlySpan<byte> body)
     {

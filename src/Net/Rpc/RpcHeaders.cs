@@ -5,21 +5,23 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// The header that precedes every request and response body. Written as Consul's peers write it, keys in ascending order;
-/// read from a map with any keys in any order, from an array in declaration order, or from nil.
+/// Encodes and decodes the header that precedes every request and response body. Headers are written as Consul writes them, with sorted
+/// keys. They can be read from a map with any keys in any order, an array in declaration order, or nil.
 /// </summary>
 internal static class RpcHeaders
 {
-    /// <summary>Longest header taken from a peer; a real one has about 60 bytes and, with an error text, a few hundred.</summary>
+    /// <summary>
+    /// Maximum header size accepted from a peer. A real header has about 60 bytes, or a few hundred with an error message.
+    /// </summary>
     public const int BytesMax = 64 * 1024;
 
-    /// <summary>An array form has no keys, only this order; further elements are skipped.</summary>
+    /// <summary>Field positions in the array encoding. Extra elements are skipped.</summary>
     private const int MethodElement = 0, SeqElement = 1, ErrorElement = 2, UnknownElement = 3;
 
     /// <summary>Map of 2, key <c>Seq</c>.</summary>
     private static ReadOnlySpan<byte> RequestStart => [0x82, 0xa3, (byte)'S', (byte)'e', (byte)'q'];
 
-    /// <summary>Map of 3, key <c>Error</c> with an empty text, key <c>Seq</c>.</summary>
+    /// <summary>Map of 3, key <c>Error</c> with an empty string, key <c>Seq</c>.</summary>
     private static ReadOnlySpan<byte> SuccessStart =>
         [0x83, 0xa5, (byte)'E', (byte)'r', (byte)'r', (byte)'o', (byte)'r', 0xa0, 0xa3, (byte)'S', (byte)'e', (byte)'q'];
 
@@ -29,7 +31,7 @@ internal static class RpcHeaders
     public static void WriteSuccess(IBufferWriter<byte> output, ulong seq, ReadOnlySpan<byte> encodedName) =>
         Write(output, SuccessStart, seq, encodedName);
 
-    /// <summary>A response that reports an error, with the empty body that follows it.</summary>
+    /// <summary>Writes an error response header followed by an empty body.</summary>
     public static void WriteFailure(IBufferWriter<byte> output, ulong seq, ReadOnlySpan<byte> encodedName, string error)
     {
         var writer = new MsgPackWriter(output);
@@ -42,13 +44,13 @@ internal static class RpcHeaders
         writer.WriteMapHeader(0);
     }
 
-    /// <summary>False when the value cannot be a request header.</summary>
-    /// <param name="name">The method's name, in place.</param>
+    /// <summary>Decodes a request header. Returns false if it is malformed.</summary>
+    /// <param name="name">The method name, as a slice of the input.</param>
     public static bool TryReadRequest(ReadOnlySpan<byte> value, out ulong seq, out ReadOnlySpan<byte> name) =>
         TryRead(value, out seq, out name, out _);
 
-    /// <summary>False when the value cannot be a response header.</summary>
-    /// <param name="error">Null when the call succeeded.</param>
+    /// <summary>Decodes a response header. Returns false if it is malformed.</summary>
+    /// <param name="error">Null if the RPC succeeded.</param>
     public static bool TryReadResponse(ReadOnlySpan<byte> value, out ulong seq, out string? error)
     {
         bool read = TryRead(value, out seq, out _, out ReadOnlySpan<byte> text);

@@ -5,22 +5,20 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Cuts the bytes of a channel into whole msgpack values, and into raw bytes where a value announces such. A value that lies
-/// in one piece is given out where it lies; any other is gathered in a pooled array, and the pipe is drained while it is, so
-/// that a peer with a small window can send a message of any size.
+/// Splits a channel's bytes into complete msgpack values, and into raw bytes where the protocol calls for them. A contiguous value is
+/// returned in place. Any other value is assembled in a pooled array while the pipe is drained, so a peer with a small window can send a
+/// message of any size.
 /// </summary>
 /// <remarks>
-/// <para>
-/// The owner does the waiting, because an await of its own would cost each message a second state machine:
-/// <c>while (reader.Read(...) == NeedMore) reader.Accept(await input.ReadAsync())</c>.
-/// </para>
-/// <para>One user at a time. A value stays valid until <see cref="Release"/>, which must come before the next read.</para>
+/// <para>The caller does the waiting, because awaiting here would add a second state machine per message:
+/// <c>while (reader.Read(...) == NeedMore) reader.Accept(await input.ReadAsync())</c>.</para>
+/// <para>Not thread safe. A value is valid until <see cref="Release"/>, which must precede the next read.</para>
 /// </remarks>
 public sealed class RpcMessageReader(PipeReader input)
 {
     /// <summary>
-    /// Most that is reserved on a peer's word; beyond this the array doubles as bytes come, so that a lie about a length
-    /// costs nothing.
+    /// Maximum bytes preallocated from a peer's declared length. Beyond this, the array doubles as data arrives, so a false length costs
+    /// nothing.
     /// </summary>
     private const int TrustedBytesMax = 256 * 1024;
 
@@ -33,10 +31,10 @@ public sealed class RpcMessageReader(PipeReader input)
     private bool _holding;
     private bool _completed;
 
-    /// <summary>True when a value has begun and not ended, or bytes wait behind the last one.</summary>
+    /// <summary>True if a value is partially read or more bytes are buffered.</summary>
     public bool HasPending => _scanner.InProgress || (_holding && !_buffer.IsEmpty);
 
-    /// <summary>Takes a read result over; only after <see cref="Read"/> asked for more.</summary>
+    /// <summary>Accepts a pipe read result. Call only after <see cref="Read"/> has returned <c>NeedMore</c>.</summary>
     public void Accept(in ReadResult result)
     {
         _buffer = result.Buffer;
@@ -44,8 +42,8 @@ public sealed class RpcMessageReader(PipeReader input)
         _holding = true;
     }
 
-    /// <summary>Gives the next value out if it is there.</summary>
-    /// <param name="maxBytes">Longest value allowed.</param>
+    /// <summary>Returns the next value if it is complete.</summary>
+    /// <param name="maxBytes">Maximum value size.</param>
     public RpcReadStatus Read(long maxBytes, out ReadOnlyMemory<byte> message)
     {
         message = default;
@@ -72,8 +70,8 @@ public sealed class RpcMessageReader(PipeReader input)
         return Gather(maxBytes, out message);
     }
 
-    /// <summary>Gives bytes out that belong to no value, as many as lie in one piece.</summary>
-    /// <param name="maxBytes">How many are wanted, at least one.</param>
+    /// <summary>Returns the next contiguous run of raw bytes that are not part of a msgpack value.</summary>
+    /// <param name="maxBytes">Maximum number of bytes to return; at least 1.</param>
     public RpcReadStatus ReadRaw(long maxBytes, out ReadOnlyMemory<byte> raw)
     {
         raw = default;
@@ -92,14 +90,14 @@ public sealed class RpcMessageReader(PipeReader input)
         return _completed ? RpcReadStatus.Truncated : RpcReadStatus.NeedMore;
     }
 
-    /// <summary>Releases the memory of the last value, and the peer's window grows.</summary>
+    /// <summary>Releases the last value's memory, which reopens the peer's send window.</summary>
     public void Release()
     {
         ReturnGathered();
         if (_holding && _buffer.IsEmpty) Drain();
     }
 
-    /// <summary>Gives all memory back; the channel is not read any more.</summary>
+    /// <summary>Releases all memory. The channel must not be read afterwards.</summary>
     public void Close()
     {
         ReturnGathered();

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>One method of a service, registered under its full name <c>Service.Method</c>. Thread safe.</summary>
+/// <summary>An RPC method, registered under its full name <c>Service.Method</c>. Thread safe.</summary>
 public abstract class RpcMethod
 {
     protected RpcMethod(string name, RpcScheduling scheduling)
@@ -16,9 +16,9 @@ public abstract class RpcMethod
     internal RpcName Encoded { get; }
 
     /// <summary>
-    /// Decodes the body, runs, and answers once: <see cref="RpcCall.Succeed"/> followed by one msgpack value,
-    /// <see cref="RpcCall.Fail"/>, <see cref="RpcCall.Reject"/>, or <see cref="RpcCall.Abandon"/>. An exception is a defect
-    /// of the method: it is logged and the caller gets an error text.
+    /// Decodes the body, runs the method and replies exactly once, with <see cref="RpcCall.Succeed"/> followed by one msgpack value,
+    /// <see cref="RpcCall.Fail"/>, <see cref="RpcCall.Reject"/>, or <see cref="RpcCall.Abandon"/>. An exception is treated as a bug: it is
+    /// logged and the caller receives an error.
     /// </summary>
     public abstract ValueTask InvokeAsync(RpcCall call);
 }

@@ -3,12 +3,11 @@ using Microsoft.Extensions.ObjectPool;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// A remote method as callers know it; keep one per method in a static field. It also keeps the objects of finished calls
-/// for the next ones.
+/// The client-side descriptor of an RPC method, which also pools its pending-call objects. Keep one per method in a static field.
 /// </summary>
 public sealed class RpcMethodCall<TRequest, TReply>
 {
-    /// <summary>Objects of calls kept for reuse: more run at the same time only in bursts.</summary>
+    /// <summary>Maximum number of pooled call objects. Concurrency exceeds this only in bursts.</summary>
     private const int RetainedMax = 256;
 
     private readonly DefaultObjectPool<RpcPendingCall<TRequest, TReply>> _calls;

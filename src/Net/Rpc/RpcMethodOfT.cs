@@ -3,13 +3,13 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>What a typed method does.</summary>
-/// <param name="stopping">Ends with the server: a caller that goes away does not cancel its calls.</param>
+/// <summary>The handler of a typed RPC method.</summary>
+/// <param name="stopping">Cancelled on server shutdown. A caller that disconnects does not cancel its RPCs.</param>
 public delegate ValueTask<RpcResult<TReply>> RpcHandler<in TRequest, TReply>(TRequest request, CancellationToken stopping);
 
 /// <summary>
-/// A method with a typed request and reply: a service registers one with its name, its codecs and what it does. A small
-/// call whose handler completes at once allocates nothing here.
+/// An RPC method with a typed request and reply, defined by its name, codecs and handler. Does not allocate for a small RPC whose handler
+/// completes synchronously.
 /// </summary>
 public sealed class RpcMethod<TRequest, TReply> : RpcMethod
 {
@@ -19,8 +19,8 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
 
     /// <param name="name"><c>Service.Method</c>.</param>
     /// <param name="decode">Reads the request.</param>
-    /// <param name="handle">Runs the call.</param>
-    /// <param name="encode">Writes the reply of a call that succeeded, with its metadata if it has any.</param>
+    /// <param name="handle">Handles the request.</param>
+    /// <param name="encode">Writes a successful reply, with its metadata if any.</param>
     public RpcMethod(
         string name,
         RpcScheduling scheduling,
@@ -62,7 +62,7 @@ public sealed class RpcMethod<TRequest, TReply> : RpcMethod
             return false;
         }
 
-        // A decoder keeps no part of the input, and a call that waits for minutes should not hold a buffer.
+        // The decoded request does not reference the input, and a blocking query should not hold a buffer for minutes.
         call.ReleaseBody();
         return true;
     }

@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>The full name of a method with the bytes that every header of its calls holds.</summary>
+/// <summary>A method's full name, with its pre-encoded header field.</summary>
 internal sealed class RpcName
 {
     public RpcName(string text)
@@ -19,10 +19,10 @@ internal sealed class RpcName
 
     public byte[] Utf8 { get; }
 
-    /// <summary>The last field of a header, key and value: headers are sorted by key and this one comes last.</summary>
+    /// <summary>The encoded <c>ServiceMethod</c> key and value, which sort last in a header.</summary>
     public byte[] EncodedField { get; }
 
-    /// <summary>The name field of a header as it goes over the wire.</summary>
+    /// <summary>Encodes the <c>ServiceMethod</c> field of a header.</summary>
     public static byte[] Encode(ReadOnlySpan<byte> utf8Name)
     {
         var output = new System.Buffers.ArrayBufferWriter<byte>(32 + utf8Name.Length);

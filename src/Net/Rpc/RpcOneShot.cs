@@ -4,10 +4,10 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>One call on a channel of its own: for callers that have no certificate yet. Nothing is kept.</summary>
+/// <summary>Makes a single RPC on a dedicated, unpooled connection, for callers that have no certificate yet.</summary>
 internal static class RpcOneShot
 {
-    /// <summary>Gives the reply or the bare error text; a broken connection is a text as well.</summary>
+    /// <summary>Returns the reply or an unprefixed error message. Connection failures are also returned as errors.</summary>
     public static async ValueTask<RpcResponse<TReply>> CallAsync<TRequest, TReply>(
         IDuplexPipe channel, RpcMethodCall<TRequest, TReply> method, TRequest request, long maxBytes, CancellationToken cancellation)
     {

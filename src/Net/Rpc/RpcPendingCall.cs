@@ -3,9 +3,8 @@ using System.Buffers;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// A call from its start to its end, whatever its types. Two parties finish it: the one that sends and the one that has the
-/// result. Only after both may the stream and this object serve other calls, so the second one gives the stream back and
-/// completes the call.
+/// The untyped state of an RPC in flight. Two parties use it: the sender and the receiver of the result. The stream and this object can be
+/// reused only after both are done, so the last party to finish returns the stream and completes the RPC.
 /// </summary>
 internal abstract class RpcPendingCall : IThreadPoolWorkItem
 {
@@ -24,10 +23,10 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
 
     public abstract void WriteRequest(IBufferWriter<byte> output);
 
-    /// <summary>Decodes and keeps the reply; false when it cannot be read.</summary>
+    /// <summary>Decodes and stores the reply. Returns false if it is malformed.</summary>
     public abstract bool TryTakeReply(ReadOnlySpan<byte> body);
 
-    /// <summary>The call goes to a stream: from here on <see cref="Sent"/> and one result are due.</summary>
+    /// <summary>Assigns the RPC to a stream. Afterwards, <see cref="Sent"/> must be called and exactly one result must be set.</summary>
     public void BeginSending(RpcClientStream stream)
     {
         _stream = stream;
@@ -36,17 +35,17 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
         _parties = 2;
     }
 
-    /// <summary>From here on the call may be given up; only by the sender, before <see cref="Sent"/>.</summary>
+    /// <summary>Registers for cancellation. Only the sender may call this, and only before <see cref="Sent"/>.</summary>
     public void Watch(CancellationToken cancellation)
     {
         if (cancellation.CanBeCanceled)
             _registration = cancellation.UnsafeRegister(static call => ((RpcPendingCall)call!).Cancel(), this);
     }
 
-    /// <summary>The sender does not touch the call or its stream any more. May complete the call on this thread.</summary>
+    /// <summary>Signals that the sender is done with the RPC and its stream. May complete the RPC on this thread.</summary>
     public void Sent() => Leave();
 
-    /// <summary>Ends a call that was never sent. Completes on the calling thread.</summary>
+    /// <summary>Completes an RPC that was never sent, on the calling thread.</summary>
     public void NeverSent(RpcOutcome outcome, string error)
     {
         Outcome = outcome;
@@ -54,21 +53,21 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
         Complete();
     }
 
-    /// <summary>Ends a call whose request could not be written, with the exception for the caller.</summary>
+    /// <summary>Fails an RPC whose request could not be written, passing the exception to the caller.</summary>
     public abstract void Fault(Exception exception);
 
     /// <summary>
-    /// Sets the result. To be called once, by the code that took the call off its stream, as its last use of the call. May complete
-    /// the call on this thread.
+    /// Sets the result. Must be called once, by the code that removed the RPC from its stream, as its last use of the RPC. May complete the
+    /// RPC on this thread.
     /// </summary>
-    /// <param name="keepStream">The stream can carry another call.</param>
+    /// <param name="keepStream">Whether the stream can be reused.</param>
     public void Finish(RpcOutcome outcome, string? error, bool keepStream)
     {
         SetResult(outcome, error, keepStream);
         Leave();
     }
 
-    /// <summary>As <see cref="Finish"/>, on the thread pool.</summary>
+    /// <summary>Like <see cref="Finish"/>, but completes on the thread pool.</summary>
     public void FinishOnThreadPool(RpcOutcome outcome, string? error, bool keepStream)
     {
         SetResult(outcome, error, keepStream);
@@ -81,7 +80,7 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
         Leave();
     }
 
-    /// <summary>Hands the result to the caller; afterwards the object may already serve another call.</summary>
+    /// <summary>Delivers the result to the caller. The object may be reused immediately afterwards.</summary>
     protected abstract void Complete();
 
     private void SetResult(RpcOutcome outcome, string? error, bool keepStream)
@@ -94,7 +93,7 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     private void Leave()
     {
         if (Interlocked.Decrement(ref _parties) != 0) return;
-        // Waits for a cancellation that runs right now: a late one must not meet the object's next call.
+        // Disposing waits for a running cancellation callback, so it cannot hit the next RPC that reuses this object.
         _registration.Dispose();
         _registration = default;
         _stream!.GiveBack(_keepsStream);
@@ -103,8 +102,8 @@ internal abstract class RpcPendingCall : IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// Runs inside the caller's Cancel, and <see cref="Leave"/> may wait for it: it only takes the call from the stream, and the
-    /// rest happens on the thread pool.
+    /// The cancellation callback. It runs inside the caller's Cancel and <see cref="Leave"/> may wait for it, so it only removes the RPC
+    /// from the stream and leaves the rest to the thread pool.
     /// </summary>
     private void Cancel()
     {

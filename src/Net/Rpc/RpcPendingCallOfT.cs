@@ -4,7 +4,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>A call of one method. What the caller awaits is this object itself, and reading the result gives it back.</summary>
+/// <summary>A typed RPC in flight. The caller awaits this object directly, and reading the result returns it to the pool.</summary>
 internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, TReply> method)
     : RpcPendingCall, IValueTaskSource<RpcResponse<TReply>>
 {
@@ -14,7 +14,7 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
 
     public override RpcName Name => method.Encoded;
 
-    /// <summary>To be awaited once.</summary>
+    /// <summary>Must be awaited only once.</summary>
     public ValueTask<RpcResponse<TReply>> Task => new(this, _core.Version);
 
     public void Begin(TRequest request) => _request = request;
@@ -33,7 +33,7 @@ internal sealed class RpcPendingCall<TRequest, TReply>(RpcMethodCall<TRequest, T
 
     public RpcResponse<TReply> GetResult(short token)
     {
-        // After an exception, a defect of an encoder, the object is not used again.
+        // If this throws because of an encoder bug, the object is not returned to the pool.
         RpcResponse<TReply> response = _core.GetResult(token);
         _core.Reset();
         _request = default!;

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>One dial per server at a time, and the end of idle connections.</summary>
+/// <summary>Dialing, with one dial per server at a time, and the reaping of idle connections.</summary>
 public sealed partial class RpcPool
 {
-    /// <summary>Multiplexing came with this version of the protocol.</summary>
+    /// <summary>The first protocol version that supports multiplexing.</summary>
     private const int ProtocolVersionMin = 2;
 
     private static readonly TimeSpan s_reapInterval = TimeSpan.FromSeconds(1);
@@ -15,8 +15,8 @@ public sealed partial class RpcPool
     private bool _disposed;
 
     /// <summary>
-    /// Gives the connection to a server, dialling if there is none. All who waited for a dial get its connection or the cause of its
-    /// failure. A cancelled caller leaves the dial to the others.
+    /// Returns the connection to a server, dialing if there is none. Concurrent callers share the dial and its result. Cancelling one
+    /// caller does not cancel the dial.
     /// </summary>
     private async ValueTask<Dialed> ConnectAsync(RpcServerAddress server, CancellationToken cancellation)
     {
@@ -81,10 +81,12 @@ public sealed partial class RpcPool
         if (!_connections.IsEmpty && !Volatile.Read(ref _disposed)) _timers.Schedule(_reaper, s_reapInterval);
     }
 
-    /// <summary>A connection or why there is none.</summary>
+    /// <summary>A connection or a dial error.</summary>
     private readonly record struct Dialed(RpcPoolConnection? Connection, string? Error);
 
-    /// <summary>Closing a connection runs the ends of its streams, which is nothing for the thread of the timers.</summary>
+    /// <summary>
+    /// Reaps on the thread pool, because closing a connection runs stream callbacks, which must not run on the timer thread.
+    /// </summary>
     private sealed class Reaper(RpcPool pool) : Timers.TimerEntry, IThreadPoolWorkItem
     {
         public void Execute() => pool.Reap();

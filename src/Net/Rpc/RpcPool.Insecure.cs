@@ -2,10 +2,10 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>Calls of agents that have no certificate yet: TLS without one, one connection per call.</summary>
+/// <summary>RPCs from agents that have no certificate yet: TLS without a client certificate, and one connection per RPC.</summary>
 public sealed partial class RpcPool
 {
-    /// <summary>Calls a method of the reduced service set. Only inside the own datacenter, nothing is pooled or repeated.</summary>
+    /// <summary>Calls a method on the insecure RPC server. Allowed only in the local datacenter; there is no pooling or retry.</summary>
     public async ValueTask<RpcResponse<TReply>> CallInsecureAsync<TRequest, TReply>(
         RpcServerAddress server, RpcMethodCall<TRequest, TReply> method, TRequest request, CancellationToken cancellation = default)
     {

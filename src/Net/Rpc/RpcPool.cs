@@ -7,12 +7,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Calls methods of servers over one multiplexed connection each, or more for thousands of calls at once, kept for the next
-/// calls. Thread safe.
+/// The RPC client's connection pool. Keeps one multiplexed connection per server, and opens more if thousands of RPCs are in flight. Thread
+/// safe.
 /// </summary>
 /// <remarks>
-/// A call has no time-out of its own: a peer that is dead is noticed by the connection's keep-alive. Errors are results with
-/// the texts of the reference; nothing a peer does throws.
+/// RPCs have no timeout; the connection's keepalive detects dead peers. Errors are returned as results with Consul's messages, and no peer
+/// behavior causes an exception.
 /// </remarks>
 public sealed partial class RpcPool : IAsyncDisposable
 {
@@ -21,8 +21,8 @@ public sealed partial class RpcPool : IAsyncDisposable
     private readonly RpcDialer? _dialer;
     private readonly TimerWheel _timers;
 
-    /// <param name="timers">Serves the deadlines of the sessions and finds idle connections.</param>
-    /// <param name="blocks">Blocks for bytes that wait in the sessions; null for those of the process.</param>
+    /// <param name="timers">Drives session deadlines and the reaping of idle connections.</param>
+    /// <param name="blocks">The pool for session buffers; null for the process-wide pool.</param>
     public RpcPool(RpcDialer dialer, RpcPoolSettings settings, TimerWheel timers, ILogger logger, MemoryPool<byte>? blocks = null)
         : this(new YamuxConnector(dialer, settings.Yamux, timers, blocks ?? PinnedBlockPool.Small, logger), settings, timers, logger) =>
         _dialer = dialer;
@@ -36,7 +36,7 @@ public sealed partial class RpcPool : IAsyncDisposable
         Logger = logger;
     }
 
-    /// <summary>Connections that are open now.</summary>
+    /// <summary>Number of open connections.</summary>
     public int Connections => _connections.Count;
 
     internal RpcPoolSettings Settings { get; }
@@ -44,10 +44,10 @@ public sealed partial class RpcPool : IAsyncDisposable
     internal ILogger Logger { get; }
 
     /// <summary>
-    /// Calls a method. The result must be awaited once; the code behind the await may run on the connection's read loop and must
-    /// not block (<see cref="RpcPoolSettings.InlineResponseBytesMax"/>).
+    /// Makes an RPC. The result must be awaited exactly once. The continuation may run on the connection's read loop and must not block
+    /// (<see cref="RpcPoolSettings.InlineResponseBytesMax"/>).
     /// </summary>
-    /// <param name="cancellation">Cancels the call by a reset of its stream.</param>
+    /// <param name="cancellation">Cancels the RPC by resetting its stream.</param>
     public ValueTask<RpcResponse<TReply>> CallAsync<TRequest, TReply>(
         RpcServerAddress server, RpcMethodCall<TRequest, TReply> method, TRequest request, CancellationToken cancellation = default)
     {
@@ -61,7 +61,7 @@ public sealed partial class RpcPool : IAsyncDisposable
         return task;
     }
 
-    /// <summary>Closes all connections; calls that run end with an error.</summary>
+    /// <summary>Closes all connections. RPCs in flight fail with an error.</summary>
     public async ValueTask DisposeAsync()
     {
         lock (_gate)
@@ -85,8 +85,8 @@ public sealed partial class RpcPool : IAsyncDisposable
         return connection?.TrySend(call, cancellation) == true;
     }
 
-    /// <summary>The first, so that the later ones fall idle when fewer calls wait.</summary>
-    /// <param name="connection">Null when it has none yet.</param>
+    /// <summary>Returns the server's first lane with spare capacity, so that later lanes become idle as load drops.</summary>
+    /// <param name="connection">The lane's connection; null if it has none yet.</param>
     private RpcPoolKey LaneWithRoom(RpcServerAddress server, out RpcPoolConnection? connection)
     {
         var key = new RpcPoolKey(server.Node, server.EndPoint, Lane: 0);
@@ -99,7 +99,7 @@ public sealed partial class RpcPool : IAsyncDisposable
         try
         {
             string? cause = null;
-            // A connection that turns out to be broken is replaced once.
+            // Retry once with a new connection if the first turns out to be broken.
             for (int broken = 0; broken < 2;)
             {
                 Dialed dialed = await ConnectAsync(server, cancellation).ConfigureAwait(false);
@@ -109,7 +109,7 @@ public sealed partial class RpcPool : IAsyncDisposable
                     return;
                 }
 
-                // Others have waited for the same dial.
+                // Other callers that waited for the same dial have filled the connection.
                 if (dialed.Connection.IsFull) continue;
                 cause = await dialed.Connection.SendAsync(call, cancellation).ConfigureAwait(false);
                 if (cause is null) return;

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>What makes two calls share a connection.</summary>
-/// <param name="Lane">Counts the connections to one server, from 0.</param>
+/// <summary>Identifies a pooled connection.</summary>
+/// <param name="Lane">Zero-based index among the connections to the same server.</param>
 internal readonly record struct RpcPoolKey(string Node, System.Net.IPEndPoint EndPoint, int Lane);
 
 /// <summary>
-/// One connection of the pool: its free streams, last in first out, and the number of calls that use it. Once dropped it
-/// takes no more calls, and it closes when its last one ends.
+/// A pooled connection, with a LIFO list of idle streams and a count of RPCs in flight. Once dropped, it accepts no more RPCs and closes
+/// when the last one completes.
 /// </summary>
 internal sealed class RpcPoolConnection
 {
@@ -32,10 +32,10 @@ internal sealed class RpcPoolConnection
 
     public RpcServerAddress Server { get; }
 
-    /// <summary>Whether further calls belong on another connection.</summary>
+    /// <summary>Whether further RPCs should use another connection.</summary>
     public bool IsFull => Volatile.Read(ref _calls) >= Pool.Settings.CallsMax;
 
-    /// <summary>Free streams.</summary>
+    /// <summary>Number of idle streams.</summary>
     public int IdleStreams
     {
         get
@@ -44,14 +44,14 @@ internal sealed class RpcPoolConnection
         }
     }
 
-    /// <summary>Watches the session from here on.</summary>
+    /// <summary>Starts watching for the end of the session.</summary>
     public void Start()
     {
         RpcLog.ConnectionOpened(Pool.Logger, Server.Node, Server.EndPoint);
         _ = WatchAsync();
     }
 
-    /// <summary>Sends on a free or a new stream; false when that is not possible without waiting, and nothing was sent.</summary>
+    /// <summary>Sends an RPC on an idle or new stream. Returns false, without sending, if that would require waiting.</summary>
     public bool TrySend(RpcPendingCall call, CancellationToken cancellation)
     {
         if (!TryAcquire(out RpcClientStream? stream)) return false;
@@ -65,7 +65,7 @@ internal sealed class RpcPoolConnection
         return false;
     }
 
-    /// <summary>As <see cref="TrySend"/>, but waits for a stream. Gives null when the call was sent, else why not.</summary>
+    /// <summary>Like <see cref="TrySend"/>, but waits for a stream. Returns null if the RPC was sent, otherwise the error.</summary>
     public async ValueTask<string?> SendAsync(RpcPendingCall call, CancellationToken cancellation)
     {
         if (TrySend(call, cancellation)) return null;
@@ -87,9 +87,7 @@ internal sealed class RpcPoolConnection
         return sent ? null : OpenFailure;
     }
 
-    /// <summary>
-    /// A call has ended; its stream goes to the free list if it may. False when the stream is not kept and has to close.
-    /// </summary>
+    /// <summary>Returns a finished RPC's stream to the free list if possible. Returns false if the stream must be closed instead.</summary>
     public bool Return(RpcClientStream stream, bool keep)
     {
         bool close;
@@ -105,13 +103,13 @@ internal sealed class RpcPoolConnection
         return kept;
     }
 
-    /// <summary>The stream has ended.</summary>
+    /// <summary>Removes a closed stream from the free list.</summary>
     public void Forget(RpcClientStream stream)
     {
         lock (_gate) _idle.Remove(stream);
     }
 
-    /// <summary>Takes the connection out of the pool; it closes now or with its last call.</summary>
+    /// <summary>Removes the connection from the pool. It closes once no RPCs are in flight.</summary>
     public void Drop(string reason)
     {
         bool close;
@@ -129,7 +127,7 @@ internal sealed class RpcPoolConnection
         if (close) Close();
     }
 
-    /// <summary>Drops the connection if no call has used it for the pool's idle time. Called about once a second.</summary>
+    /// <summary>Drops the connection if it has been unused for the pool's idle time. Called about once a second.</summary>
     public void Reap(TimeProvider time)
     {
         long now = time.GetTimestamp();
@@ -137,7 +135,7 @@ internal sealed class RpcPoolConnection
         {
             if (_used || _calls > 0)
             {
-                // Calls only set a flag, so that none has to read the clock.
+                // RPCs only set a flag, so that they don't have to read the clock.
                 _used = false;
                 _lastUsed = now;
                 return;
@@ -149,7 +147,7 @@ internal sealed class RpcPoolConnection
         Drop("idle");
     }
 
-    /// <summary>Closes it with whatever runs on it.</summary>
+    /// <summary>Closes the connection, failing any RPCs in flight.</summary>
     public async ValueTask CloseAsync(string reason)
     {
         Drop(reason);
@@ -201,7 +199,7 @@ internal sealed class RpcPoolConnection
         if (close) Close();
     }
 
-    /// <summary>True for the one caller that has to close the session.</summary>
+    /// <summary>Decrements the RPC count. Returns true for the one caller that must close the session.</summary>
     private bool LeaveLocked()
     {
         if (--_calls > 0 || !_dropped || _closing) return false;

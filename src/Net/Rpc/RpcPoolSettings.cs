@@ -5,31 +5,32 @@ namespace Consul.Fast.Net.Rpc;
 /// <summary>Settings of an <see cref="RpcPool"/>; the defaults are those of a client agent.</summary>
 public sealed record RpcPoolSettings
 {
-    /// <summary>The own datacenter: calls without a client certificate stay inside it.</summary>
+    /// <summary>The local datacenter. RPCs without a client certificate may not leave it.</summary>
     public required string Datacenter { get; init; }
 
-    /// <summary>Free streams kept per connection: 32 on client agents, 64 on servers. Surplus ones close after their call.</summary>
+    /// <summary>
+    /// Maximum idle streams per connection: 32 on client agents, 64 on servers. Excess streams are closed after their RPC.
+    /// </summary>
     public int IdleStreamsMax { get; init; } = 32;
 
     /// <summary>
-    /// Calls on one connection; for more another is opened. Well below <see cref="YamuxSettings.MaxStreams"/>, to which streams that are
-    /// free or closing count too.
+    /// Maximum concurrent RPCs per connection before another connection is opened. Well below <see cref="YamuxSettings.MaxStreams"/>, which
+    /// also counts idle and closing streams.
     /// </summary>
     public int CallsMax { get; init; } = 8192;
 
-    /// <summary>How long a connection stays without a call: 127 s on client agents, 120 s on servers. Zero keeps it for good.</summary>
+    /// <summary>How long an idle connection is kept: 127 s on client agents, 120 s on servers. Zero keeps it indefinitely.</summary>
     public TimeSpan IdleTime { get; init; } = TimeSpan.FromSeconds(127);
 
     /// <summary>
-    /// Responses up to this size are decoded, and their callers continued, on the connection's read loop; larger ones on the
-    /// thread pool, and with zero all. Callers continued on the read loop must not block: all calls of the connection wait
-    /// behind them.
+    /// Responses up to this size are decoded, and their callers resumed, on the connection's read loop. Larger responses (all, if zero) use
+    /// the thread pool. Callers resumed on the read loop must not block, or they stall every RPC on the connection.
     /// </summary>
     public int InlineResponseBytesMax { get; init; } = 16 * 1024;
 
-    /// <summary>Longest response body in bytes; a listing of a whole store is large.</summary>
+    /// <summary>Maximum response body size in bytes. A listing of an entire store can be large.</summary>
     public long MaxResponseBytes { get; init; } = 1024L * 1024 * 1024;
 
-    /// <summary>Multiplexed connections.</summary>
+    /// <summary>Settings for multiplexed connections.</summary>
     public YamuxSettings Yamux { get; init; } = new();
 }

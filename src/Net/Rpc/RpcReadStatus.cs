@@ -1,23 +1,23 @@
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>What <see cref="RpcMessageReader.Read"/> found.</summary>
+/// <summary>The result of <see cref="RpcMessageReader.Read"/>.</summary>
 public enum RpcReadStatus
 {
-    /// <summary>One whole value, or raw bytes.</summary>
+    /// <summary>A complete value, or raw bytes.</summary>
     Message,
 
     /// <summary>Wait for the next read result.</summary>
     NeedMore,
 
-    /// <summary>The peer ended its direction between two values.</summary>
+    /// <summary>The peer closed its side between two values.</summary>
     End,
 
-    /// <summary>The peer ended its direction inside a value.</summary>
+    /// <summary>The peer closed its side in the middle of a value.</summary>
     Truncated,
 
-    /// <summary>No msgpack.</summary>
+    /// <summary>The input is not valid msgpack.</summary>
     Malformed,
 
-    /// <summary>Longer than allowed.</summary>
+    /// <summary>The value exceeds the size limit.</summary>
     TooLarge,
 }

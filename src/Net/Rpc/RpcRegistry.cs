@@ -5,8 +5,8 @@ using System.Text;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// The methods that a server answers. Filled at start by code, one <see cref="Add"/> per method, and then only read; a
-/// look-up goes by the bytes of the name and allocates nothing.
+/// The methods that a server handles. Populated at startup with one <see cref="Add"/> per method, and read-only afterwards. Lookups use the
+/// name's bytes and do not allocate.
 /// </summary>
 public sealed class RpcRegistry
 {
@@ -14,10 +14,10 @@ public sealed class RpcRegistry
     private readonly HashSet<string> _services = new(StringComparer.Ordinal);
     private RpcMethod?[] _table = [];
 
-    /// <summary>All methods, in the order of their names.</summary>
+    /// <summary>All methods, sorted by name.</summary>
     public IReadOnlyList<RpcMethod> Methods => [.. _methods.Values.OrderBy(static method => method.Name, StringComparer.Ordinal)];
 
-    /// <summary>Registers a method; its name must have a dot and be new, and no server may use the registry yet.</summary>
+    /// <summary>Registers a method. Its name must contain a dot and be unique, and the registry must not be in use yet.</summary>
     public RpcRegistry Add(RpcMethod method)
     {
         ArgumentNullException.ThrowIfNull(method);
@@ -29,11 +29,11 @@ public sealed class RpcRegistry
         return this;
     }
 
-    /// <summary>Builds the look-up table; nothing can be added afterwards.</summary>
+    /// <summary>Builds the lookup table. No methods can be added afterwards.</summary>
     internal void Freeze()
     {
         if (_table.Length > 0) return;
-        // Half empty at least, so that a probe ends soon.
+        // Keep the table at most half full, so that probe sequences stay short.
         var table = new RpcMethod?[(int)BitOperations.RoundUpToPowerOf2((uint)Math.Max(_methods.Count * 2, 2))];
         foreach (RpcMethod method in _methods.Values)
         {
@@ -56,7 +56,7 @@ public sealed class RpcRegistry
         return null;
     }
 
-    /// <summary>The error for a name that <see cref="Find"/> does not know.</summary>
+    /// <summary>Returns the error for a name that <see cref="Find"/> did not find.</summary>
     internal string WhyUnknown(ReadOnlySpan<byte> name)
     {
         string text = Encoding.UTF8.GetString(name);
@@ -65,7 +65,7 @@ public sealed class RpcRegistry
         return _services.Contains(text[..dot]) ? RpcErrors.UnknownMethod(text) : RpcErrors.UnknownService(text);
     }
 
-    /// <summary>The names are known beforehand, so a hash of both ends and the length is enough.</summary>
+    /// <summary>Hashes only the name's length and both ends, which is enough because the set of names is fixed.</summary>
     private static int SlotOf(ReadOnlySpan<byte> name, int tableLength)
     {
         ulong hash = (ulong)name.Length;

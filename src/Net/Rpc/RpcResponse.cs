@@ -1,25 +1,25 @@
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>How far a call came.</summary>
+/// <summary>The outcome of an RPC.</summary>
 public enum RpcOutcome
 {
-    /// <summary>Answered with a value.</summary>
+    /// <summary>The server replied with a value.</summary>
     Success,
 
-    /// <summary>Answered by the server with an error text.</summary>
+    /// <summary>The server replied with an error.</summary>
     Refused,
 
-    /// <summary>The connection or stream broke, or the answer made no sense: the server may or may not have run the call.</summary>
+    /// <summary>The connection or stream failed, or the reply was malformed. The server may or may not have run the RPC.</summary>
     Broken,
 
-    /// <summary>No connection or stream could be had: the server has not seen the call.</summary>
+    /// <summary>No connection or stream was available. The server never received the RPC.</summary>
     NotSent,
 
-    /// <summary>Given up by the caller; the server may or may not have run it.</summary>
+    /// <summary>The caller cancelled the RPC. The server may or may not have run it.</summary>
     Canceled,
 }
 
-/// <summary>The end of a call.</summary>
+/// <summary>The client-side result of an RPC.</summary>
 public readonly struct RpcResponse<T>
 {
     internal RpcResponse(RpcOutcome outcome, T value, string? error)
@@ -31,12 +31,12 @@ public readonly struct RpcResponse<T>
 
     public RpcOutcome Outcome { get; }
 
-    /// <summary>The reply; the default value unless the call succeeded.</summary>
+    /// <summary>The reply; the default value unless the RPC succeeded.</summary>
     public T Value { get; }
 
     /// <summary>
-    /// Null when the call succeeded. Otherwise the text with the prefixes that the reference's pool adds, ready to be handed
-    /// to the own caller.
+    /// Null on success. Otherwise the error with the prefixes that Consul's connection pool adds, ready to be passed on to the original
+    /// caller.
     /// </summary>
     public string? Error { get; }
 

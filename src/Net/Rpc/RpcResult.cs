@@ -1,8 +1,8 @@
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Outcome of a call: a value or an error text. Failures that a request or the cluster's condition can cause come as
-/// texts, never as exceptions, because they cross the wire as texts.
+/// The result of an RPC method: a value or an error message. Failures caused by the request or by the cluster's state are returned as
+/// strings, never thrown, because they cross the wire as strings.
 /// </summary>
 public readonly struct RpcResult<T>
 {
@@ -13,13 +13,13 @@ public readonly struct RpcResult<T>
         Error = error;
     }
 
-    /// <summary>Meaningful only without an error.</summary>
+    /// <summary>The value; valid only if there is no error.</summary>
     public T Value { get; }
 
-    /// <summary>For reads; the default value for writes.</summary>
+    /// <summary>The query metadata of a read; the default value for writes.</summary>
     public QueryMeta Meta { get; }
 
-    /// <summary>Null when the method succeeded; otherwise what reaches the caller unchanged.</summary>
+    /// <summary>Null on success; otherwise the error, which reaches the caller unchanged.</summary>
     public string? Error { get; }
 
     public static implicit operator RpcResult<T>(T value) => Ok(value);

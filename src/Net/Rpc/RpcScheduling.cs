@@ -4,11 +4,11 @@ namespace Consul.Fast.Net.Rpc;
 public enum RpcScheduling
 {
     /// <summary>
-    /// On the connection's read loop, which serves every stream of the connection: for work that is small, bounded and
-    /// never waits on the calling thread. Answers of one batch of requests leave in one write.
+    /// On the connection's read loop, which all its streams share. For small, bounded work that never blocks. Replies to a batch of
+    /// requests are sent in one write.
     /// </summary>
     Inline,
 
-    /// <summary>On the thread pool: for everything that may be large or slow.</summary>
+    /// <summary>On the thread pool. For any work that may be large or slow.</summary>
     ThreadPool,
 }

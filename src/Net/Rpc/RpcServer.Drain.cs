@@ -2,7 +2,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>The end of a server: what runs is finished, nothing new begins.</summary>
+/// <summary>Graceful shutdown: RPCs in flight finish, and no new ones start.</summary>
 public sealed partial class RpcServer
 {
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -11,8 +11,8 @@ public sealed partial class RpcServer
     internal bool IsDraining => _draining;
 
     /// <summary>
-    /// Takes no new streams, closes each stream after the call that runs on it, and after <paramref name="limit"/> cuts off
-    /// what is left. Calls see their cancellation only then.
+    /// Stops accepting streams, closes each stream after its current RPC, and aborts the rest after <paramref name="limit"/>. RPCs are
+    /// cancelled only at that point.
     /// </summary>
     public async Task DrainAsync(TimeSpan limit)
     {
@@ -23,14 +23,14 @@ public sealed partial class RpcServer
         Task timeout = Task.Delay(limit, _time);
         await Task.WhenAny(_drained.Task, timeout).ConfigureAwait(false);
         if (!_drained.Task.IsCompleted) RpcLog.DrainCutOff(Logger, InFlight);
-        // The last answers may still stand in the queues of the sessions.
+        // The last replies may still be in the sessions' send queues.
         await Task.WhenAny(Task.WhenAll(sessions.Select(static session => session.WhenWrittenAsync())), timeout).ConfigureAwait(false);
         await _stopping.CancelAsync().ConfigureAwait(false);
         foreach (YamuxSession session in sessions) await session.CloseAsync().ConfigureAwait(false);
         foreach (RpcChannel channel in SnapshotChannels()) channel.Abort();
     }
 
-    /// <summary>Cuts off everything at once, unless a drain came before.</summary>
+    /// <summary>Aborts all remaining RPCs and streams immediately.</summary>
     public async ValueTask DisposeAsync()
     {
         await DrainAsync(TimeSpan.Zero).ConfigureAwait(false);

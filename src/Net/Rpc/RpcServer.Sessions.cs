@@ -6,17 +6,15 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>Multiplexed connections: each stream that the peer opens is served like a connection of its own.</summary>
+/// <summary>Multiplexed connections. Each stream that the peer opens is served like a separate connection.</summary>
 public sealed partial class RpcServer
 {
     private readonly ConcurrentDictionary<YamuxSession, byte> _sessions = new();
 
-    /// <summary>Multiplexed connections that are open now.</summary>
+    /// <summary>Number of open multiplexed connections.</summary>
     public int Sessions => _sessions.Count;
 
-    /// <summary>
-    /// Serves calls directly on a connection until it ends. The caller owns the connection and closes it afterwards.
-    /// </summary>
+    /// <summary>Serves RPCs directly on a connection until it ends. The caller owns the connection and must close it afterwards.</summary>
     public Task ServeConnectionAsync(TcpConnection connection)
     {
         ArgumentNullException.ThrowIfNull(connection);
@@ -24,8 +22,8 @@ public sealed partial class RpcServer
     }
 
     /// <summary>
-    /// Serves a multiplexed connection until it ends. The caller owns the connection and closes it afterwards; calls that
-    /// still run then go on, and their answers are dropped.
+    /// Serves a multiplexed connection until it ends. The caller owns the connection and must close it afterwards. RPCs still in flight
+    /// keep running, and their replies are discarded.
     /// </summary>
     public Task ServeSessionAsync(TcpConnection connection)
     {
@@ -33,7 +31,7 @@ public sealed partial class RpcServer
         return ServeSessionAsync(connection.Stream, connection.Input, connection.RemoteEndPoint);
     }
 
-    /// <summary>Serves a session until it is over.</summary>
+    /// <summary>Serves a session until it ends.</summary>
     internal async Task ServeSessionAsync(Stream stream, PipeReader input, IPEndPoint remote)
     {
         var acceptor = new Acceptor(this, remote);

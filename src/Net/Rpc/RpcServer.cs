@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Answers calls on plain connections and on the streams of multiplexed ones. Thread safe; one per process and service set.
+/// Serves RPCs on plain connections and on the streams of multiplexed connections. Thread safe; one instance per process and service set.
 /// </summary>
 public sealed partial class RpcServer : IAsyncDisposable
 {
@@ -25,9 +25,9 @@ public sealed partial class RpcServer : IAsyncDisposable
     private long _refused;
     private long _nextRefusalLog;
 
-    /// <param name="registry">All methods; nothing can be added to it afterwards.</param>
-    /// <param name="timers">Serves the deadlines of the sessions; its clock measures the drain time.</param>
-    /// <param name="blocks">Blocks for bytes that wait in the sessions; null for those of the process.</param>
+    /// <param name="registry">The methods to serve. The registry is frozen by this call.</param>
+    /// <param name="timers">Drives session deadlines; its clock also measures the drain timeout.</param>
+    /// <param name="blocks">The pool for session buffers; null for the process-wide pool.</param>
     public RpcServer(
         RpcRegistry registry,
         RpcServerSettings settings,
@@ -50,10 +50,10 @@ public sealed partial class RpcServer : IAsyncDisposable
         Stopping = _stopping.Token;
     }
 
-    /// <summary>Calls that run now.</summary>
+    /// <summary>Number of RPCs in flight.</summary>
     public int InFlight => Volatile.Read(ref _inFlight);
 
-    /// <summary>Streams that are served now, idle ones included.</summary>
+    /// <summary>Number of streams being served, including idle streams.</summary>
     public int Channels => Volatile.Read(ref _channels);
 
     internal RpcRegistry Registry { get; }
@@ -64,10 +64,10 @@ public sealed partial class RpcServer : IAsyncDisposable
 
     internal CancellationToken Stopping { get; }
 
-    /// <summary>Serves one stream until it ends. The first part runs on the calling thread and does not block.</summary>
+    /// <summary>Serves one stream until it ends. Starts synchronously on the calling thread, but does not block.</summary>
     internal Task ServeAsync(IRpcStream stream, IPEndPoint remote) => ServeAsync(stream, remote, _replies.NewShare());
 
-    /// <param name="replies">What the connection of the stream holds.</param>
+    /// <param name="replies">The reply budget of the stream's connection.</param>
     private Task ServeAsync(IRpcStream stream, IPEndPoint remote, ReplyShare replies)
     {
         var channel = new RpcChannel(this, stream, remote, replies);
@@ -78,7 +78,7 @@ public sealed partial class RpcServer : IAsyncDisposable
         return Task.CompletedTask;
     }
 
-    /// <summary>Counts a call in, unless too many run; the caller must then answer with an error.</summary>
+    /// <summary>Admits an RPC. Returns false if too many are in flight, in which case the caller must reply with an error.</summary>
     internal bool TryBegin(IPEndPoint remote)
     {
         if (Interlocked.Increment(ref _inFlight) <= Settings.MaxInFlight) return true;
@@ -126,7 +126,7 @@ public sealed partial class RpcServer : IAsyncDisposable
         }
     }
 
-    /// <summary>One line a second at most: an overload must not become a flood of lines as well.</summary>
+    /// <summary>Logs a rejected RPC, at most once a second so that an overload does not also flood the log.</summary>
     private void LogRefusal(IPEndPoint remote)
     {
         long refused = Interlocked.Increment(ref _refused);

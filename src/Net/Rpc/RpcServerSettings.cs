@@ -6,29 +6,29 @@ namespace Consul.Fast.Net.Rpc;
 public sealed record RpcServerSettings
 {
     /// <summary>
-    /// Calls that run at the same time, over all connections; the ones above are refused with an error. Blocking queries
-    /// count for as long as they wait, so this is far above what the processors can do.
+    /// Maximum concurrent RPCs across all connections; further RPCs are rejected with an error. Blocking queries count while they wait, so
+    /// this is far above the CPU's capacity.
     /// </summary>
     public int MaxInFlight { get; init; } = 262_144;
 
     /// <summary>
-    /// Bodies above this size are decoded on the thread pool even for inline methods: nothing a peer sends may hold up the
-    /// other streams of its connection.
+    /// Larger request bodies are decoded on the thread pool even for inline methods, so that one request cannot stall the connection's
+    /// other streams.
     /// </summary>
     public int InlineRequestBytesMax { get; init; } = 16 * 1024;
 
     /// <summary>
-    /// Longest request body in bytes. The reference has no limit; its largest requests, transactions and chunks of large
-    /// values, have a few MiB.
+    /// Maximum request body size in bytes. Consul has no limit; its largest requests (transactions and chunks of large values) are a few
+    /// MiB.
     /// </summary>
     public long MaxRequestBytes { get; init; } = 64L * 1024 * 1024;
 
     /// <summary>
-    /// Bytes of encoded answers that all peers together may leave untaken; above it further answers wait. One connection may
-    /// hold a quarter of it.
+    /// Maximum bytes of encoded replies that peers have not yet read; beyond this, further replies wait. A single connection may use a
+    /// quarter of the limit.
     /// </summary>
     public long HeldReplyBytesMax { get; init; } = 256L * 1024 * 1024;
 
-    /// <summary>Multiplexed connections.</summary>
+    /// <summary>Settings for multiplexed connections.</summary>
     public YamuxSettings Yamux { get; init; } = new();
 }

@@ -3,7 +3,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>A whole connection as one stream of calls. The owner of the connection closes it afterwards.</summary>
+/// <summary>Adapts a whole connection as a single RPC stream. The connection's owner closes it afterwards.</summary>
 internal sealed class TcpRpcStream(TcpConnection connection) : IRpcStream
 {
     public PipeReader Input => connection.Input;
@@ -12,12 +12,12 @@ internal sealed class TcpRpcStream(TcpConnection connection) : IRpcStream
 
     public string? Failure => connection.CloseReason is { } reason && reason != CloseReason.PeerClosed ? reason.Text : null;
 
-    /// <summary>Nothing is read while a call runs, so the loss of a plain connection mostly shows when the answer is sent.</summary>
+    /// <summary>Nothing is read during an RPC, so a lost connection is usually detected only when the reply is sent.</summary>
     public bool IsBroken => connection.CloseReason is { } reason && reason != CloseReason.PeerClosed;
 
     public void Close()
     {
-        // Everything written has been flushed, and the close of the connection is the end of the stream.
+        // Nothing to do: all writes have been flushed, and closing the connection ends the stream.
     }
 
     public void Reset() => connection.Abort(CloseReason.Shutdown);

@@ -3,8 +3,8 @@ using System.Runtime.CompilerServices;
 namespace Consul.Fast.Net.Rpc;
 
 /// <summary>
-/// Awaited, it continues on the thread pool. The object is its own awaiter and work item and is used again and again by one
-/// loop, so a hop allocates nothing.
+/// An awaitable that resumes on the thread pool. It is its own awaiter and work item and is reused by a single loop, so awaiting it does
+/// not allocate.
 /// </summary>
 internal sealed class ThreadPoolHop : ICriticalNotifyCompletion, IThreadPoolWorkItem
 {

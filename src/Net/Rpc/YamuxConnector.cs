@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>Makes multiplexed sessions of the connections that a dialer opens.</summary>
+/// <summary>Dials connections and starts yamux sessions on them.</summary>
 internal sealed class YamuxConnector(RpcDialer dialer, YamuxSettings settings, TimerWheel timers, MemoryPool<byte> pool, ILogger logger)
     : IRpcConnector
 {

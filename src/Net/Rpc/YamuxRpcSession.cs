@@ -2,12 +2,12 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>A multiplexed session as the pool sees it; closes what is below when the session is over.</summary>
+/// <summary>Adapts a yamux session for the pool, and closes the underlying connection when the session ends.</summary>
 internal sealed class YamuxRpcSession : IRpcSession
 {
     private readonly YamuxSession _session;
 
-    /// <param name="connection">Closed after the session.</param>
+    /// <param name="connection">Closed when the session ends.</param>
     public YamuxRpcSession(YamuxSession session, IAsyncDisposable connection)
     {
         _session = session;

@@ -3,17 +3,19 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Rpc;
 
-/// <summary>A stream of a multiplexed session as calls see it.</summary>
+/// <summary>Adapts a yamux stream as an RPC stream.</summary>
 internal sealed class YamuxRpcStream(YamuxStream stream) : IRpcStream
 {
     public PipeReader Input => stream.Input;
 
     public PipeWriter Output => stream.Output;
 
-    /// <summary>The end of the whole session reads as an end of file, as in the reference.</summary>
+    /// <summary>A session shutdown is reported as EOF, as in Consul.</summary>
     public string? Failure => stream.Failure is { } failure && failure != YamuxStream.SessionShutdown ? failure : null;
 
-    /// <summary>Reset, or the session is over. A half-closed stream does not count: its peer still waits for the answer.</summary>
+    /// <summary>
+    /// True if the stream was reset or the session has ended. A half-closed stream is not broken: its peer still waits for the reply.
+    /// </summary>
     public bool IsBroken => stream.Failure is not null;
 
     public void Close() => stream.Close();

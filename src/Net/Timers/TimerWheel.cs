@@ -1,13 +1,12 @@
 namespace Consul.Fast.Net.Timers;
 
 /// <summary>
-/// One timer for a whole process: thousands of session, check and wait deadlines share a single operating system timer.
-/// Scheduling and cancelling take constant time and allocate nothing; entries are fields of the objects that wait.
+/// A process-wide timer wheel that multiplexes thousands of session, check and wait deadlines onto one OS timer. Scheduling and cancelling
+/// take constant time and do not allocate, because entries are embedded in the waiting objects.
 /// </summary>
 /// <remarks>
-/// Thread safe. <see cref="TimerEntry.OnTimer"/> runs on the wheel's thread, outside its lock: it must only hand over to
-/// the owner's queue or do a few instructions. A deadline is met within one <see cref="Resolution"/> late, never early.
-/// The wheel sleeps until the first deadline.
+/// Thread safe. <see cref="TimerEntry.OnTimer"/> runs on the wheel's thread, outside its lock, and must only queue work or run a few
+/// instructions. Entries fire at most one <see cref="Resolution"/> late, and never early. The wheel sleeps until the earliest deadline.
 /// </remarks>
 public sealed class TimerWheel : IDisposable
 {
@@ -18,7 +17,7 @@ public sealed class TimerWheel : IDisposable
     private const int SlotMask = SlotCount - 1;
     private const long Never = long.MaxValue;
 
-    /// <summary>By so much the system's timers may be early. Without it the wheel would wake twice for one deadline.</summary>
+    /// <summary>How early a system timer may fire. Added to each sleep so that the wheel does not wake twice for one deadline.</summary>
     private static readonly TimeSpan Earliness = TimeSpan.FromMilliseconds(4);
 
     private static readonly TimeSpan LongestSleep = TimeSpan.FromHours(1);
@@ -27,7 +26,7 @@ public sealed class TimerWheel : IDisposable
     private readonly Lock _gate = new();
     private readonly TimerEntry?[] _slots = new TimerEntry?[SlotCount];
 
-    /// <summary>No entry of the slot is due before this tick.</summary>
+    /// <summary>For each slot, a lower bound on its entries' due ticks.</summary>
     private readonly long[] _earliest = new long[SlotCount];
     private readonly Timer _timer;
     private readonly TimeProvider _time;
@@ -43,20 +42,20 @@ public sealed class TimerWheel : IDisposable
     public TimerWheel(TimeProvider? time = null)
     {
         _time = time ?? TimeProvider.System;
-        // A clock other than the system's can be moved without a timer firing.
+        // A custom clock can advance without a timer firing, so it has to be polled.
         _longestSleep = _time == TimeProvider.System ? LongestSleep : Resolution;
         _start = _time.GetTimestamp();
         Array.Fill(_earliest, Never);
         _timer = new Timer(static state => ((TimerWheel)state!).OnWake(), this, Timeout.Infinite, Timeout.Infinite);
     }
 
-    /// <summary>The clock that deadlines follow.</summary>
+    /// <summary>The clock used for deadlines.</summary>
     public TimeProvider Time => _time;
 
-    /// <summary>Number of entries that wait now.</summary>
+    /// <summary>Number of scheduled entries.</summary>
     public int Scheduled => Volatile.Read(ref _scheduled);
 
-    /// <summary>Schedules or re-schedules an entry; the earlier deadline of the same entry is forgotten.</summary>
+    /// <summary>Schedules an entry, replacing its previous deadline if it has one.</summary>
     public void Schedule(TimerEntry entry, TimeSpan delay)
     {
         ArgumentNullException.ThrowIfNull(entry);
@@ -68,12 +67,14 @@ public sealed class TimerWheel : IDisposable
             if (delay > LongestDelay) delay = LongestDelay;
             entry.DueTick = Math.Max(1, (long)Math.Ceiling((now + delay) / Resolution));
             Link(entry);
-            // The thread that fires now sets the timer when it is done.
+            // If entries are firing, that thread rearms the timer when it is done.
             if (entry.DueTick < _wakeTick && !_firing) SleepUntil(entry.DueTick, now);
         }
     }
 
-    /// <summary>True when the entry was still waiting and now never fires; false when it has fired, is firing, or never waited.</summary>
+    /// <summary>
+    /// Cancels an entry. Returns true if it was pending and will not fire, or false if it has fired, is firing or was never scheduled.
+    /// </summary>
     public bool Cancel(TimerEntry entry)
     {
         ArgumentNullException.ThrowIfNull(entry);
@@ -126,7 +127,7 @@ public sealed class TimerWheel : IDisposable
         _timer.Change(wait > TimeSpan.Zero ? wait : TimeSpan.Zero, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>Takes out what is due, the oldest first.</summary>
+    /// <summary>Removes and returns the due entries, oldest first.</summary>
     private TimerEntry? TakeDue(long now)
     {
         TimerEntry? due = null;
@@ -191,7 +192,7 @@ public sealed class TimerWheel : IDisposable
     }
 }
 
-/// <summary>Something that waits on a <see cref="TimerWheel"/>; derive the waiting object itself from it.</summary>
+/// <summary>Base class for objects that wait on a <see cref="TimerWheel"/>.</summary>
 public abstract class TimerEntry
 {
     internal TimerEntry? Next;

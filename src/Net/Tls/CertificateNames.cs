@@ -4,8 +4,8 @@ using System.Security.Cryptography.X509Certificates;
 namespace Consul.Fast.Net.Tls;
 
 /// <summary>
-/// DNS names of certificates. Only the subject alternative names count, never the common name, and a star stands for
-/// exactly the first label: the rules of Consul's own TLS library.
+/// Matches the DNS names of certificates by the rules of Go's TLS library: only subject alternative names are used, never the common name,
+/// and a wildcard matches exactly the first label.
 /// </summary>
 public static class CertificateNames
 {
@@ -23,7 +23,7 @@ public static class CertificateNames
             }
             catch (CryptographicException)
             {
-                // Malformed: the certificate has no name at all.
+                // Treat a malformed extension as having no names.
             }
         }
 

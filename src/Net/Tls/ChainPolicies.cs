@@ -3,20 +3,20 @@ using System.Security.Cryptography.X509Certificates;
 namespace Consul.Fast.Net.Tls;
 
 /// <summary>
-/// How chains of certificates are built, wherever this program does so: of what the peer sends and this host has. Left to itself the
-/// framework fetches missing issuers and lists of revoked certificates from addresses that stand in the peer's certificate, on the
-/// thread that shakes hands, for as long as such an address is silent. Consul never does.
+/// The policies for all certificate chain building, which uses only the peer's certificates and local ones. By default, .NET downloads
+/// missing issuers and CRLs from URLs in the peer's certificate, and blocks the handshake thread while a URL is unresponsive. Consul never
+/// does this.
 /// </summary>
 public static class ChainPolicies
 {
-    /// <summary>Trusts the authorities that the system trusts. May be shared by connections.</summary>
+    /// <summary>Returns a policy that trusts the system CAs. It may be shared by connections.</summary>
     public static X509ChainPolicy OfSystem() => new()
     {
         RevocationMode = X509RevocationMode.NoCheck,
         DisableCertificateDownloads = true,
     };
 
-    /// <summary>Trusts these authorities alone. May be shared by connections.</summary>
+    /// <summary>Returns a policy that trusts only the given CAs. It may be shared by connections.</summary>
     public static X509ChainPolicy Of(X509Certificate2Collection authorities)
     {
         X509ChainPolicy policy = OfSystem();
