@@ -9,7 +9,7 @@ internal enum HilTokenKind
     /// <summary>Text outside of <c>${…}</c>.</summary>
     Literal,
 
-    /// <summary>Text between quotes inside of it.</summary>
+    /// <summary>A quoted string inside <c>${…}</c>.</summary>
     Quoted,
     Integer,
     Float,
@@ -24,7 +24,7 @@ internal enum HilTokenKind
     End,
 }
 
-/// <summary>Where something stands, for messages.</summary>
+/// <summary>A source position, for error messages.</summary>
 internal readonly record struct HilPlace(int Line, int Column)
 {
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Line}:{Column}");
@@ -49,7 +49,7 @@ internal readonly record struct HilToken(HilTokenKind Kind, string Text, HilPlac
     };
 }
 
-/// <summary>Cuts a text with places to fill in (<c>web-${match(1)}</c>) into tokens.</summary>
+/// <summary>Tokenizes a HIL template such as <c>web-${match(1)}</c>.</summary>
 internal sealed class HilScanner(string text)
 {
     private static readonly string[] s_signs =
@@ -60,26 +60,26 @@ internal sealed class HilScanner(string text)
     private int _line = 1;
     private int _column = 1;
 
-    /// <summary>How many <c>${</c> are open.</summary>
+    /// <summary>The number of unclosed <c>${</c> sequences.</summary>
     private int _depth;
 
     private ReadOnlySpan<char> Rest => text.AsSpan(_position);
 
     private HilPlace At => new(_line, _column);
 
-    /// <summary>All tokens; the last one is the end.</summary>
+    /// <summary>Returns all tokens, followed by an end token.</summary>
     public IReadOnlyList<HilToken> Scan()
     {
         while (ScanText() && ScanExpression())
         {
-            // Texts and expressions take turns.
+            // Literal text and expressions alternate.
         }
 
         _tokens.Add(new HilToken(HilTokenKind.End, "", At));
         return _tokens;
     }
 
-    /// <returns>False at the end.</returns>
+    /// <returns>False at the end of the input.</returns>
     private bool ScanText()
     {
         HilPlace at = At;
@@ -104,7 +104,7 @@ internal sealed class HilScanner(string text)
         return Take(HilTokenKind.Begin, 2);
     }
 
-    /// <returns>False at the end, or where it makes no sense.</returns>
+    /// <returns>False at the end of the input or on an invalid token.</returns>
     private bool ScanExpression()
     {
         while (true)
@@ -136,7 +136,7 @@ internal sealed class HilScanner(string text)
         }
     }
 
-    /// <summary>Digits with at most one point; a point at the end does not belong to the number.</summary>
+    /// <summary>Scans digits with at most one decimal point; a trailing point is not part of the number.</summary>
     private void ScanNumber()
     {
         int length = 0;
@@ -147,12 +147,12 @@ internal sealed class HilScanner(string text)
             length++;
         }
 
-        // At the very end of the text it stays, and makes the number a wrong one there.
+        // At the very end of the input, a trailing point stays in the token, which is an error there.
         if (point == length - 1 && length < Rest.Length) (length, point) = (length - 1, -1);
         Take(point < 0 ? HilTokenKind.Integer : HilTokenKind.Float, length);
     }
 
-    /// <summary>Names have points in them, and stars that stand alone between two points.</summary>
+    /// <summary>Returns the length of an identifier, which may contain dots, and asterisks that stand alone between two dots.</summary>
     private int NameLength()
     {
         int length = 0;

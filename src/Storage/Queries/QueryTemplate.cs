@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Queries;
 
-/// <summary>Makes the query for a name from a prepared query that is a template.</summary>
+/// <summary>Renders a prepared query template for a requested name.</summary>
 internal static class QueryTemplate
 {
     /// <summary>Validates a template for the state machine, which does not enforce the <see cref="TemplateLimits"/>.</summary>
@@ -27,7 +27,7 @@ internal static class QueryTemplate
 
     /// <param name="name">The requested name.</param>
     /// <param name="segment">The network segment of the caller.</param>
-    /// <exception cref="HilException">The template is wrong, or the name does not fit it.</exception>
+    /// <exception cref="HilException">The template is invalid, or cannot be rendered for this name.</exception>
     public static PreparedQuery Fill(PreparedQuery query, string name, string segment)
     {
         if (query.Template.Type != QueryTemplateOptions.NamePrefixMatch)
@@ -77,7 +77,7 @@ internal static class QueryTemplate
         }
     }
 
-    /// <summary>Replaces every text in a query.</summary>
+    /// <summary>Applies a replacement to every string in a query.</summary>
     private static ServiceQuery Each(ServiceQuery query, Func<string, string, string> replace)
     {
         return query with

@@ -14,7 +14,7 @@ public static class TemplateLimits
     /// <summary>The total length of the variables and matches that one expansion reads.</summary>
     public const int MaxInsertedLength = 256 * 1024;
 
-    /// <summary>Takes about 10 ms. A typical pattern needs a few hundred steps.</summary>
+    /// <summary>The maximum number of regex matching steps, about 10 ms of work. A typical pattern needs a few hundred steps.</summary>
     public const int MaxMatchSteps = 1_000_000;
 
     /// <returns>The limit that a template exceeds, or null. Other errors are left to the state machine, as in Consul.</returns>

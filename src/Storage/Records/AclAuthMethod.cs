@@ -4,14 +4,14 @@ namespace Consul.Fast.Storage.Records;
 [ConsulStruct("ACLAuthMethod")]
 public sealed record AclAuthMethod
 {
-    /// <summary>The locality of tokens that are good in all datacenters.</summary>
+    /// <summary>The locality of tokens that are valid in all datacenters.</summary>
     public const string Global = "global";
 
-    /// <summary>How long tokens of its logins are good; 0 for always.</summary>
+    /// <summary>The lifetime of tokens created by a login; 0 for no expiration.</summary>
     [Field("MaxTokenTTL", OmitEmpty = true, DurationText = true)]
     public long MaxTokenTtlNs { get; init; }
 
-    /// <summary>Unique without regard to case.</summary>
+    /// <summary>Unique (case-insensitive).</summary>
     public string Name { get; init; } = "";
 
     /// <summary><c>jwt</c>, <c>kubernetes</c>.</summary>
@@ -23,7 +23,7 @@ public sealed record AclAuthMethod
     [Field(OmitEmpty = true)]
     public string Description { get; init; } = "";
 
-    /// <summary><see cref="Global"/>, or anything else for tokens that are good in this datacenter only.</summary>
+    /// <summary><see cref="Global"/>, or any other value for tokens that are valid only in this datacenter.</summary>
     [Field(OmitEmpty = true)]
     public string TokenLocality { get; init; } = "";
 
@@ -43,7 +43,7 @@ public sealed record AclBindingRule
 
     public string Description { get; init; } = "";
 
-    /// <summary>Compared without regard to case.</summary>
+    /// <summary>The auth method's name (case-insensitive).</summary>
     public string AuthMethod { get; init; } = "";
 
     public string Selector { get; init; } = "";
@@ -51,7 +51,7 @@ public sealed record AclBindingRule
     /// <summary><c>service</c>, <c>node</c> or <c>role</c>.</summary>
     public string BindType { get; init; } = "";
 
-    /// <summary>A text with placeholders for attributes of the login.</summary>
+    /// <summary>A template that can interpolate attributes of the login.</summary>
     public string BindName { get; init; } = "";
 
     public ulong CreateIndex { get; init; }

@@ -4,10 +4,10 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>Content hashes of access control objects, by which datacenters detect differences.</summary>
+/// <summary>Computes content hashes of ACL objects, which replication uses to detect changes.</summary>
 public static class AclHash
 {
-    /// <summary>The hash of everything in a token that can be changed.</summary>
+    /// <summary>Hashes all mutable fields of a token.</summary>
     public static byte[] Of(AclToken token)
     {
         ArgumentNullException.ThrowIfNull(token);
@@ -44,7 +44,7 @@ public static class AclHash
         return Blake2b.Hash(texts.WrittenSpan);
     }
 
-    /// <summary>Of a whole record, as it travels.</summary>
+    /// <summary>Hashes the wire encoding of a whole record.</summary>
     public static byte[] Of<T>(T record, Action<MsgPackWriter, T> write)
     {
         ArgumentNullException.ThrowIfNull(write);

@@ -1,13 +1,17 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A set of rules with a name. Immutable.</summary>
+/// <summary>A named set of ACL rules. Immutable.</summary>
 [ConsulStruct("ACLPolicy")]
 public sealed record AclPolicy
 {
-    /// <summary>The policy that allows everything. It is always there, and only its name and description can be changed.</summary>
+    /// <summary>
+    /// The ID of the global-management policy, which allows everything. It always exists, and only its name and description can be changed.
+    /// </summary>
     public const string GlobalManagementId = "00000000-0000-0000-0000-000000000001";
 
-    /// <summary>Its rules. All servers of a cluster refuse others, so these are the very bytes that they all have.</summary>
+    /// <summary>
+    /// The rules of the global-management policy. Servers reject any other rules for it, so this text must match theirs byte for byte.
+    /// </summary>
     public const string GlobalManagementRules =
         """
 
@@ -41,18 +45,18 @@ public sealed record AclPolicy
     [Field("ID")]
     public string Id { get; init; } = "";
 
-    /// <summary>Unique without regard to case.</summary>
+    /// <summary>Unique (case-insensitive).</summary>
     public string Name { get; init; } = "";
 
     public string Description { get; init; } = "";
 
     public string Rules { get; init; } = "";
 
-    /// <summary>0 for today's rules, 1 for those of the old system.</summary>
+    /// <summary>0 for the current rule syntax, 1 for the legacy syntax.</summary>
     [Field(NotInJson = true)]
     public int Syntax { get; init; }
 
-    /// <summary>Where it is good; none for everywhere.</summary>
+    /// <summary>The datacenters in which the policy applies; empty for all.</summary>
     [Field(OmitEmpty = true)]
     public IReadOnlyList<string>? Datacenters { get; init; }
 
@@ -63,14 +67,14 @@ public sealed record AclPolicy
     public ulong ModifyIndex { get; init; }
 }
 
-/// <summary>Policies and identities under one name. Immutable.</summary>
+/// <summary>A named set of policies and identities. Immutable.</summary>
 [ConsulStruct("ACLRole")]
 public sealed record AclRole
 {
     [Field("ID")]
     public string Id { get; init; } = "";
 
-    /// <summary>Unique without regard to case.</summary>
+    /// <summary>Unique (case-insensitive).</summary>
     public string Name { get; init; } = "";
 
     public string Description { get; init; } = "";

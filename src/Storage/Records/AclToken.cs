@@ -4,17 +4,17 @@ namespace Consul.Fast.Storage.Records;
 [ConsulStruct("ACLToken")]
 public sealed record AclToken
 {
-    /// <summary>The accessor of the anonymous token.</summary>
+    /// <summary>The accessor ID of the anonymous token.</summary>
     public const string AnonymousId = "00000000-0000-0000-0000-000000000002";
 
-    /// <summary>The secret of the anonymous token, which speaks for all requests without one.</summary>
+    /// <summary>The secret of the anonymous token, which is used for all requests without a token.</summary>
     public const string AnonymousSecret = "anonymous";
 
     public const string Management = "management";
 
     public const string Client = "client";
 
-    /// <summary>Names the token without giving it away. Empty in tokens of the old system until the leader has renewed them.</summary>
+    /// <summary>Identifies the token without revealing its secret. Empty in legacy tokens until the leader upgrades them.</summary>
     [Field("AccessorID")]
     public string AccessorId { get; init; } = "";
 
@@ -35,18 +35,18 @@ public sealed record AclToken
     [Field(OmitEmpty = true)]
     public IReadOnlyList<AclNodeIdentity>? NodeIdentities { get; init; }
 
-    /// <summary><see cref="Management"/> or <see cref="Client"/> in tokens that the old system made or shows, otherwise empty.</summary>
+    /// <summary><see cref="Management"/> or <see cref="Client"/> for legacy and legacy-compatible tokens; otherwise empty.</summary>
     [Field(NotInJson = true)]
     public string Type { get; init; } = "";
 
-    /// <summary>What a token of the old system may do.</summary>
+    /// <summary>The embedded rules of a legacy token.</summary>
     [Field(OmitEmpty = true)]
     public string Rules { get; init; } = "";
 
-    /// <summary>Good in this datacenter only.</summary>
+    /// <summary>The token is valid only in this datacenter.</summary>
     public bool Local { get; init; }
 
-    /// <summary>The auth method of the login that made it.</summary>
+    /// <summary>The auth method whose login created the token.</summary>
     [Field(OmitEmpty = true)]
     public string AuthMethod { get; init; } = "";
 
@@ -58,7 +58,7 @@ public sealed record AclToken
 
     public GoTime CreateTime { get; init; }
 
-    /// <summary>Hash of the content, by which datacenters detect differences; null for not known.</summary>
+    /// <summary>The content hash, which replication uses to detect changes; null if unknown.</summary>
     public byte[]? Hash { get; init; }
 
     public ulong CreateIndex { get; init; }
@@ -67,29 +67,29 @@ public sealed record AclToken
 
     public bool Expires => ExpirationTime is { IsZero: false };
 
-    /// <summary>A token is dead from this moment on, wherever it still is.</summary>
+    /// <summary>Returns whether the token has expired. An expired token is invalid even if it has not been deleted yet.</summary>
     public bool HasExpired(GoTime now) => Expires && ExpirationTime!.Value.IsBefore(now);
 
-    /// <summary>Has something that legacy tokens cannot express.</summary>
+    /// <summary>Whether the token uses features that legacy tokens cannot express.</summary>
     public bool IsCurrent => Policies is { Count: > 0 } || Roles is { Count: > 0 } || ServiceIdentities is { Count: > 0 }
         || NodeIdentities is { Count: > 0 } || Type.Length == 0 || Expires || ExpirationTtlNs != 0 || AuthMethod.Length > 0;
 }
 
 /// <summary>A policy or role that a token or role refers to.</summary>
-/// <param name="Name">As it was when the link was last written.</param>
+/// <param name="Name">The target's name at the time the link was last written.</param>
 [ConsulStruct("ACLLink")]
 public sealed record AclLink([property: Field("ID")] string Id, string Name = "");
 
-/// <summary>Everything that an instance of the service needs, in the datacenters named, or in all.</summary>
+/// <summary>Grants the permissions an instance of the service needs, in the listed datacenters or, if none are listed, in all.</summary>
 [ConsulStruct("ACLServiceIdentity")]
 public sealed record AclServiceIdentity(
     string ServiceName, [property: Field(OmitEmpty = true)] IReadOnlyList<string>? Datacenters = null);
 
-/// <summary>Everything that the agent of the node needs.</summary>
+/// <summary>Grants the permissions the node's agent needs.</summary>
 [ConsulStruct("ACLNodeIdentity")]
 public sealed record AclNodeIdentity(string NodeName, string Datacenter);
 
-/// <summary>A token in the form of the old system. The secret is its id.</summary>
+/// <summary>A token in the legacy ACL format, whose ID is the secret.</summary>
 [ConsulStruct("ACL")]
 public sealed record LegacyAcl
 {
@@ -106,7 +106,7 @@ public sealed record LegacyAcl
 
     public ulong ModifyIndex { get; init; }
 
-    /// <summary>A token as the old system shows it; null for one that it could not have made.</summary>
+    /// <summary>Converts a token to the legacy format; returns null if it is not legacy-compatible.</summary>
     public static LegacyAcl? Of(AclToken token)
     {
         ArgumentNullException.ThrowIfNull(token);

@@ -1,27 +1,27 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>How the leader manages the servers of the cluster: the one record of its table.</summary>
+/// <summary>The autopilot settings by which the leader manages the cluster's servers. A singleton record.</summary>
 [ConsulStruct]
 public sealed record AutopilotConfiguration
 {
-    /// <summary>Servers that failed are removed when others take their place.</summary>
+    /// <summary>Removes failed servers when replacements join.</summary>
     public bool CleanupDeadServers { get; init; }
 
-    /// <summary>A server whose last contact with the leader is older is unhealthy.</summary>
+    /// <summary>A server is unhealthy if it has had no contact with the leader for longer than this.</summary>
     [Field("LastContactThreshold", DurationText = true)]
     public long LastContactThresholdNs { get; init; }
 
-    /// <summary>A server whose log is further behind is unhealthy.</summary>
+    /// <summary>A server is unhealthy if its log trails the leader's by more entries than this.</summary>
     public ulong MaxTrailingLogs { get; init; }
 
-    /// <summary>Dead voters are kept while there are no more voters than this; 0 for no bound.</summary>
+    /// <summary>Dead voters are not removed while the voter count is at or below this value; 0 for no minimum.</summary>
     public ulong MinQuorum { get; init; }
 
-    /// <summary>How long a server is healthy before it gets a vote.</summary>
+    /// <summary>How long a server must be healthy before it is promoted to voter.</summary>
     [Field("ServerStabilizationTime", DurationText = true)]
     public long ServerStabilizationTimeNs { get; init; }
 
-    /// <summary>Stored and shown; only Enterprise servers follow it. So are the next two.</summary>
+    /// <summary>Stored and returned, but only Enterprise servers act on it. The same applies to the two upgrade settings below.</summary>
     public string RedundancyZoneTag { get; init; } = "";
 
     public bool DisableUpgradeMigration { get; init; }

@@ -16,7 +16,7 @@ internal static class Blake2b
         0x510e527fade682d1, 0x9b05688c2b3e6c1f, 0x1f83d9abfb41bd6b, 0x5be0cd19137e2179,
     ];
 
-    /// <summary>Which word of the block comes when; rounds 11 and 12 are as 1 and 2.</summary>
+    /// <summary>The message word permutation for each round; rounds 11 and 12 repeat rounds 1 and 2.</summary>
     private static ReadOnlySpan<byte> Order =>
     [
         0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15,

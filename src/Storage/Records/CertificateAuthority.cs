@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A root certificate that the mesh trusts. One of them is active: certificates are signed under it.</summary>
+/// <summary>A root certificate that the mesh trusts. One root is active and is used to sign new certificates.</summary>
 [ConsulStruct(Lenient = true, RaftIndex = 16)]
 public sealed record CARoot
 {
@@ -28,7 +28,7 @@ public sealed record CARoot
     [Field(Number = 8)]
     public string RootCert { get; init; } = "";
 
-    /// <summary>Goes along with every certificate signed.</summary>
+    /// <summary>The intermediates appended to every signed certificate.</summary>
     [Field(Number = 9)]
     public IReadOnlyList<string>? IntermediateCerts { get; init; }
 
@@ -41,7 +41,7 @@ public sealed record CARoot
     [Field(Number = 12)]
     public bool Active { get; init; }
 
-    /// <summary>When another root took its place.</summary>
+    /// <summary>When another root replaced this one.</summary>
     [Field(NotInJson = true, Number = 13)]
     public GoTime RotatedOutAt { get; init; }
 
@@ -56,11 +56,11 @@ public sealed record CARoot
     public ulong ModifyIndex { get; init; }
 }
 
-/// <summary>The configuration of the mesh's certificate authority: the one record of its table.</summary>
+/// <summary>The Connect CA configuration. A singleton record.</summary>
 [ConsulStruct]
 public sealed record CAConfiguration
 {
-    /// <summary>Part of all names in certificates; never changes.</summary>
+    /// <summary>Part of every identity in certificates; never changes.</summary>
     [Field("ClusterID", NotInJson = true)]
     public string ClusterId { get; init; } = "";
 
@@ -68,10 +68,10 @@ public sealed record CAConfiguration
 
     public FreeMap? Config { get; init; }
 
-    /// <summary>What the provider notes for itself.</summary>
+    /// <summary>Opaque state persisted by the provider.</summary>
     public SortedMap<string>? State { get; init; }
 
-    /// <summary>A new root is taken even if the one before it cannot vouch for it.</summary>
+    /// <summary>Rotates to a new root even if the previous root cannot cross-sign it.</summary>
     [Field(Aliases = ["force_without_cross_signing"])]
     public bool ForceWithoutCrossSigning { get; init; }
 

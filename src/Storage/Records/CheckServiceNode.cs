@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A service instance with the node it runs on, in one structure. The indexes are those of the service.</summary>
+/// <summary>A service instance flattened together with its node. The Raft indexes are the service's.</summary>
 [ConsulStruct("ServiceNode")]
 public sealed record ServiceInstance(
     [property: Inline("ID", "Node", "Address", "Datacenter", "TaggedAddresses", "Meta=NodeMeta")]
@@ -20,7 +20,7 @@ public sealed record CheckServiceNode(
     [property: Field(Number = 2)] NodeService Service,
     [property: Field(EmptyAsNil = true, Number = 3)] IReadOnlyList<HealthCheck> Checks);
 
-/// <summary>Everything known of one node.</summary>
+/// <summary>A node with all of its services and checks.</summary>
 [ConsulStruct]
 public sealed record NodeInfo(
     [property: Inline("ID", "Node", "Address", "TaggedAddresses", "Meta")] Node Node,

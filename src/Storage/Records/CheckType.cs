@@ -1,15 +1,15 @@
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// A check as users define it, in a configuration file or by the HTTP API. Which kind of check it is follows from the fields
-/// that are set. Durations are nanoseconds; 0 means not given.
+/// A check definition from a config file or the HTTP API. The fields that are set determine the type of check. Durations are in
+/// nanoseconds; 0 means unset.
 /// </summary>
 [ConsulStruct]
 public sealed record CheckType
 {
     public static readonly CheckType None = new();
 
-    /// <summary>Unique on the agent; empty takes the name (node checks) or <c>service:&lt;id&gt;</c> (checks of a service).</summary>
+    /// <summary>Unique on the agent; defaults to the name for node checks and to <c>service:&lt;id&gt;</c> for service checks.</summary>
     [Field("CheckID", GoType = "types.CheckID", FileKey = "id")]
     public string CheckId { get; init; } = "";
 
@@ -30,7 +30,7 @@ public sealed record CheckType
     [Field("H2PING")]
     public string H2Ping { get; init; } = "";
 
-    /// <summary>False for HTTP/2 without TLS; null counts as true.</summary>
+    /// <summary>False for HTTP/2 without TLS; null means true.</summary>
     [Field("H2PingUseTLS", Aliases = ["h2ping_use_tls"], FileKey = "h2ping_use_tls", OmitEmpty = true, OmitEmptyInMsgPack = true)]
     public bool? H2PingUseTls { get; init; }
 
@@ -45,7 +45,7 @@ public sealed record CheckType
     [Field("TCP")]
     public string Tcp { get; init; } = "";
 
-    /// <summary>Later versions of Consul have it, so it is left out where it is not set. So are the others of its kind.</summary>
+    /// <summary>Added in later Consul versions, so it is omitted when unset, as are the other fields from those versions.</summary>
     [Field("TCPUseTLS", Aliases = ["tcp_use_tls"], OmitEmpty = true, OmitEmptyInMsgPack = true)]
     public bool TcpUseTls { get; init; }
 
@@ -85,7 +85,7 @@ public sealed record CheckType
     /// <summary>Consecutive successes needed before the check turns passing or warning.</summary>
     public long SuccessBeforePassing { get; init; }
 
-    /// <summary>Consecutive failures after which it is warning until it turns critical; 0 for none.</summary>
+    /// <summary>Consecutive failures needed before the check turns warning; 0 skips the warning state.</summary>
     [Field(OmitEmpty = true, OmitEmptyInMsgPack = true)]
     public long FailuresBeforeWarning { get; init; }
 
@@ -100,18 +100,18 @@ public sealed record CheckType
     [Field("ProxyGRPC", NotInFiles = true)]
     public string ProxyGrpc { get; init; } = "";
 
-    /// <summary>How long the check may be critical before its service is deregistered; 0 never.</summary>
+    /// <summary>How long the check may be critical before its service is deregistered; 0 for never.</summary>
     [Field("DeregisterCriticalServiceAfter", Aliases = ["deregister_critical_service_after"], NameInFiles = true)]
     public long DeregisterCriticalServiceAfterNs { get; init; }
 
-    /// <summary>Bytes of output kept, below the agent's own limit; 0 takes that limit.</summary>
+    /// <summary>Maximum bytes of output to retain, capped by the agent's limit; 0 uses the agent's limit.</summary>
     public long OutputMaxSize { get; init; }
 
-    /// <summary>The local service it belongs to; empty for a check of the node.</summary>
+    /// <summary>The ID of the local service that the check belongs to; empty for a node check.</summary>
     [Field("ServiceID", InputOnly = true, Aliases = ["service_id"], NameInFiles = true)]
     public string ServiceId { get; init; } = "";
 
-    /// <summary>The ACL token its registration is synced with.</summary>
+    /// <summary>The ACL token used to sync the registration to the catalog.</summary>
     [Field(InputOnly = true)]
     public string Token { get; init; } = "";
 }

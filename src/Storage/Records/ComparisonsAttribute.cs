@@ -1,9 +1,9 @@
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// Asks for methods <c>Same</c> that compare structures and their parts by content, indexes aside. The class decides with
-/// <c>SameList</c> and <c>SameMap</c> which lists and maps are equal. Where it has a <c>Same</c> itself, the generated one is
-/// called <c>SameFields</c>.
+/// Generates <c>Same</c> methods that compare the given structs and their nested structs by content, ignoring indexes. The class defines
+/// list and map equality with <c>SameList</c> and <c>SameMap</c>. If it defines <c>Same</c> itself, the generated method is named
+/// <c>SameFields</c>.
 /// </summary>
 [AttributeUsage(AttributeTargets.Class, AllowMultiple = true)]
 public sealed class ComparisonsAttribute(params Type[] types) : Attribute

@@ -1,28 +1,28 @@
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// A structure of Consul's, declared once. The compiler writes its msgpack codec, a class <c>…Codec</c> beside it, unless one
-/// is there. Where fields have numbers it writes their form in protobuf as well, a class <c>…Protobuf</c>. A static
-/// field <c>None</c> is the instance with nothing set, and what is read as such becomes that instance.
+/// Marks the single declaration of a Consul struct. The source generator emits its msgpack codec, a <c>…Codec</c> class in the same
+/// namespace, unless one exists. If fields are numbered, it also emits a <c>…Protobuf</c> class. A static <c>None</c> field is the shared
+/// zero value; decoding an empty struct returns that instance.
 /// </summary>
-/// <param name="goName">Consul's name of it, where that is another.</param>
+/// <param name="goName">The struct's name in Consul, if different.</param>
 [AttributeUsage(AttributeTargets.Class | AttributeTargets.Struct)]
 public sealed class ConsulStructAttribute(string? goName = null) : Attribute
 {
     public string? GoName => goName;
 
-    /// <summary>Fields in a JSON body that it does not have are dropped instead of refused.</summary>
+    /// <summary>Ignores unknown fields in JSON bodies instead of rejecting them.</summary>
     public bool Lenient { get; set; }
 
     /// <summary>
-    /// It is the reply to a read: its codec also has <c>WriteReply</c> and <c>ReadReply</c>, with the metadata of the read among
-    /// the fields.
+    /// The struct is the reply to a read RPC: its codec also has <c>WriteReply</c> and <c>ReadReply</c>, which include the query metadata
+    /// fields.
     /// </summary>
     public bool IsReply { get; set; }
 
-    /// <summary>In protobuf, the number of the part that holds CreateIndex and ModifyIndex.</summary>
+    /// <summary>The protobuf field number of the message that holds CreateIndex and ModifyIndex.</summary>
     public int RaftIndex { get; set; }
 
-    /// <summary>In protobuf, the number of a part that is always empty here but always there.</summary>
+    /// <summary>The protobuf field number of the enterprise metadata, which is always written and always empty.</summary>
     public int EnterpriseMeta { get; set; }
 }

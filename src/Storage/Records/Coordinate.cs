@@ -1,11 +1,11 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A network coordinate of a node, as agents report them.</summary>
+/// <summary>A node's network coordinate, as reported by its agent.</summary>
 [ConsulStruct]
 public sealed record Coordinate(string Node, string Segment, [property: Field("Coord")] CoordinatePoint Point);
 
-/// <param name="Vec">Euclidean part, seconds; null as it came.</param>
-/// <param name="Error">Confidence of the estimate, without unit.</param>
+/// <param name="Vec">The Euclidean component, in seconds; null if it was received as null.</param>
+/// <param name="Error">The confidence in the estimate; dimensionless.</param>
 /// <param name="Adjustment">Seconds.</param>
 /// <param name="Height">Seconds.</param>
 [ConsulStruct("Coordinate")]
@@ -13,7 +13,7 @@ public sealed record CoordinatePoint(IReadOnlyList<double>? Vec, double Error, d
 {
     public static readonly CoordinatePoint None = new(null, 0, 0, 0);
 
-    /// <summary>False when any number is infinite or not a number.</summary>
+    /// <summary>False if any component is infinite or NaN.</summary>
     public bool IsValid =>
         double.IsFinite(Error) && double.IsFinite(Adjustment) && double.IsFinite(Height) && (Vec is null || Vec.All(double.IsFinite));
 }

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A key of the key-value store. Keys are bytes, compared exactly.</summary>
+/// <summary>An entry in the KV store. Keys are compared as raw bytes.</summary>
 public sealed class DirEntry
 {
     public static readonly DirEntry None = new() { Key = [] };
@@ -9,12 +9,12 @@ public sealed class DirEntry
 
     public required byte[] Key { get; init; }
 
-    /// <summary>Null and empty are the same to every rule.</summary>
+    /// <summary>The value; null and empty are equivalent.</summary>
     public byte[]? Value { get; init; }
 
     public ulong Flags { get; init; }
 
-    /// <summary>How often the key was locked.</summary>
+    /// <summary>The number of times the key has been locked.</summary>
     public ulong LockIndex { get; init; }
 
     /// <summary>Session that holds the lock, or empty.</summary>
@@ -24,6 +24,6 @@ public sealed class DirEntry
 
     public ulong ModifyIndex { get; init; }
 
-    /// <summary>The index as a header value, made once per version of the entry because every read of it needs it.</summary>
+    /// <summary>The modify index as a header value, cached because every read of the entry needs it.</summary>
     public string ModifyIndexText => _modifyIndexText ??= ModifyIndex.ToString();
 }

@@ -2,7 +2,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>Entries of the key-value store, in commands, calls and snapshots. Tombstones use the same form.</summary>
+/// <summary>Encodes and decodes KV entries in commands, RPCs and snapshots. Tombstones use the same format.</summary>
 public static class DirEntryCodec
 {
     public static void Write(MsgPackWriter writer, DirEntry? entry)
@@ -55,7 +55,7 @@ public static class DirEntryCodec
     }
 }
 
-/// <summary>A key-value entry whose key and value lie in a borrowed buffer.</summary>
+/// <summary>A KV entry whose key and value point into a borrowed buffer.</summary>
 internal ref struct DirEntryView
 {
     public ReadOnlySpan<byte> Key;
@@ -66,7 +66,7 @@ internal ref struct DirEntryView
     public ulong CreateIndex;
     public ulong ModifyIndex;
 
-    /// <summary>A copy that lives on its own.</summary>
+    /// <summary>Returns a copy that does not reference the buffer.</summary>
     public readonly DirEntry ToEntry() => new()
     {
         Key = Key.ToArray(),
@@ -78,7 +78,7 @@ internal ref struct DirEntryView
         ModifyIndex = ModifyIndex,
     };
 
-    /// <summary>Whether an entry is this one in every respect.</summary>
+    /// <summary>Returns whether all fields equal those of the given entry.</summary>
     public readonly bool IsSame(DirEntry entry) =>
         ModifyIndex == entry.ModifyIndex && CreateIndex == entry.CreateIndex && Flags == entry.Flags && LockIndex == entry.LockIndex
         && Session == entry.Session && Key.SequenceEqual(entry.Key) && Value.SequenceEqual(entry.Value);

@@ -4,14 +4,14 @@ namespace Consul.Fast.Storage.Records;
 [ConsulStruct]
 public sealed record FederationState
 {
-    /// <summary>Compared without regard to case.</summary>
+    /// <summary>The datacenter name (case-insensitive).</summary>
     public string Datacenter { get; init; } = "";
 
     /// <summary>Null and empty are distinct.</summary>
     [Field(OmitEmpty = true)]
     public IReadOnlyList<FederationGateway>? MeshGateways { get; init; }
 
-    /// <summary>When the datacenter wrote it; null for never.</summary>
+    /// <summary>When the datacenter last updated this state; null if never.</summary>
     public GoTime? UpdatedAt { get; init; }
 
     /// <summary>Index of the write in the primary datacenter.</summary>

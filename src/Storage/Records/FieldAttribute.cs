@@ -1,63 +1,63 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>Options of a field that its declaration alone does not give.</summary>
-/// <param name="name">Consul's name of it, where that is another.</param>
+/// <summary>Field options that cannot be inferred from the declaration.</summary>
+/// <param name="name">The field's name in Consul, if different.</param>
 /// <remarks>
-/// JSON shows fields in the order in which they are declared, those of a base class last. Durations are nanoseconds in a
-/// <c>long</c> whose name ends in <c>Ns</c>; bodies may give them as a text as well.
+/// JSON lists fields in declaration order, with base class fields last. Durations are nanoseconds in a <c>long</c> whose name ends in
+/// <c>Ns</c>; request bodies may also give them as strings.
 /// </remarks>
 [AttributeUsage(AttributeTargets.Property)]
 public sealed class FieldAttribute(string? name = null) : Attribute
 {
     public string? Name => name;
 
-    /// <summary>In msgpack an empty list is nil, as Consul leaves a list that it fills row by row.</summary>
+    /// <summary>Encodes an empty list as nil in msgpack, as Consul does for lists that it builds by appending.</summary>
     public bool EmptyAsNil { get; set; }
 
-    /// <summary>Msgpack leaves it out when it is empty, zero or false.</summary>
+    /// <summary>Omits the field from msgpack when it is empty, zero or false.</summary>
     public bool OmitEmptyInMsgPack { get; set; }
 
-    /// <summary>JSON leaves it out when it is empty, zero or false.</summary>
+    /// <summary>Omits the field from JSON when it is empty, zero or false.</summary>
     public bool OmitEmpty { get; set; }
 
-    /// <summary>The same, but only where an agent shows its own services.</summary>
+    /// <summary>Like <c>OmitEmpty</c>, but only in responses that list an agent's local services.</summary>
     public bool OmitEmptyInApi { get; set; }
 
-    /// <summary>JSON shows a null list as an empty one, except in transactions and files.</summary>
+    /// <summary>Writes a null list as an empty list in JSON, except in transactions and files.</summary>
     public bool NullAsEmpty { get; set; }
 
-    /// <summary>JSON shows the duration as a text such as <c>10s</c>.</summary>
+    /// <summary>Writes the duration as a JSON string such as <c>10s</c>.</summary>
     public bool DurationText { get; set; }
 
-    /// <summary>It is no field at all: it never leaves the process.</summary>
+    /// <summary>The property is never serialized.</summary>
     public bool Internal { get; set; }
 
-    /// <summary>Users may give it; it is neither replicated nor shown.</summary>
+    /// <summary>The field is accepted as input but is neither replicated nor returned.</summary>
     public bool InputOnly { get; set; }
 
     public bool NotInJson { get; set; }
 
-    /// <summary>Filter expressions cannot select it. Nor can they select indexes, free-form maps and bytes.</summary>
+    /// <summary>Hides the field from filter expressions. Indexes, free-form maps and bytes are always hidden.</summary>
     public bool NotInFilter { get; set; }
 
-    /// <summary>Records that differ in nothing else are the same. So it is with the fields CreateIndex and ModifyIndex.</summary>
+    /// <summary>Ignores the field in comparisons. CreateIndex and ModifyIndex are always ignored.</summary>
     public bool NotCompared { get; set; }
 
-    /// <summary>Its number in protobuf, which knows only fields that have one.</summary>
+    /// <summary>The protobuf field number. Fields without a number are not encoded in protobuf.</summary>
     public int Number { get; set; }
 
-    /// <summary>What error texts call the type of a text that has a type of its own in Consul.</summary>
+    /// <summary>The Go type name used in error messages, for a string that has a named type in Consul.</summary>
     public string? GoType { get; set; }
 
-    /// <summary>Names that JSON bodies may use too. The field's own wins, then the first of these.</summary>
+    /// <summary>Alternative names accepted in JSON bodies. The field's own name takes precedence, then the aliases in order.</summary>
     public string[]? Aliases { get; set; }
 
-    /// <summary>Its key in configuration files, where that is not its name in snake case.</summary>
+    /// <summary>The key in config files, if it is not the name in snake case.</summary>
     public string? FileKey { get; set; }
 
-    /// <summary>Configuration files may use its name as well as the key.</summary>
+    /// <summary>Config files may use the field's name as well as its key.</summary>
     public bool NameInFiles { get; set; }
 
-    /// <summary>Configuration files cannot set it. Nor can they set what is not in JSON.</summary>
+    /// <summary>Config files cannot set the field. Implied by <c>NotInJson</c>.</summary>
     public bool NotInFiles { get; set; }
 }

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// A map of text to anything (proxy configuration). Values are null, bool, long, ulong, double, string,
-/// <see cref="FreeMap"/> or <c>IReadOnlyList&lt;object?&gt;</c>. Immutable; keys in byte order. Consul's servers store ten thousand
-/// levels inside each other, so whoever goes through one must not do it by calls: see <see cref="FreeMapWalk"/>.
+/// A map from strings to arbitrary values, such as proxy configuration. Values are null, bool, long, ulong, double, string,
+/// <see cref="FreeMap"/> or <c>IReadOnlyList&lt;object?&gt;</c>. Immutable; keys are in byte order. Consul servers accept ten thousand
+/// levels of nesting, so traversal must not be recursive; see <see cref="FreeMapWalk"/>.
 /// </summary>
 public sealed class FreeMap(IEnumerable<KeyValuePair<string, object?>> pairs)
 {

@@ -1,25 +1,25 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>Makes a <see cref="FreeMap"/> of parts that come one after the other, however deep they lie inside each other.</summary>
+/// <summary>Builds a <see cref="FreeMap"/> of any depth from a sequence of tokens, without recursion.</summary>
 public sealed class FreeMapBuilder
 {
-    /// <summary>Room that is made on the word of a sender.</summary>
+    /// <summary>The maximum capacity preallocated from an untrusted element count.</summary>
     private const int TrustedCount = 16;
 
     private readonly Stack<Container> _open = new();
 
-    /// <summary>The values that come next have keys.</summary>
+    /// <summary>Whether the innermost container is a map, so the next value needs a key.</summary>
     public bool IsInMap => _open.Peek().Pairs is not null;
 
-    /// <summary>The innermost map or list has as many values as were announced.</summary>
+    /// <summary>Whether the innermost map or list has reached its declared element count.</summary>
     public bool IsFull => (_open.Peek().Pairs?.Count ?? _open.Peek().Items!.Count) == _open.Peek().Count;
 
-    /// <param name="count">How many values will come, where that is known.</param>
+    /// <param name="count">The number of values that follow, if known.</param>
     public void BeginMap(int count = 0) => _open.Push(new Container(count, new(Math.Min(count, TrustedCount)), null));
 
     public void BeginList(int count = 0) => _open.Push(new Container(count, null, new(Math.Min(count, TrustedCount))));
 
-    /// <summary>The key of the value that comes next.</summary>
+    /// <summary>Sets the key of the next value.</summary>
     public void Key(string key) => _open.Peek().Key = key;
 
     public void Add(object? value)
@@ -30,7 +30,7 @@ public sealed class FreeMapBuilder
     }
 
     /// <summary>Ends the innermost map or list.</summary>
-    /// <returns>The whole map when it was the outermost one, otherwise null.</returns>
+    /// <returns>The finished map if the outermost map was ended, otherwise null.</returns>
     public FreeMap? End()
     {
         Container container = _open.Pop();

@@ -4,8 +4,7 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// Free-form maps: whatever a raw, a byte string or an extension holds becomes text, and integers keep whether they came
-/// signed.
+/// The msgpack codec for free-form maps. Raw, binary and extension values decode as strings, and integers preserve their signedness.
 /// </summary>
 public static class FreeMapCodec
 {

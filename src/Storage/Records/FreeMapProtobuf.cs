@@ -16,7 +16,7 @@ internal static class FreeMapProtobuf
 
     public static void Write(ProtobufWriter writer, FreeMap map)
     {
-        // Stored settings may be nested deeper than calls can follow.
+        // Iterate, because stored settings can be nested deeply enough to overflow the call stack.
         var open = new Stack<(int Pair, int Value, int Content)>();
         var walk = new FreeMapWalk(map);
         walk.Next();
@@ -49,7 +49,7 @@ internal static class FreeMapProtobuf
         }
     }
 
-    /// <summary>Reads what stands inside the message. Other servers may nest it deeper than calls can follow.</summary>
+    /// <summary>Reads the message body without recursion, because other servers may send arbitrarily deep nesting.</summary>
     public static FreeMap Read(ref ProtobufReader reader)
     {
         var open = new Stack<Level>();
@@ -71,7 +71,7 @@ internal static class FreeMapProtobuf
         }
     }
 
-    /// <summary>Every value has its kind, null too: readers fail on one without.</summary>
+    /// <summary>Writes a scalar. Every value, including null, must set its kind, or decoders fail.</summary>
     private static void WriteScalar(ProtobufWriter writer, object? value)
     {
         switch (value)
@@ -125,7 +125,7 @@ internal static class FreeMapProtobuf
 
         private List<object?> Items => _items ??= [];
 
-        /// <summary>The kind of the message in this field; null for other fields.</summary>
+        /// <summary>Returns the kind of the nested message in this field, or null if the field is not a message.</summary>
         public Message? InnerOf(int number) => (Kind, number) switch
         {
             (Message.Map, 1) => Message.Pair,
@@ -142,7 +142,7 @@ internal static class FreeMapProtobuf
             else reader.Skip();
         }
 
-        /// <summary>Takes over what an inner message has become.</summary>
+        /// <summary>Adds the result of a completed nested message to this message.</summary>
         public void Take(Level inner)
         {
             if (Kind == Message.Map) Pairs.Add(new(inner._key, inner._value));

@@ -1,27 +1,24 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>
-/// Goes through a free-form map of any depth, one part after the other, without a call for each level. The walk begins before the
-/// map itself.
-/// </summary>
+/// <summary>Traverses a free-form map of any depth, token by token, without recursion. The walk starts before the root map.</summary>
 public sealed class FreeMapWalk(FreeMap map)
 {
     private readonly Stack<Level> _open = new();
     private Level _level;
 
-    /// <summary>What has been reached.</summary>
+    /// <summary>The current token.</summary>
     public FreeMapPart Part { get; private set; }
 
-    /// <summary>The key under which it stands; null in a list, for the outermost map and for ends.</summary>
+    /// <summary>The current value's key; null for list items, the root map and end tokens.</summary>
     public string? Key { get; private set; }
 
     /// <summary>The value, for a scalar.</summary>
     public object? Value { get; private set; }
 
-    /// <summary>How many values follow, for a beginning.</summary>
+    /// <summary>The number of values in the map or list that begins here.</summary>
     public int Count => _level.Count;
 
-    /// <summary>False when everything has been seen.</summary>
+    /// <summary>Advances to the next token. Returns false at the end.</summary>
     public bool Next()
     {
         Key = null;
@@ -52,7 +49,7 @@ public sealed class FreeMapWalk(FreeMap map)
         return true;
     }
 
-    /// <summary>A map or list, and how far the walk has come in it.</summary>
+    /// <summary>A map or list and the current position in it.</summary>
     private struct Level
     {
         public object? Container;
@@ -71,6 +68,6 @@ public enum FreeMapPart
     ListBegin,
     ListEnd,
 
-    /// <summary>A value that contains no other.</summary>
+    /// <summary>A value that is neither a map nor a list.</summary>
     Scalar,
 }

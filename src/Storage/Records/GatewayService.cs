@@ -2,18 +2,18 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A service that a gateway leads to, worked out from the gateway's configuration entry and the catalog. Immutable.</summary>
+/// <summary>Links a gateway to a service it routes to. Derived from the gateway's config entry and the catalog. Immutable.</summary>
 [ConsulStruct]
 public sealed record GatewayService
 {
     [Field(Internal = true)]
     public string Gateway { get; init; } = "";
 
-    /// <summary><c>*</c> stands for services that are not there yet.</summary>
+    /// <summary>The service name; <c>*</c> is a placeholder for services registered later.</summary>
     [Field(Internal = true)]
     public string Service { get; init; } = "";
 
-    /// <summary>Names stand in structures of their own on the wire.</summary>
+    /// <summary>The gateway name in its wire format, wrapped in a struct.</summary>
     [Field("Gateway")]
     public ServiceName GatewayName
     {
@@ -31,7 +31,7 @@ public sealed record GatewayService
     /// <summary>One of <see cref="ServiceKinds"/>.</summary>
     public string GatewayKind { get; init; } = "";
 
-    /// <summary>Of an ingress gateway's listener. So are the next two.</summary>
+    /// <summary>The listener's port. Like <c>Protocol</c> and <c>Hosts</c>, set only for ingress gateways.</summary>
     [Field(OmitEmpty = true)]
     public long Port { get; init; }
 
@@ -53,7 +53,7 @@ public sealed record GatewayService
     [Field("SNI", OmitEmpty = true)]
     public string Sni { get; init; } = "";
 
-    /// <summary>The entry does not name the service: it is led to as all others are.</summary>
+    /// <summary>The link comes from a wildcard in the config entry rather than from the service's name.</summary>
     [Field(OmitEmpty = true)]
     public bool FromWildcard { get; init; }
 

@@ -3,14 +3,14 @@ using System.Globalization;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// A time as Consul keeps it, to the nanosecond and with its zone, both of which <see cref="DateTime"/> would lose. The default is
-/// the zero time, which stands for none.
+/// A Go time value, with nanosecond precision and a zone, both of which <see cref="DateTime"/> would lose. The default is Go's zero time,
+/// meaning unset.
 /// </summary>
 /// <param name="Seconds">Since 0001-01-01 00:00:00 UTC.</param>
-/// <param name="ZoneSeconds">East of UTC. Null is UTC itself, which peers distinguish from a zone with the offset 0.</param>
+/// <param name="ZoneSeconds">The offset east of UTC. Null is UTC itself, which peers distinguish from a zone with offset 0.</param>
 public readonly record struct GoTime(long Seconds, int Nanoseconds, int? ZoneSeconds)
 {
-    /// <summary>The last second that has a text: years have four digits.</summary>
+    /// <summary>The last second that can be formatted with a four-digit year.</summary>
     public static readonly long MaxSeconds = DateTime.MaxValue.Ticks / TimeSpan.TicksPerSecond;
 
     private const long NanosecondsPerSecond = 1_000_000_000;
@@ -21,16 +21,16 @@ public readonly record struct GoTime(long Seconds, int Nanoseconds, int? ZoneSec
     public static GoTime Of(DateTime utc) =>
         new(utc.Ticks / TimeSpan.TicksPerSecond, (int)(utc.Ticks % TimeSpan.TicksPerSecond * TimeSpan.NanosecondsPerTick), null);
 
-    /// <summary>Rounded down to 100 nanoseconds.</summary>
+    /// <summary>Converts to UTC, rounding down to 100 nanoseconds.</summary>
     public DateTime ToUtc() =>
         new((Seconds * TimeSpan.TicksPerSecond) + (Nanoseconds / TimeSpan.NanosecondsPerTick), DateTimeKind.Utc);
 
     public bool IsBefore(GoTime other) => Seconds < other.Seconds || (Seconds == other.Seconds && Nanoseconds < other.Nanoseconds);
 
-    /// <summary>Whether both are the same moment, in whatever zone.</summary>
+    /// <summary>Returns whether both times are the same instant, regardless of zone.</summary>
     public bool IsSameMoment(GoTime other) => Seconds == other.Seconds && Nanoseconds == other.Nanoseconds;
 
-    /// <summary>Nanoseconds from an earlier time to this one, as many as there can be for times far apart.</summary>
+    /// <summary>Returns the nanoseconds elapsed since another time, saturating on overflow.</summary>
     public long NanosecondsSince(GoTime other)
     {
         Int128 span = ((Int128)(Seconds - other.Seconds) * NanosecondsPerSecond) + Nanoseconds - other.Nanoseconds;
@@ -45,10 +45,10 @@ public readonly record struct GoTime(long Seconds, int Nanoseconds, int? ZoneSec
             : this with { Seconds = Seconds + seconds, Nanoseconds = (int)rest };
     }
 
-    /// <summary>The nearest full second; a half goes up.</summary>
+    /// <summary>Rounds to the nearest second; halves round up.</summary>
     public GoTime RoundToSecond() => this with { Seconds = Nanoseconds >= 500_000_000 ? Seconds + 1 : Seconds, Nanoseconds = 0 };
 
-    /// <summary>The form in JSON: RFC 3339, with as many digits of the second as there are.</summary>
+    /// <summary>Formats the time as in JSON: RFC 3339, without trailing zeros in the fractional seconds.</summary>
     public override string ToString()
     {
         long local = Math.Clamp(Seconds + (ZoneSeconds ?? 0), 0, MaxSeconds);
@@ -58,7 +58,7 @@ public readonly record struct GoTime(long Seconds, int Nanoseconds, int? ZoneSec
         return minutes == 0 ? text + "Z" : $"{text}{(ZoneSeconds < 0 ? '-' : '+')}{minutes / 60:d2}:{minutes % 60:d2}";
     }
 
-    /// <summary>Reads RFC 3339. Digits beyond the nanosecond are dropped.</summary>
+    /// <summary>Parses RFC 3339. Digits beyond nanosecond precision are dropped.</summary>
     public static bool TryParse(ReadOnlySpan<char> text, out GoTime time)
     {
         time = default;

@@ -4,8 +4,8 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// Times as byte strings: version, seconds, nanoseconds, and the zone in minutes, where -1 is UTC. Version 2 adds the
-/// seconds of a zone that has some.
+/// Encodes times as byte strings: version, seconds, nanoseconds and the zone offset in minutes, where -1 is UTC. Version 2 appends the
+/// seconds of an offset that is not a whole number of minutes.
 /// </summary>
 public static class GoTimeCodec
 {
@@ -24,7 +24,7 @@ public static class GoTimeCodec
         writer.WriteBytes(zoneSeconds == 0 ? raw[..Length] : raw);
     }
 
-    /// <summary>Nil is the zero time.</summary>
+    /// <summary>Reads a time; nil decodes as the zero time.</summary>
     public static GoTime Read(ref MsgPackReader reader)
     {
         ReadOnlySpan<byte> raw = reader.ReadBytesInPlace(out bool isNil);

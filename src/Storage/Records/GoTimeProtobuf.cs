@@ -2,7 +2,7 @@ using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A time in protobuf: seconds and nanoseconds since 1970, whose beginning stands for none.</summary>
+/// <summary>Encodes times in protobuf as seconds and nanoseconds since the Unix epoch. The epoch itself means unset.</summary>
 public static class GoTimeProtobuf
 {
     private const long EpochSeconds = 62_135_596_800;

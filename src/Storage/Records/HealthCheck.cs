@@ -63,6 +63,6 @@ public static class CheckStatus
     /// <summary>Only as an aggregate of several checks; never stored.</summary>
     public const string Maintenance = "maintenance";
 
-    /// <summary>In queries: all states.</summary>
+    /// <summary>Matches every status in queries.</summary>
     public const string Any = "any";
 }

@@ -1,17 +1,14 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>
-/// Finds the field of a key. Peers send keys in the order in which they are kept here, so the one after the last found is tried
-/// first.
-/// </summary>
-/// <param name="keys">All keys, each after a byte with its length.</param>
+/// <summary>Maps a key to its field index. Peers send keys in the order listed here, so the search starts after the last match.</summary>
+/// <param name="keys">All keys, each prefixed with a length byte.</param>
 public ref struct KeyOrder(ReadOnlySpan<byte> keys)
 {
     private readonly ReadOnlySpan<byte> _keys = keys;
     private int _position;
     private int _field;
 
-    /// <returns>The place of the key among all, or -1.</returns>
+    /// <returns>The key's index, or -1.</returns>
     public int Find(scoped ReadOnlySpan<byte> key)
     {
         int last = _position;

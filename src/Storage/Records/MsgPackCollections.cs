@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// Lists and maps of texts as they occur in records. Null and empty are distinct in both directions. The readers follow the
+/// Encodes and decodes the lists and string-keyed maps of records, preserving the difference between null and empty. The readers follow the
 /// sticky-failure rule of <see cref="MsgPackReader"/>.
 /// </summary>
 public static class MsgPackCollections

@@ -1,10 +1,10 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A host in the catalog. Names compare without case; the stored text keeps its case.</summary>
+/// <summary>A node in the catalog. Names are case-insensitive but case-preserving.</summary>
 [ConsulStruct(RaftIndex = 7)]
 public sealed record Node
 {
-    /// <summary>UUID text, or empty for a node registered without one.</summary>
+    /// <summary>A UUID string, or empty for a node registered without an ID.</summary>
     [Field("ID", Number = 1)]
     public string Id { get; init; } = "";
 

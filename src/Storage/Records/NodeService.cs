@@ -8,7 +8,7 @@ public sealed record NodeService
     [Field(OmitEmpty = true, GoType = "ServiceKind", Number = 1)]
     public string Kind { get; init; } = "";
 
-    /// <summary>Unique on its node, without regard to case.</summary>
+    /// <summary>Unique on its node (case-insensitive).</summary>
     [Field("ID", Number = 2)]
     public string Id { get; init; } = "";
 
@@ -57,18 +57,20 @@ public sealed record NodeService
 [ConsulStruct]
 public readonly record struct ServiceAddress([property: Field(Number = 1)] string Address, [property: Field(Number = 2)] long Port)
 {
-    /// <summary>The fault of a service's address, or null. A wildcard address cannot be reached by others.</summary>
+    /// <summary>
+    /// Validates a service address and returns the error, or null. Wildcard addresses are rejected because other hosts cannot reach them.
+    /// </summary>
     public static string? Fault(string address) => address is "0.0.0.0" or "::" or "[::]" ? "Invalid service address" : null;
 }
 
 [ConsulStruct("Weights")]
 public sealed record ServiceWeights([property: Field(Number = 1)] long Passing, [property: Field(Number = 2)] long Warning)
 {
-    /// <summary>What is stored when a registration gives none.</summary>
+    /// <summary>The weights stored when a registration specifies none.</summary>
     public static readonly ServiceWeights Default = new(1, 1);
 }
 
-/// <param name="Native">The service supports the mesh protocol itself.</param>
+/// <param name="Native">The service is Connect-native.</param>
 /// <param name="SidecarService">A proxy to register beside the service, or null; agents leave it out of the catalog.</param>
 [ConsulStruct(Lenient = true)]
 public sealed record ServiceConnect(

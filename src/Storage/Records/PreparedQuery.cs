@@ -1,16 +1,16 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A stored question for instances of a service, asked by name or id. Immutable.</summary>
+/// <summary>A stored query for service instances, executed by name or ID. Immutable.</summary>
 [ConsulStruct]
 public sealed record PreparedQuery
 {
     [Field("ID")]
     public string Id { get; init; } = "";
 
-    /// <summary>Unique without regard to case; empty for none.</summary>
+    /// <summary>Unique (case-insensitive); empty for none.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>The query ends with this session; empty for none.</summary>
+    /// <summary>The query is deleted when this session is invalidated; empty for none.</summary>
     public string Session { get; init; } = "";
 
     /// <summary>The token with which the query is executed.</summary>
@@ -27,7 +27,9 @@ public sealed record PreparedQuery
 
     public ulong ModifyIndex { get; init; }
 
-    /// <summary>It answers to all names that begin with its own, and its texts are filled in from them.</summary>
+    /// <summary>
+    /// Whether the query is a template, which matches every name prefixed with its own and interpolates its strings from that name.
+    /// </summary>
     public bool IsTemplate => Template.Type.Length > 0;
 }
 
@@ -38,10 +40,10 @@ public sealed record QueryTemplateOptions
 
     public string Type { get; init; } = "";
 
-    /// <summary>Takes a name apart.</summary>
+    /// <summary>A regular expression that extracts parts of the requested name.</summary>
     public string Regexp { get; init; } = "";
 
-    /// <summary>Tags that come out empty are left out.</summary>
+    /// <summary>Removes tags that are empty after interpolation.</summary>
     public bool RemoveEmptyTags { get; init; }
 }
 
@@ -52,31 +54,31 @@ public sealed record ServiceQuery
 
     public QueryFailover Failover { get; init; } = new();
 
-    /// <summary>Instances with warnings do not count.</summary>
+    /// <summary>Excludes instances in the warning state.</summary>
     public bool OnlyPassing { get; init; }
 
     [Field("IgnoreCheckIDs")]
     public IReadOnlyList<string>? IgnoreCheckIds { get; init; }
 
-    /// <summary>The node from which distances are taken; <c>_agent</c> for the caller's agent.</summary>
+    /// <summary>The node to sort by distance from; <c>_agent</c> for the caller's agent.</summary>
     public string Near { get; init; } = "";
 
-    /// <summary>Instances must have them, or not have them if an exclamation mark stands before.</summary>
+    /// <summary>Tags that instances must have, or must not have if prefixed with <c>!</c>.</summary>
     public IReadOnlyList<string>? Tags { get; init; }
 
     public SortedMap<string>? NodeMeta { get; init; }
 
     public SortedMap<string>? ServiceMeta { get; init; }
 
-    /// <summary>Only instances that support the mesh's protocol.</summary>
+    /// <summary>Returns only Connect-capable instances.</summary>
     public bool Connect { get; init; }
 }
 
-/// <summary>Where to ask when no instance is healthy here.</summary>
+/// <summary>The datacenters to query when there is no healthy local instance.</summary>
 [ConsulStruct("QueryDatacenterOptions")]
 public sealed record QueryFailover
 {
-    /// <summary>So many of the nearest datacenters first.</summary>
+    /// <summary>The number of nearest datacenters to try first.</summary>
     public long NearestN { get; init; }
 
     public IReadOnlyList<string>? Datacenters { get; init; }
@@ -85,7 +87,7 @@ public sealed record QueryFailover
 [ConsulStruct("QueryDNSOptions")]
 public sealed record QueryDnsOptions
 {
-    /// <summary>Duration text, empty for that of the agent.</summary>
+    /// <summary>A duration string; empty to use the agent's TTL.</summary>
     [Field("TTL")]
     public string Ttl { get; init; } = "";
 }

@@ -4,7 +4,7 @@ using Consul.Fast.Net.Protobuf;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// Parts, lists and maps as they occur in records. What is not in a message is null, not empty. The readers follow the
+/// Encodes and decodes the nested messages, lists and maps of records. Absent fields decode as null, not empty. The readers follow the
 /// sticky-failure rule of <see cref="ProtobufReader"/>.
 /// </summary>
 public static class ProtobufParts
@@ -13,7 +13,7 @@ public static class ProtobufParts
 
     public delegate T PartReader<out T>(ref ProtobufReader reader);
 
-    /// <summary>A part, also with nothing in it; null is left out.</summary>
+    /// <summary>Writes a nested message, even if it is empty; null is omitted.</summary>
     public static void Write<T>(ProtobufWriter writer, int number, T? part, PartWriter<T> write)
     {
         if (part is null) return;
@@ -40,7 +40,7 @@ public static class ProtobufParts
         for (int i = 0; i < list?.Count; i++) writer.WriteItem(number, list[i]);
     }
 
-    /// <summary>Adds what a repeated field brought to what it brought before.</summary>
+    /// <summary>Appends an item to the values decoded so far for a repeated field.</summary>
     public static IReadOnlyList<T> Append<T>(IReadOnlyList<T>? list, T item)
     {
         if (list is not List<T> open) open = [];
@@ -86,7 +86,7 @@ public static class ProtobufParts
         reader.Leave(outer);
         if (!isGiven)
         {
-            // Left out, the value is a part with nothing in it.
+            // An absent value decodes as an empty message.
             var nothing = new ProtobufReader([]);
             value = read(ref nothing);
         }
@@ -109,7 +109,7 @@ public static class ProtobufParts
         (pairs ??= []).Add(new KeyValuePair<string, string>(key, value));
     }
 
-    /// <summary>The values of one HTTP header; maps cannot hold lists by themselves.</summary>
+    /// <summary>Writes the values of one HTTP header as a message, because protobuf maps cannot hold lists directly.</summary>
     public static void WriteHeaderValue(ProtobufWriter writer, IReadOnlyList<string>? values) => WriteStrings(writer, 1, values);
 
     public static IReadOnlyList<string>? ReadHeaderValue(ref ProtobufReader reader)
@@ -142,7 +142,7 @@ public static class ProtobufParts
         writer.End(start);
     }
 
-    /// <returns>Nanoseconds. Longer than they can count is malformed.</returns>
+    /// <returns>The duration in nanoseconds. Overflow fails the reader.</returns>
     public static long ReadDuration(ref ProtobufReader reader)
     {
         (ulong seconds, ulong nanoseconds) = ReadPairOfNumbers(ref reader);

@@ -1,20 +1,20 @@
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// Whether two records are equal, their indexes aside. Missing and empty lists count as equal: not every way through the catalog
-/// keeps the difference, and a difference that cannot be repaired would be repaired for ever.
+/// Compares records, ignoring their indexes. Null and empty lists are equal: not every path through the catalog preserves the difference,
+/// so such records would be re-synced forever.
 /// </summary>
 [Comparisons(typeof(NodeService), typeof(HealthCheck))]
 public static partial class RecordComparison
 {
-    /// <summary>The names of nodes compare without case.</summary>
+    /// <summary>Compares two checks; node names are case-insensitive.</summary>
     public static bool Same(HealthCheck left, HealthCheck right) =>
         left.Node.Equals(right.Node, StringComparison.OrdinalIgnoreCase)
         && SameFields(left.Node == right.Node ? left : left with { Node = right.Node }, right);
 
     public static bool Same(SortedMap<string>? left, SortedMap<string>? right) => SameMap(left, right, static (a, b) => a == b);
 
-    /// <summary>What an agent registers has no sidecar in it.</summary>
+    /// <summary>Ignores the sidecar, which agents never register in the catalog.</summary>
     private static bool Same(ServiceConnect? left, ServiceConnect? right) => left?.Native == right?.Native;
 
     private static bool Same(ServiceWeights? left, ServiceWeights? right) =>

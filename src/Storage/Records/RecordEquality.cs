@@ -3,8 +3,8 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// Deep equality of records as the no-change rules need it: the order of lists counts and null differs from empty. All
-/// replicas must agree on it, because it decides which writes move an index.
+/// Deep equality of records, used to detect no-op writes: list order matters and null differs from empty. All servers must agree on the
+/// result, because it determines which writes advance an index.
 /// </summary>
 [Comparisons(typeof(Node), typeof(NodeService), typeof(HealthCheck), typeof(IngressListener), typeof(LinkedService))]
 [Comparisons(typeof(ServiceConfigEntry), typeof(ProxyConfigEntry), typeof(ServiceRouterConfigEntry))]
@@ -13,7 +13,7 @@ namespace Consul.Fast.Storage.Records;
 [Comparisons(typeof(CompiledDiscoveryChain))]
 internal static partial class RecordEquality
 {
-    /// <summary>A stored form against the one about to be stored: as in the reference, the socket path does not count.</summary>
+    /// <summary>Compares a stored service with its replacement. As in Consul, the socket path is ignored.</summary>
     public static bool SameStored(NodeService left, NodeService right) =>
         Same(left.SocketPath == right.SocketPath ? left : left with { SocketPath = right.SocketPath }, right);
 

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// A service as users define it, in a configuration file or by the HTTP API. It also stands inside the registration of
-/// another service, as the proxy to register beside it: agents act on that, the catalog only keeps what it is given.
+/// A service definition from a config file or the HTTP API. Also nested in another service's registration to define its sidecar proxy:
+/// agents register the sidecar, while the catalog only stores the definition.
 /// </summary>
 [ConsulStruct]
 public sealed record ServiceDefinition
@@ -11,7 +11,7 @@ public sealed record ServiceDefinition
     [Field(OmitEmpty = true, GoType = "ServiceKind")]
     public string Kind { get; init; } = "";
 
-    /// <summary>Unique on the agent; empty takes the name.</summary>
+    /// <summary>Unique on the agent; defaults to the name.</summary>
     [Field("ID")]
     public string Id { get; init; } = "";
 
@@ -31,15 +31,15 @@ public sealed record ServiceDefinition
 
     public string SocketPath { get; init; } = "";
 
-    /// <summary>The single check of a registration by the HTTP API. From files it joins <see cref="Checks"/>.</summary>
+    /// <summary>The single check of an HTTP API registration. In config files it is merged into <see cref="Checks"/>.</summary>
     public CheckType Check { get; init; } = CheckType.None;
 
     public IReadOnlyList<CheckType?>? Checks { get; init; }
 
-    /// <summary>Null when none were given, which means 1 and 1.</summary>
+    /// <summary>Null if unspecified, which means a weight of 1 for both passing and warning.</summary>
     public ServiceWeights? Weights { get; init; }
 
-    /// <summary>The ACL token its registration is synced with.</summary>
+    /// <summary>The ACL token used to sync the registration to the catalog.</summary>
     public string Token { get; init; } = "";
 
     /// <summary>True lets other writers of the catalog change the tags.</summary>
@@ -52,7 +52,7 @@ public sealed record ServiceDefinition
     /// <summary>Null when the registration has no mesh settings.</summary>
     public ServiceConnect? Connect { get; init; }
 
-    /// <summary>All checks in the order their ids are numbered: the single one first, unless it is empty.</summary>
+    /// <summary>All checks in the order their IDs are numbered: <c>Check</c> first, unless it is empty.</summary>
     public IEnumerable<CheckType> AllChecks =>
         (Check == CheckType.None ? [] : new[] { Check }).Concat((Checks ?? []).OfType<CheckType>());
 }

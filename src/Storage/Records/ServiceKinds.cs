@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>Kinds of services that have a part in the mesh. An ordinary service has none.</summary>
+/// <summary>The kinds of mesh services. A typical service has an empty kind.</summary>
 public static class ServiceKinds
 {
     public const string ConnectProxy = "connect-proxy";
@@ -8,11 +8,11 @@ public static class ServiceKinds
     public const string TerminatingGateway = "terminating-gateway";
     public const string IngressGateway = "ingress-gateway";
 
-    /// <summary>What instances are counted as that know the mesh's protocol themselves; no kind that one can have.</summary>
+    /// <summary>A pseudo-kind used to count Connect-native instances; no service has this kind.</summary>
     public const string ConnectNative = "connect-native";
 
     public static IReadOnlyList<string> InMesh { get; } = [ConnectProxy, MeshGateway, TerminatingGateway, IngressGateway, ConnectNative];
 
-    /// <summary>Whether a kind has proxy settings; an unknown one is an ordinary service.</summary>
+    /// <summary>Returns whether a kind has proxy settings; unknown kinds are treated as typical services.</summary>
     public static bool IsProxy(string kind) => kind is ConnectProxy or MeshGateway or TerminatingGateway or IngressGateway;
 }

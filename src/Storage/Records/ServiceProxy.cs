@@ -40,7 +40,7 @@ public sealed record ServiceProxy
     public TransparentProxyConfig TransparentProxy { get; init; } = TransparentProxyConfig.None;
 }
 
-/// <summary>A service that a proxy leads to.</summary>
+/// <summary>An upstream service of a proxy.</summary>
 [ConsulStruct("Upstream")]
 public sealed record ProxyUpstream
 {
@@ -81,7 +81,7 @@ public sealed record ProxyUpstream
     public bool CentrallyConfigured { get; init; }
 }
 
-/// <param name="Mode"><c>local</c>, <c>remote</c>, <c>none</c>, or empty for what the central configuration says.</param>
+/// <param name="Mode"><c>local</c>, <c>remote</c>, <c>none</c>, or empty to use the central configuration.</param>
 [ConsulStruct]
 public sealed record MeshGatewayConfig([property: Field(OmitEmpty = true, Number = 1)] string Mode)
 {
@@ -89,7 +89,7 @@ public sealed record MeshGatewayConfig([property: Field(OmitEmpty = true, Number
 }
 
 /// <summary>Paths of a service that can be reached without the mesh.</summary>
-/// <param name="Checks">Those of its HTTP and gRPC checks.</param>
+/// <param name="Checks">Exposes the paths of the service's HTTP and gRPC checks.</param>
 [ConsulStruct]
 public sealed record ExposeConfig(
     [property: Field(OmitEmpty = true, Number = 1)] bool Checks,

@@ -2,46 +2,48 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>Who calls a service, and whom it calls. Immutable.</summary>
+/// <summary>The upstreams and downstreams of a service. Immutable.</summary>
 [ConsulStruct]
 public sealed record ServiceTopology
 {
-    /// <summary>The instances of the services that it calls, and of their proxies.</summary>
+    /// <summary>The instances of the upstream services and their proxies.</summary>
     [Field(EmptyAsNil = true)]
     public IReadOnlyList<CheckServiceNode> Upstreams { get; init; } = [];
 
-    /// <summary>The same of those that call it.</summary>
+    /// <summary>The instances of the downstream services and their proxies.</summary>
     [Field(EmptyAsNil = true)]
     public IReadOnlyList<CheckServiceNode> Downstreams { get; init; } = [];
 
-    /// <summary>By the name of the service called.</summary>
+    /// <summary>Intention decisions, keyed by upstream service name.</summary>
     public SortedMap<IntentionDecision> UpstreamDecisions { get; init; } = SortedMap<IntentionDecision>.Empty;
 
     public SortedMap<IntentionDecision> DownstreamDecisions { get; init; } = SortedMap<IntentionDecision>.Empty;
 
-    /// <summary>The protocol under which its figures are found.</summary>
+    /// <summary>The protocol under which the service's metrics are reported.</summary>
     public string MetricsProtocol { get; init; } = "";
 
-    /// <summary>All of its proxies are in that mode.</summary>
+    /// <summary>Whether all of the service's proxies are in transparent mode.</summary>
     public bool TransparentProxy { get; init; }
 
-    /// <summary>How it is known that it calls them: one of <see cref="TopologySources"/>.</summary>
+    /// <summary>How each upstream was discovered: one of <see cref="TopologySources"/>.</summary>
     public SortedMap<string> UpstreamSources { get; init; } = SortedMap<string>.Empty;
 
     public SortedMap<string> DownstreamSources { get; init; } = SortedMap<string>.Empty;
 }
 
-/// <summary>How it is known that a service calls another.</summary>
+/// <summary>The ways an upstream or downstream relationship is discovered.</summary>
 public static class TopologySources
 {
-    /// <summary>Its proxy says so, or the entry of a gateway.</summary>
+    /// <summary>Declared by a proxy registration or a gateway's config entry.</summary>
     public const string Registration = "proxy-registration";
 
-    /// <summary>It may, and its proxy takes all calls. So it is with the next two.</summary>
+    /// <summary>
+    /// Allowed by an exact intention and reached through a transparent proxy. The next two sources also require a transparent proxy.
+    /// </summary>
     public const string ExactIntention = "specific-intention";
     public const string WildcardIntention = "wildcard-intention";
     public const string DefaultAllow = "default-allow";
 
-    /// <summary>The name called has no instances, but entries that lead it elsewhere.</summary>
+    /// <summary>The upstream has no instances, but config entries route it to other services.</summary>
     public const string Routing = "routing-config";
 }

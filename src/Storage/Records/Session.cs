@@ -14,10 +14,10 @@ public sealed record Session
     [Field("LockDelay")]
     public long LockDelayNs { get; init; }
 
-    /// <summary><c>release</c> or <c>delete</c>: what becomes of its locks when it ends.</summary>
+    /// <summary><c>release</c> or <c>delete</c>: what happens to the session's locks when it is invalidated.</summary>
     public string Behavior { get; init; } = "";
 
-    /// <summary>Duration text, empty for none.</summary>
+    /// <summary>A duration string; empty for no TTL.</summary>
     [Field("TTL")]
     public string Ttl { get; init; } = "";
 
@@ -25,7 +25,7 @@ public sealed record Session
 
     public IReadOnlyList<SessionServiceCheck>? ServiceChecks { get; init; }
 
-    /// <summary>The older field for check references.</summary>
+    /// <summary>The legacy field for check references.</summary>
     [Field(OmitEmpty = true)]
     public IReadOnlyList<string>? Checks { get; init; }
 

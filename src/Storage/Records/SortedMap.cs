@@ -3,8 +3,8 @@ using System.Collections;
 namespace Consul.Fast.Storage.Records;
 
 /// <summary>
-/// An immutable text map in byte order of its keys, so that writing it is deterministic. Small (metadata has at most 64
-/// pairs), therefore a sorted array. Null and empty maps are different values and must stay so.
+/// An immutable string-keyed map in byte order of its keys, so encoding is deterministic. Backed by a sorted array, because maps are small
+/// (metadata has at most 64 pairs). Null and empty maps are distinct values and must remain so.
 /// </summary>
 public sealed class SortedMap<TValue> : IReadOnlyList<KeyValuePair<string, TValue>>
 {
@@ -18,7 +18,7 @@ public sealed class SortedMap<TValue> : IReadOnlyList<KeyValuePair<string, TValu
 
     public KeyValuePair<string, TValue> this[int index] => _pairs[index];
 
-    /// <summary>Builds a map; of equal keys the last one wins, as in the reference's decoder.</summary>
+    /// <summary>Builds a map. For duplicate keys the last value wins, as in Consul's decoder.</summary>
     public static SortedMap<TValue> Create(IEnumerable<KeyValuePair<string, TValue>> pairs)
     {
         var unique = new SortedDictionary<string, TValue>(StringComparer.Ordinal);

@@ -1,17 +1,17 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>A fact about the replicated state itself, such as the form in which intentions are kept. Immutable.</summary>
-/// <param name="Key">Compared without regard to case.</param>
+/// <summary>Metadata about the replicated state itself, such as the storage format of intentions. Immutable.</summary>
+/// <param name="Key">Case-insensitive.</param>
 [ConsulStruct]
 public sealed record SystemMetadataEntry(string Key, string Value, ulong CreateIndex = 0, ulong ModifyIndex = 0)
 {
-    /// <summary>The key for the form in which intentions are stored.</summary>
+    /// <summary>The key for the storage format of intentions.</summary>
     public const string IntentionFormat = "intention-format";
 
-    /// <summary>Its value once they are configuration entries.</summary>
+    /// <summary>The intention format value once intentions are stored as config entries.</summary>
     public const string IntentionsAreConfigEntries = "config-entry";
 
-    /// <summary>The key of the cluster's id.</summary>
+    /// <summary>The key for the cluster ID.</summary>
     public const string ClusterId = "cluster-id";
 
     /// <summary>The key that the leader writes after a snapshot restore. Only the entry's index matters.</summary>

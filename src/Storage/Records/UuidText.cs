@@ -1,15 +1,15 @@
 namespace Consul.Fast.Storage.Records;
 
-/// <summary>The form that ids of stored records have in lookups: either case, hyphens anywhere.</summary>
+/// <summary>Validates and normalizes UUIDs for lookups, which accept either case and hyphens in any position.</summary>
 public static class UuidText
 {
-    /// <summary>Most hex digits an id can have: as many as it has characters.</summary>
+    /// <summary>The maximum number of hex digits in an ID, which equals its length in characters.</summary>
     public const int MaxDigits = Length;
 
     private const int Length = 36;
     private const int MaxHyphens = 4;
 
-    /// <summary>What keeps a text from being an id, or null.</summary>
+    /// <summary>Validates an ID and returns the error, or null.</summary>
     public static string? Check(string text)
     {
         if (text.Length != Length) return "UUID must be 36 characters";
@@ -24,7 +24,7 @@ public static class UuidText
         return null;
     }
 
-    /// <summary>What keeps a text from being the id of a node, whose hyphens must be in their places, or null.</summary>
+    /// <summary>Validates a node ID, whose hyphens must be in the standard positions, and returns the error, or null.</summary>
     public static string? CheckStrict(string text)
     {
         if (text.Length != Length) return "uuid string is wrong length";
@@ -38,8 +38,8 @@ public static class UuidText
         return null;
     }
 
-    /// <summary>The lower-case hex digits of an id or of the beginning of one: the form that ids are compared in.</summary>
-    /// <returns>How many there are, or -1 for a text that is not part of an id.</returns>
+    /// <summary>Writes the lowercase hex digits of an ID or ID prefix, which is the form used for comparisons.</summary>
+    /// <returns>The number of digits, or -1 if the string is not a valid ID prefix.</returns>
     public static int Normalize(string text, Span<byte> digits)
     {
         if (text.Length > Length) return -1;

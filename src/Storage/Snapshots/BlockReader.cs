@@ -3,7 +3,7 @@ using K4os.Compression.LZ4;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>Reads a state file (see <see cref="BlockStream"/>) and verifies it on the way. Holds one block in memory.</summary>
+/// <summary>Reads and verifies a state file (see <see cref="BlockStream"/>). Holds one block in memory.</summary>
 internal sealed class BlockReader : ForwardStream
 {
     private readonly FileStream _file;
@@ -15,7 +15,7 @@ internal sealed class BlockReader : ForwardStream
     private uint _crc;
     private bool _ended;
 
-    /// <exception cref="InvalidDataException">The file does not start as a state file.</exception>
+    /// <exception cref="InvalidDataException">The file does not start with the state file's magic bytes.</exception>
     public BlockReader(string path)
     {
         _file = new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);

@@ -5,24 +5,23 @@ using Consul.Fast.Storage.Log;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// Layout of a state file: the mark, then blocks, then the trailer. A block has a header of stored length, raw length and
-/// checksum (4 bytes each, little-endian) and its bytes: LZ4, or raw when both lengths are equal. The trailer is a header with
-/// both lengths 0, followed by the raw length of the whole (8 bytes). Each checksum continues the one before, so that a block
-/// that is missing, doubled or out of place is found.
+/// The layout of a state file: magic bytes, blocks, then a trailer. A block has a header of stored length, raw length and checksum (4 bytes
+/// each, little-endian), followed by its data: LZ4, or uncompressed if both lengths are equal. The trailer is a header with both lengths 0,
+/// followed by the total raw length (8 bytes). Checksums are chained, so missing, duplicated or reordered blocks are detected.
 /// </summary>
 internal static class BlockStream
 {
-    /// <summary>Raw bytes of a block; the last may be smaller.</summary>
+    /// <summary>The uncompressed size of a block; the last block may be smaller.</summary>
     public const int BlockSize = 256 << 10;
 
     public const int HeaderSize = 12;
     public const int TrailerSize = HeaderSize + sizeof(long);
 
-    /// <summary>First bytes of the file; the last is the version of the layout.</summary>
+    /// <summary>The magic bytes that start the file; the last byte is the format version.</summary>
     public static ReadOnlySpan<byte> Mark => "CFSTATE\x01"u8;
 
-    /// <summary>Checksum of a block or the trailer.</summary>
-    /// <param name="previous">Checksum of the block before.</param>
+    /// <summary>Computes the checksum of a block or the trailer.</summary>
+    /// <param name="previous">The previous block's checksum.</param>
     public static uint Checksum(uint previous, int stored, int raw, ReadOnlySpan<byte> bytes)
     {
         Span<byte> lengths = stackalloc byte[8];
@@ -31,7 +30,9 @@ internal static class BlockStream
         return Crc32C.Compute(bytes, Crc32C.Compute(lengths, previous));
     }
 
-    /// <summary>What is wrong with the end of a complete state file, or null: finds cut files without reading them.</summary>
+    /// <summary>
+    /// Checks a state file's magic bytes and trailer, which detects truncation without reading the whole file. Returns the error, or null.
+    /// </summary>
     public static string? FindEndFault(string path, long size)
     {
         using var file = File.OpenHandle(path);

@@ -78,7 +78,7 @@ internal sealed class BlockWriter : Stream
 
     public override void Flush()
     {
-        // Bytes leave by whole blocks.
+        // No-op: data is written only in whole blocks.
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>Counts the bytes that are read through it, and remembers whether their source was damaged.</summary>
+/// <summary>Counts the bytes read from a stream and records whether the source was corrupt.</summary>
 internal sealed class CountingStream(Stream inner) : ForwardStream
 {
     /// <summary>Bytes read so far.</summary>
     public long Count { get; private set; }
 
-    /// <summary>Whether a read failed because the source's data is no such data.</summary>
+    /// <summary>Whether a read failed because the source data was invalid.</summary>
     public bool IsDamaged { get; private set; }
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Files;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>A snapshot in its unfinished directory.</summary>
+/// <summary>Writes a snapshot into a temporary directory and publishes it on commit.</summary>
 internal sealed class FileSnapshotSink(FileSnapshotStore store, string path, SnapshotMeta meta) : ISnapshotSink
 {
     private readonly string _unfinished = path + FileSnapshotStore.UnfinishedSuffix;

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// Snapshots as directories <c>term-index-milliseconds</c> with a description and a state file. A directory gets its name only
-/// when everything in it is durable, and loses it before it is removed. Thread safe.
+/// Stores snapshots as directories named <c>term-index-milliseconds</c>, each with a metadata file and a state file. A directory gets its
+/// final name only once its contents are durable, and is renamed again before it is deleted. Thread safe.
 /// </summary>
 public sealed class FileSnapshotStore : ISnapshotStore
 {
@@ -28,8 +28,8 @@ public sealed class FileSnapshotStore : ISnapshotStore
     private readonly ILogger _logger;
     private readonly int _retained;
 
-    /// <param name="directory">Directory of log and snapshots; the snapshots are in <c>snapshots</c> below it.</param>
-    /// <param name="retained">How many complete snapshots are kept.</param>
+    /// <param name="directory">The directory for the log and snapshots; snapshots are in its <c>snapshots</c> subdirectory.</param>
+    /// <param name="retained">The number of complete snapshots to retain.</param>
     /// <exception cref="DataFormatException">The data was written by a newer version.</exception>
     public FileSnapshotStore(string directory, TimeProvider time, ILogger? logger = null, int retained = 2)
     {
@@ -42,7 +42,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         Directory.CreateDirectory(_directory, OwnerOnly);
         foreach (var unfinished in Directory.EnumerateDirectories(_directory, "*" + UnfinishedSuffix))
             GradualDeleter.Shared.DeleteDirectory(unfinished);
-        // The log is compacted behind these snapshots. The previous process may have ended between a rename and its sync.
+        // Log compaction relies on these snapshots, and the previous process may have exited between a rename and its sync.
         DiskSync.SyncDirectory(_directory);
         DiskSync.SyncDirectory(directory);
     }
@@ -80,7 +80,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         }
     }
 
-    /// <exception cref="FileNotFoundException">A newer snapshot has taken its place in the meantime.</exception>
+    /// <exception cref="FileNotFoundException">The snapshot has since been replaced by a newer one.</exception>
     public Stream Open(SnapshotMeta snapshot)
     {
         ArgumentNullException.ThrowIfNull(snapshot);
@@ -108,14 +108,14 @@ public sealed class FileSnapshotStore : ISnapshotStore
         }
     }
 
-    /// <summary>Whether there are snapshots, readable or not, below a directory of log and snapshots.</summary>
+    /// <summary>Returns whether the log and snapshot directory contains any snapshots, readable or not.</summary>
     internal static bool HasAny(string directory)
     {
         var snapshots = Path.Combine(directory, DirectoryName);
         return Directory.Exists(snapshots) && Directory.EnumerateDirectories(snapshots).Any(path => IsId(Path.GetFileName(path)));
     }
 
-    /// <summary>Gives a finished directory its name and removes the snapshots beyond the retention.</summary>
+    /// <summary>Renames a finished snapshot to its final name and removes snapshots beyond the retention limit.</summary>
     internal void Publish(string path)
     {
         lock (_gate)
@@ -147,7 +147,7 @@ public sealed class FileSnapshotStore : ISnapshotStore
         }
     }
 
-    /// <summary>Whether a directory belongs to this store: there may be others beside them.</summary>
+    /// <summary>Returns whether a directory name is a snapshot ID; unrelated directories may exist alongside the snapshots.</summary>
     internal static bool IsId(string name)
     {
         var parts = name.Split('-');
@@ -187,7 +187,9 @@ public sealed class FileSnapshotStore : ISnapshotStore
         _spare.KeepOrDelete(path + UnfinishedSuffix);
     }
 
-    /// <summary>A new snapshot does not fail for an old one; what is left of that is removed at the next start.</summary>
+    /// <summary>
+    /// Cleans up an old snapshot, logging errors so they do not fail the new snapshot. Leftovers are removed at the next start.
+    /// </summary>
     private void Tidy(Action old)
     {
         try

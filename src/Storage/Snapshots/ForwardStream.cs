@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>A stream that is only read, from front to back.</summary>
+/// <summary>A read-only, forward-only stream.</summary>
 public abstract class ForwardStream : Stream
 {
     public override bool CanRead => true;
@@ -27,7 +27,7 @@ public abstract class ForwardStream : Stream
 
     public sealed override void Flush()
     {
-        // Nothing is written.
+        // No-op: the stream is read-only.
     }
 
     public sealed override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException();

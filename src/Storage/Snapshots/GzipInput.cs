@@ -3,8 +3,8 @@ using System.Buffers.Binary;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// The compressed side of an archive. Looks at the gzip header before decompression starts, and keeps the last bytes of the
-/// whole input: the decompressor ignores what follows the compressed data, but then those bytes are not the length it ends with.
+/// The compressed input of a snapshot archive. Validates the gzip header before decompression and retains the last four input bytes to
+/// detect trailing data: the decompressor ignores such data, but the last bytes then differ from gzip's length trailer.
 /// </summary>
 internal sealed class GzipInput : ForwardStream
 {
@@ -21,7 +21,7 @@ internal sealed class GzipInput : ForwardStream
         _header = header;
     }
 
-    /// <exception cref="InvalidDataException">The input does not start as gzip.</exception>
+    /// <exception cref="InvalidDataException">The input does not start with a gzip header.</exception>
     public static async Task<GzipInput> OpenAsync(Stream input, CancellationToken cancellation)
     {
         var header = new byte[HeaderSize];
@@ -33,7 +33,7 @@ internal sealed class GzipInput : ForwardStream
         return new GzipInput(input, header);
     }
 
-    /// <summary>Reads the rest of the input; true when its trailer matches the number of raw bytes.</summary>
+    /// <summary>Reads the rest of the input and returns whether its trailer matches the uncompressed length.</summary>
     public async Task<bool> EndsWithLengthAsync(long rawLength, CancellationToken cancellation)
     {
         var rest = new byte[4096];

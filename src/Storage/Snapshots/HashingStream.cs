@@ -3,8 +3,8 @@ using System.Security.Cryptography;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// A state stream of known length on its way into an archive: hashes what passes and insists on the length. The archive writer
-/// needs <see cref="Length"/> before the first byte, and asks only streams that claim to seek.
+/// Hashes a state stream as it is written to an archive and enforces its expected length. Claims to be seekable because the tar writer
+/// needs <see cref="Length"/> up front and reads it only from seekable streams.
 /// </summary>
 internal sealed class HashingStream(Stream source, long length) : ForwardStream
 {
@@ -21,7 +21,7 @@ internal sealed class HashingStream(Stream source, long length) : ForwardStream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Hash of everything that passed.</summary>
+    /// <summary>Returns the hash of all bytes read so far.</summary>
     public byte[] Hash() => _hash.GetCurrentHash();
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)

@@ -2,7 +2,7 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>Snapshots in memory, for development mode and tests. The newest two are kept.</summary>
+/// <summary>An in-memory snapshot store for development mode and tests. Retains the two newest snapshots.</summary>
 public sealed class MemorySnapshotStore(TimeProvider time) : ISnapshotStore
 {
     private const int Retained = 2;

@@ -3,17 +3,17 @@ using Consul.Fast.Consensus;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// Opens a saved state wherever it lies: an archive, or the newest snapshot in the data directory of a server that has stopped or
-/// runs, be it one of ours or a Consul. It only reads.
+/// Opens saved state read-only from a snapshot archive, or from the newest snapshot in the data directory of a running or stopped
+/// Consul.Fast or Consul server.
 /// </summary>
 public static class SavedState
 {
-    /// <summary>The state file of Consul's own servers: the stream as it is.</summary>
+    /// <summary>The state file written by Consul servers, which is the uncompressed stream.</summary>
     private const string PlainStateFile = "state.bin";
 
-    /// <param name="temporaryDirectory">Where the state of an archive is unpacked; it is gone when the result is disposed.</param>
-    /// <exception cref="InvalidDataException">It is no such thing, or damaged; the message is for the user.</exception>
-    /// <exception cref="IOException">It cannot be read.</exception>
+    /// <param name="temporaryDirectory">Where an archive's state is unpacked; the file is deleted when the result is disposed.</param>
+    /// <exception cref="InvalidDataException">The path holds no snapshot or a damaged one; the message is user-facing.</exception>
+    /// <exception cref="IOException">The path cannot be read.</exception>
     public static async Task<ReadSnapshot> OpenAsync(string path, string temporaryDirectory, CancellationToken cancellation = default)
     {
         if (Directory.Exists(path)) return OpenDirectory(FindSnapshot(path));

@@ -7,8 +7,8 @@ using Consul.Fast.Consensus;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// A snapshot as users save and restore it: a gzip-compressed tar of <c>meta.json</c>, <c>state.bin</c> and the hashes of both.
-/// Memory stays bounded whatever the size of the state.
+/// The archive format of snapshot save and restore: a gzip-compressed tar of <c>meta.json</c>, <c>state.bin</c> and the hashes of both.
+/// Memory use is bounded regardless of the state's size.
 /// </summary>
 public static class SnapshotArchive
 {
@@ -18,7 +18,7 @@ public static class SnapshotArchive
 
     /// <summary>Writes an archive. The output stays open.</summary>
     /// <param name="meta">Describes the state; its size must be exact.</param>
-    /// <exception cref="InvalidDataException">The state is damaged or not of the described size.</exception>
+    /// <exception cref="InvalidDataException">The state is damaged or its size does not match the metadata.</exception>
     public static async Task WriteAsync(Stream output, SnapshotMeta meta, Stream state, CancellationToken cancellation = default)
     {
         var json = SnapshotMetaJson.Encode(meta);
@@ -40,9 +40,9 @@ public static class SnapshotArchive
     /// <summary>
     /// Reads and verifies a whole archive; the state goes to a temporary file.
     /// </summary>
-    /// <param name="temporaryDirectory">Where the file is made; it is gone when the result is disposed.</param>
-    /// <exception cref="InvalidDataException">It is not a complete, undamaged archive; the message is for the user.</exception>
-    /// <exception cref="SnapshotFileException">The temporary file cannot be made or written.</exception>
+    /// <param name="temporaryDirectory">Where the temporary file is created; the file is deleted when the result is disposed.</param>
+    /// <exception cref="InvalidDataException">The archive is incomplete or damaged; the message is user-facing.</exception>
+    /// <exception cref="SnapshotFileException">The temporary file cannot be created or written.</exception>
     public static async Task<ReadSnapshot> ReadAsync(Stream input, string temporaryDirectory, CancellationToken cancellation = default)
     {
         using var reader = new SnapshotArchiveReader(temporaryDirectory);

@@ -11,14 +11,14 @@ namespace Consul.Fast.Storage.Snapshots;
 /// <summary>Reads one archive member by member and verifies it.</summary>
 internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDisposable
 {
-    /// <summary>Far above what the description and the hashes of any cluster need.</summary>
+    /// <summary>Size limit for the metadata and hash files; far above what any cluster needs.</summary>
     private const int SmallMemberLimit = 4 << 20;
 
     private const int TarBlock = 512;
 
     private static readonly byte[] s_hashOfNothing = SHA256.HashData([]);
 
-    /// <summary>A member that does not come counts as empty, so that its absence shows as a wrong hash.</summary>
+    /// <summary>The hash of each member. A missing member is treated as empty, so it fails the hash check.</summary>
     private readonly Dictionary<string, byte[]> _hashes = new()
     {
         [SnapshotArchive.MetaName] = s_hashOfNothing,
@@ -62,13 +62,13 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
             extra += count;
             empty &= !rest.AsSpan(0, count).ContainsAnyExcept((byte)0);
         }
-        // A tar ends with two empty blocks, of which its reader takes at least one.
+        // A tar archive ends with two zero blocks, and the tar reader consumes at least one.
         if (extra > TarBlock || !empty) throw new InvalidDataException($"{Math.Max(extra - TarBlock, 1)} unread uncompressed bytes remain");
         if (!await compressed.EndsWithLengthAsync(gzip.Count, cancellation).ConfigureAwait(false))
             throw new InvalidDataException("failed to read snapshot file: data follows the compressed snapshot, or its end is missing");
     }
 
-    /// <param name="failed">What cannot be done when the data is cut or damaged.</param>
+    /// <param name="failed">The error prefix used if the data is truncated or damaged.</param>
     private static async Task<int> ReadAsync(Stream stream, Memory<byte> buffer, string failed, CancellationToken cancellation)
     {
         try
@@ -124,7 +124,7 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
         }
         catch (EndOfStreamException) when (tarStream.Count % TarBlock == 0)
         {
-            // Without the empty blocks that should end it, but whole: what was read decides.
+            // The end-of-archive blocks are missing, but no member is truncated: leave the decision to verification.
             return null;
         }
         catch (EndOfStreamException cut)
@@ -230,7 +230,7 @@ internal sealed class SnapshotArchiveReader(string temporaryDirectory) : IDispos
                 throw new InvalidDataException($"{Failed}hash check failed for \"{parts[1]}\"");
         }
         foreach (var name in _hashes.Keys) throw new InvalidDataException($"{Failed}file missing for \"{name}\"");
-        // Only an archive that hashes nothing on purpose comes this far without them.
+        // A member can be missing here only if the archive deliberately lists the hash of empty content for it.
         if (_meta is null) throw new InvalidDataException($"{Failed}file \"{SnapshotArchive.MetaName}\" is missing");
         if (_state is null) throw new InvalidDataException($"{Failed}file \"{SnapshotArchive.StateName}\" is missing");
     }

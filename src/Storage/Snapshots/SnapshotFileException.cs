@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>A temporary file of a snapshot cannot be made or written; the message is for the user.</summary>
+/// <summary>A snapshot's temporary file cannot be created or written; the message is user-facing.</summary>
 public sealed class SnapshotFileException : Exception
 {
     public SnapshotFileException(string message, Exception cause)

@@ -4,10 +4,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>What is wrong with a <c>meta.json</c>, in the words that Consul's users know.</summary>
+/// <summary>Formats <c>meta.json</c> decoding errors with the same wording as Consul.</summary>
 internal static class SnapshotMetaFault
 {
-    /// <param name="fault">What its reader found.</param>
+    /// <param name="fault">The exception thrown by the JSON deserializer.</param>
     public static string Describe(ReadOnlySpan<byte> text, JsonException fault)
     {
         if (new JsonScanner(text).ScanWhole() is { } error) return error;
@@ -22,7 +22,7 @@ internal static class SnapshotMetaFault
         return $"json: cannot unmarshal {kind} into Go struct field {parent}.{field} of type {type}";
     }
 
-    /// <summary>The structure that holds a field, the field's type, and whether that is one of numbers.</summary>
+    /// <summary>Returns the Go struct that contains a field, the field's Go type, and whether that type is numeric.</summary>
     private static (string Parent, string Type, bool IsNumber) TypeOf(string path) => path switch
     {
         "$.Version" => ("SnapshotMeta", "raft.SnapshotVersion", true),
@@ -49,7 +49,7 @@ internal static class SnapshotMetaFault
         _ => "null",
     };
 
-    /// <summary>The value at a path such as <c>$.Configuration.Servers[0].ID</c>; as far as the path leads.</summary>
+    /// <summary>Returns the value at a path such as <c>$.Configuration.Servers[0].ID</c>, or its deepest existing ancestor.</summary>
     private static JsonElement Find(JsonElement root, string path)
     {
         JsonElement value = root;

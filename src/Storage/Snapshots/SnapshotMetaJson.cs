@@ -8,7 +8,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.Snapshots;
 
-/// <summary>The content of a <c>meta.json</c>: its members in their order.</summary>
+/// <summary>The contents of <c>meta.json</c>, with properties in file order.</summary>
 internal sealed class SnapshotMetaJson
 {
     private const int NewestVersion = 1;
@@ -22,7 +22,7 @@ internal sealed class SnapshotMetaJson
 
     public ulong Term { get; set; }
 
-    /// <summary>The voters' addresses as a msgpack list: all that the oldest readers know of the configuration.</summary>
+    /// <summary>The voters' addresses as a msgpack list; the only form of the Raft configuration that the oldest versions read.</summary>
     public byte[]? Peers { get; set; }
 
     public ConfigurationJson? Configuration { get; set; }
@@ -31,7 +31,7 @@ internal sealed class SnapshotMetaJson
 
     public long Size { get; set; }
 
-    /// <summary>The object as one line.</summary>
+    /// <summary>Encodes the metadata as a single line of JSON.</summary>
     public static byte[] Encode(SnapshotMeta meta)
     {
         var json = new SnapshotMetaJson
@@ -48,7 +48,7 @@ internal sealed class SnapshotMetaJson
         return [.. JsonSerializer.SerializeToUtf8Bytes(json, SnapshotMetaContext.Plain.SnapshotMetaJson), (byte)'\n'];
     }
 
-    /// <exception cref="InvalidDataException">It is not the description of a snapshot that this version can read.</exception>
+    /// <exception cref="InvalidDataException">The input is not snapshot metadata that this version can read.</exception>
     public static SnapshotMeta Decode(ReadOnlySpan<byte> text)
     {
         SnapshotMetaJson? json;
@@ -122,7 +122,7 @@ internal sealed class SnapshotMetaJson
 [JsonSerializable(typeof(SnapshotMetaJson))]
 internal sealed partial class SnapshotMetaContext : JsonSerializerContext
 {
-    /// <summary>Writes base64 and addresses as they are.</summary>
+    /// <summary>Writes base64 and addresses without escaping.</summary>
     public static readonly SnapshotMetaContext Plain = new(
         new JsonSerializerOptions { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping });
 }

@@ -5,19 +5,21 @@ using Microsoft.Win32.SafeHandles;
 namespace Consul.Fast.Storage.Snapshots;
 
 /// <summary>
-/// A retired snapshot whose state file the next one is written over. Freeing and taking that much space again and again makes a thinly
-/// provisioned disk stall, and the syncs of the Raft log with it. Not thread safe.
+/// A retired snapshot whose state file is overwritten by the next snapshot. Repeatedly freeing and allocating that much space stalls thinly
+/// provisioned disks, and with them Raft log syncs. Not thread safe.
 /// </summary>
 internal sealed class SpareSnapshot(GradualDeleter deleter)
 {
     private string? _directory;
 
-    /// <summary>Keeps a directory that has lost its name if it is the first, large, and the disk has room; deletes it otherwise.</summary>
+    /// <summary>
+    /// Retains a retired directory as the spare if there is no spare yet, its state is large and the disk has room; otherwise deletes it.
+    /// </summary>
     public void KeepOrDelete(string retired)
     {
         if (_directory is null && IsWorthKeeping(retired))
         {
-            // It must not have its name back after a crash, with other contents.
+            // Make the rename durable, so a crash cannot restore the old name with overwritten contents.
             DiskSync.SyncParentDirectory(retired);
             _directory = retired;
         }
@@ -27,7 +29,9 @@ internal sealed class SpareSnapshot(GradualDeleter deleter)
         }
     }
 
-    /// <summary>Moves the state file into a new snapshot, unless it has another name or a reader, and deletes the rest.</summary>
+    /// <summary>
+    /// Moves the spare's state file into a new snapshot, unless it has another hard link or a reader, and deletes the rest of the spare.
+    /// </summary>
     public void MoveInto(string unfinished)
     {
         (string? spare, _directory) = (_directory, null);

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.State;
 
-/// <summary>The verdicts of conditional commands, boxed once.</summary>
+/// <summary>Cached boxed results for conditional commands.</summary>
 internal static class ApplyResults
 {
     private static readonly object True = true;

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>How long commands take to apply, by type and operation, under the names that operators know. Used by one loop.</summary>
+/// <summary>Records command apply times by type and operation, under Consul's metric names. Used only by the apply loop.</summary>
 internal sealed class ApplyTimings(IMetrics metrics)
 {
     private readonly IMetricSeries _register = metrics.Series(MetricKind.Sample, "fsm.register");
@@ -51,8 +51,8 @@ internal sealed class ApplyTimings(IMetrics metrics)
         static kind => kind,
         kind => ByOperation(metrics, $"fsm.config_entry.{kind}", ConfigEntryRequest.Upsert, ConfigEntryRequest.Delete));
 
-    /// <param name="operation">Of the types that have several; one that is unknown is not measured.</param>
-    /// <param name="kind">Of a configuration entry.</param>
+    /// <param name="operation">The operation, for types that have several. Unknown operations are not recorded.</param>
+    /// <param name="kind">The config entry kind, for config entry commands.</param>
     public void Record(CommandType type, string operation, string kind, long startTimestamp)
     {
         IMetricSeries? series = type switch

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of the autopilot's configuration. Moves no index row: the record's own index serves.</summary>
+/// <summary>Applies autopilot configuration changes. Does not update the index table, because the record's own index is used.</summary>
 internal static class AutopilotCommands
 {
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)

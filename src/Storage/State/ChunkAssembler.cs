@@ -4,23 +4,22 @@ using Consul.Fast.Consensus;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Joins commands that were too large for one log entry. The pieces of unfinished operations are part of the replicated
-/// state.
+/// Reassembles commands that were too large for one log entry. The chunks of unfinished operations are part of the replicated state.
 /// </summary>
 internal sealed class ChunkAssembler
 {
-    /// <summary>More pieces than any command can have; a header with more is refused.</summary>
+    /// <summary>More chunks than any command can have; a header that declares more is rejected.</summary>
     public const uint MaxChunks = 1 << 16;
 
     private readonly SortedDictionary<ulong, ChunkedOperation> _operations = [];
     private ulong _lastTerm;
 
-    /// <summary>Unfinished operations, by number.</summary>
+    /// <summary>Unfinished operations, by operation number.</summary>
     public IReadOnlyCollection<KeyValuePair<ulong, ChunkedOperation>> Operations => _operations;
 
     /// <summary>
-    /// Drops what a leader before this term began: its proposer gives up and sends again when leadership changes. Comes before each
-    /// piece, readable or not.
+    /// Drops chunks from earlier terms, because a proposer gives up and resends when leadership changes. Called before each chunk, whether
+    /// or not it can be parsed.
     /// </summary>
     public void Enter(ulong term)
     {
@@ -29,8 +28,8 @@ internal sealed class ChunkAssembler
         _lastTerm = term;
     }
 
-    /// <summary>Takes one piece.</summary>
-    /// <returns>True when it was the last missing one: <paramref name="command"/> is the whole command then.</returns>
+    /// <summary>Adds one chunk.</summary>
+    /// <returns>True if this chunk completed the operation, in which case <paramref name="command"/> is the reassembled command.</returns>
     public bool TryAdd(in ChunkInfo info, LogEntry entry, [NotNullWhen(true)] out byte[]? command)
     {
         command = null;
@@ -47,7 +46,7 @@ internal sealed class ChunkAssembler
         return true;
     }
 
-    /// <summary>Replaces everything by the pieces of a snapshot.</summary>
+    /// <summary>Replaces all pending chunks with those from a snapshot.</summary>
     public void Restore(IEnumerable<KeyValuePair<ulong, ChunkedOperation>> operations)
     {
         _operations.Clear();
@@ -59,12 +58,12 @@ internal sealed class ChunkAssembler
         }
     }
 
-    /// <summary>A copy that later pieces do not change.</summary>
+    /// <summary>Returns a copy of the pending operations that later chunks do not affect.</summary>
     public List<KeyValuePair<ulong, ChunkedOperation>> Capture() =>
         [.. _operations.Select(static o => KeyValuePair.Create(o.Key, o.Value.Copy()))];
 }
 
-/// <summary>The pieces of one operation that have come so far.</summary>
+/// <summary>The chunks received so far for one operation.</summary>
 internal sealed class ChunkedOperation(uint count)
 {
     private readonly SortedDictionary<uint, StoredChunk> _chunks = [];
@@ -73,7 +72,7 @@ internal sealed class ChunkedOperation(uint count)
 
     public IReadOnlyDictionary<uint, StoredChunk> Chunks => _chunks;
 
-    /// <summary>A piece without data counts as missing.</summary>
+    /// <summary>Whether all chunks have arrived. An empty chunk is treated as missing.</summary>
     public bool IsComplete => _chunks.Count == Count && _chunks.Values.All(static c => c.Data.Length > 0);
 
     public void Set(uint sequence, StoredChunk chunk)
@@ -102,7 +101,7 @@ internal sealed class ChunkedOperation(uint count)
     }
 }
 
-/// <param name="Term">Term of the entry it came in.</param>
-/// <param name="Count">How many pieces it says there are; what the first one said counts.</param>
-/// <param name="Data">Its part of the command.</param>
+/// <param name="Term">The term of the chunk's log entry.</param>
+/// <param name="Count">The chunk count declared by this chunk; the first chunk's count takes precedence.</param>
+/// <param name="Data">This chunk's part of the command.</param>
 internal readonly record struct StoredChunk(ulong Term, uint Count, ReadOnlyMemory<byte> Data);

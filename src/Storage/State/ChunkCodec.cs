@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>The snapshot record of unfinished chunked commands: lists of pieces, with nil for those that have not come.</summary>
+/// <summary>Encodes and decodes the snapshot record of unfinished chunked commands: lists of chunks, with nil for missing chunks.</summary>
 internal static class ChunkCodec
 {
     public static void Write(MsgPackWriter writer, IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> operations)

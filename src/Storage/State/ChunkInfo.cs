@@ -1,10 +1,10 @@
 namespace Consul.Fast.Storage.State;
 
-/// <summary>The header in the extensions of a log entry that is a piece of a command (a protobuf message).</summary>
-/// <param name="Operation">Random number that all pieces of the command share.</param>
-/// <param name="Sequence">Place of this piece, from 0.</param>
-/// <param name="Count">How many pieces there are.</param>
-/// <param name="Inner">The extensions of the command that the pieces make: it may be a piece again. Empty for none.</param>
+/// <summary>The chunk header, a protobuf message in the extensions of a log entry that holds one chunk of a command.</summary>
+/// <param name="Operation">A random number shared by all chunks of the command.</param>
+/// <param name="Sequence">The zero-based position of this chunk.</param>
+/// <param name="Count">The total number of chunks.</param>
+/// <param name="Inner">The extensions of the reassembled command, which may itself be a chunk. Empty for none.</param>
 internal readonly record struct ChunkInfo(ulong Operation, uint Sequence, uint Count, ReadOnlyMemory<byte> Inner)
 {
     private const int FieldBits = 3;
@@ -15,7 +15,7 @@ internal readonly record struct ChunkInfo(ulong Operation, uint Sequence, uint C
     private const int GroupEndType = 4;
     private const int Fixed32Type = 5;
 
-    /// <summary>Reads what has a meaning here and skips all else, whatever form it has.</summary>
+    /// <summary>Parses the known fields and skips unknown fields of any wire type.</summary>
     public static bool TryParse(ReadOnlyMemory<byte> extensions, out ChunkInfo info)
     {
         info = default;
@@ -44,7 +44,7 @@ internal readonly record struct ChunkInfo(ulong Operation, uint Sequence, uint C
         return info.Count is > 0 and <= ChunkAssembler.MaxChunks && info.Sequence < info.Count;
     }
 
-    /// <param name="value">Of a number; of bytes, how many they are.</param>
+    /// <param name="value">The value of a varint, or the length of a length-delimited field.</param>
     private static bool TryReadField(ref ReadOnlySpan<byte> message, ulong tag, out ulong value)
     {
         value = 0;
@@ -65,7 +65,7 @@ internal readonly record struct ChunkInfo(ulong Operation, uint Sequence, uint C
         }
     }
 
-    /// <summary>An old form of nested messages: everything up to the end mark of the same depth.</summary>
+    /// <summary>Skips a deprecated protobuf group, up to its matching end tag.</summary>
     private static bool TrySkipGroup(ref ReadOnlySpan<byte> message)
     {
         for (int depth = 1; depth > 0;)

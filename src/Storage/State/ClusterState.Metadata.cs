@@ -4,14 +4,14 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of the facts about the state itself.</summary>
+/// <summary>System metadata queries.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>The value of a fact, null when it is not stored.</summary>
-    /// <param name="key">One of <see cref="SystemMetadataEntry"/>'s.</param>
+    /// <summary>Returns a system metadata value, or null if it is not set.</summary>
+    /// <param name="key">One of the keys defined in <see cref="SystemMetadataEntry"/>.</param>
     public string? SystemMetadata(string key, WatchSet? watches) => Row(SystemMetadataCommands.Table, RowKey.OfName(key), watches)?.Value;
 
-    /// <summary>An index above every index from before the last snapshot restore; 0 if no restore is recorded.</summary>
+    /// <summary>Returns an index greater than every index from before the last snapshot restore, or 0 if no restore is recorded.</summary>
     public ulong LastRestoreIndex(WatchSet? watches) =>
         Row(SystemMetadataCommands.Table, RowKey.OfName(SystemMetadataEntry.LastRestore), watches)?.ModifyIndex ?? 0;
 }

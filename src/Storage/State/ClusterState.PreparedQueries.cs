@@ -11,16 +11,16 @@ public sealed partial class ClusterState
     public QueryResult<PreparedQuery?> PreparedQuery(string id, WatchSet? watches) =>
         new(IndexOf(IndexNames.PreparedQueries), Row(QueryCommands.Table, RowKey.OfUuid(id), watches));
 
-    /// <summary>Ordered by id.</summary>
+    /// <summary>Returns all prepared queries, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<PreparedQuery>> PreparedQueries(WatchSet? watches) =>
         new(IndexOf(IndexNames.PreparedQueries), Rows(QueryCommands.Table, [], watches));
 
     /// <summary>
-    /// The query that answers to an id or a name: the one with that id, the one with that name, or the template with the longest
-    /// beginning of it, filled in. Null for none.
+    /// Resolves a query by ID, then by exact name, then by the template with the longest matching prefix. Templates are returned rendered.
+    /// Returns null if nothing matches.
     /// </summary>
     /// <param name="segment">The network segment of the caller, for templates.</param>
-    /// <param name="error">Empty, or the error of the query that was found.</param>
+    /// <param name="error">The resolution error, or empty.</param>
     public PreparedQuery? ResolvePreparedQuery(string idOrName, string segment, out string error)
     {
         error = idOrName.Length == 0 ? "Missing Query ID" : "";

@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of tables that few commands touch.</summary>
+/// <summary>Reads of rarely written tables.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>One row, null when it is missing. Watched be it there or not.</summary>
+    /// <summary>Returns one row, or null if it is missing. The key is watched in either case.</summary>
     private TRow? Row<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> key, WatchSet? watches)
         where TRow : class
     {
@@ -14,7 +14,7 @@ public sealed partial class ClusterState
         return Tables.Rare.Of(table).Get(key);
     }
 
-    /// <summary>The rows whose key starts with <paramref name="prefix"/>, all for the empty one; in key order.</summary>
+    /// <summary>Returns the rows whose key starts with <paramref name="prefix"/>, in key order; an empty prefix matches all rows.</summary>
     private List<TRow> Rows<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
         watches?.AddPrefix(WatchTable.Rare, table.TopicOf(prefix));

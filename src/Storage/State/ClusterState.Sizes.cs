@@ -2,16 +2,16 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Whether a read will be short, told in a few microseconds however large the state is.</summary>
+/// <summary>Estimates whether a read is cheap, within a few microseconds regardless of the state's size.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>A list of more rows takes a millisecond to make.</summary>
+    /// <summary>The row limit for a cheap read; a longer list takes a millisecond to build.</summary>
     public const int FewRowsMax = 500;
 
-    /// <summary>Of all services together.</summary>
+    /// <summary>Whether the total number of service instances is small.</summary>
     public bool HasFewInstances => Tables.Services.Count <= FewRowsMax;
 
-    /// <summary>Whether <see cref="Services"/> has its list of all at hand.</summary>
+    /// <summary>Whether the full list for <see cref="Services"/> is already cached.</summary>
     public bool HasListedServices => _lists.HasServices;
 
     public bool HasFewInstancesOf(string service)
@@ -24,7 +24,7 @@ public sealed partial class ClusterState
         return HasAtMost(Tables.ServicesByName, scope.Span, FewRowsMax);
     }
 
-    /// <summary>Deleted ones count too: the index of a list comes from them.</summary>
+    /// <summary>Returns whether few keys have the prefix. Also checks tombstones, because a list's index is computed from them.</summary>
     public bool HasFewKeys(ReadOnlySpan<byte> prefix) =>
         HasAtMost(Tables.Kv, prefix, FewRowsMax) && HasAtMost(Tables.Tombstones, prefix, FewRowsMax);
 

@@ -5,9 +5,9 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// The replicated state as of one point: immutable, shared by all readers without locks. Every query takes the
-/// <see cref="WatchSet"/> to fill for a blocking call, or null. A list that a query returns is the same object as long as
-/// nothing in it has changed, where the remarks of the query say so.
+/// A point-in-time view of the replicated state. Immutable, so readers share it without locks. Every query takes a <see cref="WatchSet"/>
+/// to fill for a blocking query, or null. Where a query's remarks say so, it returns the same list instance as long as the list is
+/// unchanged.
 /// </summary>
 public sealed partial class ClusterState
 {
@@ -30,30 +30,32 @@ public sealed partial class ClusterState
         _dump = previous?._dump ?? new CatalogDump();
     }
 
-    /// <summary>Grows with each published state; not a Raft index.</summary>
+    /// <summary>Increases with each published state; not a Raft index.</summary>
     public ulong Version { get; }
 
-    /// <summary>The same object in all states that follow from each other; a restored snapshot begins anew.</summary>
+    /// <summary>An identity shared by all states derived from one another; a snapshot restore starts a new lineage.</summary>
     public object Lineage { get; }
 
-    /// <summary>max(kvs, tombstones): what a missing key reports.</summary>
+    /// <summary>max(kvs, tombstones): the index reported for a missing key.</summary>
     public ulong KvTableIndex { get; }
 
-    /// <summary><see cref="KvTableIndex"/> as a header value, made once.</summary>
+    /// <summary><see cref="KvTableIndex"/> as a cached header value.</summary>
     public string KvTableIndexText => _kvTableIndexText ??= KvTableIndex.ToString();
 
     internal StateTables Tables { get; }
 
-    /// <summary>Counts what is there; what has to be grouped for it is kept until it changes.</summary>
+    /// <summary>
+    /// Returns the number of nodes, services, instances and keys. The grouping by service is cached until the services change.
+    /// </summary>
     public StateCounts Counts() => new(Tables.Nodes.Count, _lists.Services.Count, Tables.Services.Count, Tables.Kv.Count);
 
-    /// <summary>How many instances have each kind of part in the mesh, by <see cref="ServiceKinds.InMesh"/>.</summary>
+    /// <summary>The number of instances of each kind in <see cref="ServiceKinds.InMesh"/>.</summary>
     public IReadOnlyDictionary<string, int> MeshInstances => _lists.MeshInstances;
 
-    /// <summary>A row of the index table, 0 when missing.</summary>
+    /// <summary>Returns the value of an index table row, or 0 if it is missing.</summary>
     public ulong IndexOf(string row) => Row("", row)?.Value ?? 0;
 
-    /// <summary>All rows of the index table, by lower-cased name.</summary>
+    /// <summary>Returns all rows of the index table, ordered by lowercased name.</summary>
     public IEnumerable<KeyValuePair<string, ulong>> IndexRows()
     {
         var rows = new List<KeyValuePair<string, ulong>>(Tables.Index.Count);

@@ -7,19 +7,19 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of prepared queries.</summary>
+/// <summary>Applies prepared query commands.</summary>
 internal static class QueryCommands
 {
-    /// <summary>By id.</summary>
+    /// <summary>Queries by ID.</summary>
     public static readonly GenericTable<PreparedQuery> Table = new();
 
-    /// <summary>Those that have a name.</summary>
+    /// <summary>Named queries, by name.</summary>
     public static readonly GenericTable<PreparedQuery> ByName = new();
 
-    /// <summary>Templates by the beginning of the names they answer to, which may be empty.</summary>
+    /// <summary>Templates by name prefix, which may be empty.</summary>
     public static readonly GenericTable<PreparedQuery> Templates = new();
 
-    /// <summary>Those that end with a session, by its id and their own.</summary>
+    /// <summary>Queries tied to a session, by session ID and query ID.</summary>
     public static readonly GenericTable<PreparedQuery> BySession = new();
 
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
@@ -38,7 +38,7 @@ internal static class QueryCommands
         return true;
     }
 
-    /// <summary>Stores a query as it is.</summary>
+    /// <summary>Restores a query unmodified, without validation.</summary>
     public static void Restore(StateEdit edit, PreparedQuery query)
     {
         Insert(edit, query);
@@ -53,7 +53,7 @@ internal static class QueryCommands
         foreach (PreparedQuery query in ending) Remove(edit, index, query);
     }
 
-    /// <returns>Null, or why the query cannot be stored.</returns>
+    /// <returns>The reason the query cannot be stored, or null.</returns>
     private static string? Set(StateEdit edit, ulong index, PreparedQuery query)
     {
         if (query.Id.Length == 0) return "Missing Query ID";
@@ -63,7 +63,7 @@ internal static class QueryCommands
             return $"name '{query.Name}' aliases an existing query name";
         if (query.Name.Length == 0 && query.IsTemplate && IsAnother(edit.Get(Templates, []), stored))
             return "a query template with an empty name already exists";
-        // Queries are found by id or name, so a name must not pass for the id of one.
+        // Queries are looked up by ID or name, so a name must not equal an existing query's ID.
         if (UuidText.CheckStrict(query.Name) is null && edit.Get(Table, RowKey.OfUuid(query.Name)) is not null)
             return $"name '{query.Name}' aliases an existing query ID";
         if (query.Session.Length > 0)

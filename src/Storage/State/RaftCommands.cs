@@ -2,10 +2,10 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Finds the handler of a command by its type byte.</summary>
+/// <summary>Dispatches commands to their handlers by type byte.</summary>
 internal static class RaftCommands
 {
-    /// <summary>A mark by which newer servers check their logs. It changes nothing anywhere.</summary>
+    /// <summary>A checkpoint that newer servers use to verify their logs. It is a no-op on every server.</summary>
     private const CommandType LogVerification = (CommandType)41;
 
     /// <exception cref="FatalApplyException">The command is unknown or malformed.</exception>
@@ -21,7 +21,7 @@ internal static class RaftCommands
         throw new FatalApplyException(index, type, "this server does not know the command");
     }
 
-    /// <summary>The type of a command that is not empty.</summary>
+    /// <summary>Returns the type of a non-empty command.</summary>
     public static CommandType TypeOf(ReadOnlySpan<byte> data) => (CommandType)(data[0] & ~CommandCodec.IgnoreUnknown);
 
     private static bool TryApply(

@@ -3,15 +3,17 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Movements of index rows.</summary>
+/// <summary>Updates to the index table.</summary>
 internal sealed partial class StateEdit
 {
     private ulong _batch = 1;
 
-    /// <summary>Of the last change of a key. No command reads its row, so that is written once, when the tables are frozen.</summary>
+    /// <summary>
+    /// The index of the last KV change. No command reads the KV index row, so it is written once, when the tables are frozen.
+    /// </summary>
     public ulong? KvIndex { private get; set; }
 
-    /// <summary>The value of a row, null when it is missing.</summary>
+    /// <summary>Returns an index row's value, or null if the row is missing.</summary>
     public ulong? FindIndex(string name)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -19,10 +21,10 @@ internal sealed partial class StateEdit
         return Index.Get(key.Span)?.Value;
     }
 
-    /// <summary>The value of a row, 0 when it is missing.</summary>
+    /// <summary>Returns an index row's value, or 0 if the row is missing.</summary>
     public ulong IndexOf(string name) => FindIndex(name) ?? 0;
 
-    /// <summary>Writes a row, whatever it was.</summary>
+    /// <summary>Sets an index row unconditionally.</summary>
     public void SetIndex(string name, ulong index)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -30,7 +32,7 @@ internal sealed partial class StateEdit
         Write(key.Span, Index.Get(key.Span), name, index);
     }
 
-    /// <summary>Moves a row forward; it never goes back.</summary>
+    /// <summary>Raises an index row; never lowers it.</summary>
     public void RaiseIndex(string name, ulong index)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -38,7 +40,7 @@ internal sealed partial class StateEdit
         Raise(key.Span, prefix: "", name, index);
     }
 
-    /// <summary>Raises the rows of a service's name and of its kind.</summary>
+    /// <summary>Raises the index rows for a service's name and kind.</summary>
     public void RaiseService(string service, string kind, ulong index)
     {
         RaiseServiceName(service, index);
@@ -50,10 +52,10 @@ internal sealed partial class StateEdit
     public void RaiseKind(string kind, ulong index) =>
         RaisePrefixed(IndexNames.KindPrefix, kind.Length == 0 ? IndexNames.TypicalKind : kind, index);
 
-    /// <summary>Replaces a service's row by its equal, so that answers kept with it are built again.</summary>
+    /// <summary>Replaces a service's index row with an equal one, which invalidates the results cached on the row.</summary>
     public void RefreshService(string service) => RaiseServiceName(service, 0);
 
-    /// <summary>Notifies the watches of what depends on a service.</summary>
+    /// <summary>Notifies a table's watches on a service.</summary>
     public void ReportService(WatchTable table, string service)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);

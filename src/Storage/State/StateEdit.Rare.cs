@@ -3,12 +3,12 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of tables that few commands touch. Watches of the row and of its table are notified.</summary>
+/// <summary>Updates to rarely written tables. Each update notifies the watches on the row and on its table.</summary>
 internal sealed partial class StateEdit
 {
     private RareTablesEdit Rare { get; } = new(tables.Rare);
 
-    /// <summary>For reading. Changes go through <see cref="Set"/> and <see cref="Remove"/>.</summary>
+    /// <summary>Returns a table for reading. Writes must go through <see cref="Set"/> and <see cref="Remove"/>.</summary>
     public ByteMapEdit<TRow> Rows<TRow>(GenericTable<TRow> table) => Rare.Of(table);
 
     public TRow? Get<TRow>(GenericTable<TRow> table, ReadOnlySpan<byte> key) => Rare.Of(table).Get(key);

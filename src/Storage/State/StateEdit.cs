@@ -5,8 +5,8 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// The tables while a batch of commands changes them, with the watches to notify. A command that can fail after its first change
-/// takes a <see cref="Savepoint"/> and goes back to it. Used by one loop.
+/// The mutable tables that a batch of commands is applied to, and the watches to notify. A command that can fail after its first write
+/// takes a <see cref="Savepoint"/> and rolls back to it. Used only by the apply loop.
 /// </summary>
 internal sealed partial class StateEdit(StateTables tables)
 {
@@ -44,19 +44,19 @@ internal sealed partial class StateEdit(StateTables tables)
 
     public AutopilotConfiguration? Autopilot { get; set; } = tables.Autopilot;
 
-    /// <summary>What the command at hand does, where its type has several operations; for its timing alone.</summary>
+    /// <summary>The current command's operation, for types that have several; used only for metrics.</summary>
     public string Operation { get; set; } = "";
 
-    /// <summary>The kind of configuration entry that the command at hand is about; for its timing alone.</summary>
+    /// <summary>The current command's config entry kind; used only for metrics.</summary>
     public string EntryKind { get; set; } = "";
 
     /// <summary>What changed since the last <see cref="NextBatch"/>.</summary>
     public ChangeSet Changes { get; } = new();
 
-    /// <summary>Keys that lost their lock to the end of a session, with the session's lock-delay.</summary>
+    /// <summary>Keys whose lock was released by a session invalidation, with the session's lock-delay.</summary>
     public List<(byte[] Key, TimeSpan Delay)> LockDelays { get; } = [];
 
-    /// <summary>The present content; edits after this leave it alone.</summary>
+    /// <summary>Returns an immutable view of the current tables, unaffected by later edits.</summary>
     public StateTables Freeze() => new(
         Kv.Freeze(),
         KvBySession.Freeze(),
@@ -77,7 +77,7 @@ internal sealed partial class StateEdit(StateTables tables)
         Rare.Freeze(),
         Autopilot);
 
-    /// <summary>Makes <paramref name="version"/> the present content.</summary>
+    /// <summary>Replaces the current tables with <paramref name="version"/>.</summary>
     public void Reset(StateTables version)
     {
         Kv.Reset(version.Kv);
@@ -110,7 +110,7 @@ internal sealed partial class StateEdit(StateTables tables)
         LockDelays.RemoveRange(savepoint.LockDelayCount, LockDelays.Count - savepoint.LockDelayCount);
     }
 
-    /// <summary>Starts a new batch: what was reported as changed is forgotten.</summary>
+    /// <summary>Starts a new batch and clears the recorded changes.</summary>
     public void NextBatch()
     {
         Changes.Clear();
@@ -118,6 +118,6 @@ internal sealed partial class StateEdit(StateTables tables)
         _batch++;
     }
 
-    /// <summary>Where a failed command goes back to.</summary>
+    /// <summary>The state that a failed command rolls back to.</summary>
     public readonly record struct Savepoint(StateTables Tables, int ChangeCount, int LockDelayCount);
 }

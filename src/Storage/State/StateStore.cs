@@ -8,11 +8,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// The state machine: applies committed commands to the tables and publishes each new state with one reference write. Applied to by
-/// one loop; <see cref="Current"/>, <see cref="Watches"/> and <see cref="KvLockDelay"/> may be used from any thread.
+/// The state machine: applies committed commands to the tables and publishes each new state with one reference write. Only the apply loop
+/// applies commands; <see cref="Current"/>, <see cref="Watches"/> and <see cref="KvLockDelay"/> may be used from any thread.
 /// </summary>
-/// <param name="metrics">Gets the time that each command takes; may be null.</param>
-/// <param name="logger">Gets a line for what is skipped; may be null.</param>
+/// <param name="metrics">Records the apply time of each command; may be null.</param>
+/// <param name="logger">Logs skipped commands and records; may be null.</param>
 public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? metrics = null, ILogger? logger = null) : IStateMachine
 {
     private readonly ILogger _logger = logger ?? NullLogger.Instance;
@@ -23,14 +23,14 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
     private readonly StateEdit _edit = new(StateTables.Empty);
     private ClusterState _current = new(StateTables.Empty, version: 1, previous: null);
 
-    /// <summary>Pieces from before the batch, if it changed them.</summary>
+    /// <summary>The pending chunks from before the batch, saved for rollback if the batch changes them.</summary>
     private List<KeyValuePair<ulong, ChunkedOperation>>? _chunksBefore;
 
     public ClusterState Current => Volatile.Read(ref _current);
 
     public WatchHub Watches { get; } = watches;
 
-    /// <summary>Remaining lock-delay of a key on this server, zero for none. Local, from this server's clock.</summary>
+    /// <summary>Returns a key's remaining lock-delay, or zero if there is none. Local to this server and measured by its clock.</summary>
     public TimeSpan KvLockDelay(ReadOnlySpan<byte> key) => _lockDelays.Remaining(key);
 
     /// <inheritdoc/>
@@ -87,7 +87,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
         if (entry.Extensions.IsEmpty) return Apply(entry.Index, entry.Data.Span);
         _chunksBefore ??= _chunks.Capture();
         _chunks.Enter(entry.Term);
-        // What pieces make may be a piece again.
+        // A reassembled command may itself be a chunk.
         while (!entry.Extensions.IsEmpty)
         {
             if (!ChunkInfo.TryParse(entry.Extensions, out ChunkInfo info)) return new ApplyError("error unmarshaling chunk info");
@@ -115,7 +115,7 @@ public sealed class StateStore(WatchHub watches, TimeProvider time, IMetrics? me
 
     private void Publish()
     {
-        // Before readers can see that the keys are free.
+        // Record lock-delays before readers can see that the keys are unlocked.
         foreach ((byte[] key, TimeSpan delay) in _edit.LockDelays) _lockDelays.Add(key, delay);
         var state = new ClusterState(_edit.Freeze(), _current.Version + 1, _current);
         Volatile.Write(ref _current, state);

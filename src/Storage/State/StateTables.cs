@@ -3,25 +3,25 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>One version of all tables. Names and ids in keys are lower-cased; parts are separated by a zero byte.</summary>
+/// <summary>One version of all tables. Names and IDs in keys are lowercased; key parts are separated by a zero byte.</summary>
 /// <param name="Kv">By key.</param>
-/// <param name="KvBySession">Keys that are locked: session id, key.</param>
+/// <param name="KvBySession">Locked keys, by session ID and key.</param>
 /// <param name="Tombstones">Raft index of the deletion, by key or by deleted prefix.</param>
 /// <param name="Nodes">By name.</param>
-/// <param name="NodesById">Key in <paramref name="Nodes"/>, by the hex digits of the id.</param>
-/// <param name="Services">By node, service id.</param>
-/// <param name="ServicesByName">By service name, node, service id.</param>
-/// <param name="ServicesByConnect">Instances that represent a service in the mesh: by that service's name, node, service id.</param>
-/// <param name="Checks">By node, check id.</param>
-/// <param name="ChecksByInstance">By node, service id (empty for node checks), check id.</param>
-/// <param name="ChecksByService">Service checks by service name, node, check id.</param>
-/// <param name="Sessions">By the hex digits of the id.</param>
-/// <param name="SessionsByNode">By node, id.</param>
-/// <param name="SessionsByCheck">Sessions that depend on a check, by node, check id, session id.</param>
+/// <param name="NodesById">The node's key in <paramref name="Nodes"/>, by the hex digits of the node ID.</param>
+/// <param name="Services">By node and service ID.</param>
+/// <param name="ServicesByName">By service name, node and service ID.</param>
+/// <param name="ServicesByConnect">Connect-capable instances, by the name of the service they serve, node and service ID.</param>
+/// <param name="Checks">By node and check ID.</param>
+/// <param name="ChecksByInstance">By node, service ID (empty for node checks) and check ID.</param>
+/// <param name="ChecksByService">Service checks, by service name, node and check ID.</param>
+/// <param name="Sessions">By the hex digits of the session ID.</param>
+/// <param name="SessionsByNode">By node and session ID.</param>
+/// <param name="SessionsByCheck">Sessions that depend on a check, by node, check ID and session ID.</param>
 /// <param name="Coordinates">By node, segment.</param>
 /// <param name="Index">By row name.</param>
-/// <param name="Rare">All others.</param>
-/// <param name="Autopilot">The one record of its table, null for none.</param>
+/// <param name="Rare">All other, rarely written tables.</param>
+/// <param name="Autopilot">The autopilot configuration, or null if there is none.</param>
 internal sealed record StateTables(
     ByteMap<DirEntry> Kv,
     ByteMap<byte[]> KvBySession,

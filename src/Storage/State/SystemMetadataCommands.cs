@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Facts about the state itself.</summary>
+/// <summary>Applies system metadata commands.</summary>
 internal static class SystemMetadataCommands
 {
     /// <summary>By key.</summary>

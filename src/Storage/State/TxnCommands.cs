@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Transactions: all operations run in order, all faults are collected, and any fault undoes everything.</summary>
+/// <summary>Applies transactions: all operations run in order, all errors are collected, and any error rolls everything back.</summary>
 internal static class TxnCommands
 {
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)

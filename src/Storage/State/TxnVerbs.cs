@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Verbs of the catalog and session operations in transactions; those of the key-value store are its operations.</summary>
+/// <summary>The verbs of catalog and session operations in transactions. KV verbs are defined in <c>KvsOp</c>.</summary>
 internal static class TxnVerbs
 {
     public const string Get = "get";

@@ -6,26 +6,26 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Answers commands that would change nothing, so that they need no place in the log: keys written again as they are, locks that
-/// somebody else holds, registrations that are repeated.
+/// Computes the results of no-op commands without writing them to the Raft log: rewriting a key with the same value, locking a key held by
+/// another session, or repeating a registration.
 /// </summary>
 /// <remarks>
-/// The caller cannot tell. (1) The answer is made by the code that applies the log, on a state that the leader has published, and only
-/// counts when no table changed: applied at this place the command would have given the same answer, moved no index, woken nobody and
-/// left the same state. An answer that names the index of the command itself is left to the log. (2) The result is linearizable and
-/// ordered: the caller must read the state after the command has arrived, while no earlier proposal is pending, and then confirm
-/// its leadership with a quorum.
+/// The shortcut is invisible to clients. (1) The result comes from the code that applies the log, run against a state that the leader has
+/// published, and is used only if no table changed: applied at that point, the command would have returned the same result, advanced no
+/// index, woken no watch and left the same state. If the result contains the command's own index, the command goes through the log. (2) The
+/// result is linearizable and ordered: the caller must read the state after the command has arrived, while no earlier proposal is pending,
+/// and then confirm its leadership with a quorum.
 /// </remarks>
 public static class UnchangedCommands
 {
-    /// <summary>Stands for the index that the command would have had: no log ever gets there, so it shows in an answer.</summary>
+    /// <summary>A placeholder for the command's Raft index. No log ever reaches this value, so it can be detected in a result.</summary>
     private const ulong NoIndex = ulong.MaxValue;
 
     private static readonly string s_noIndexText = NoIndex.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>Applies a command to a state that nobody sees.</summary>
-    /// <param name="result">As the state machine would give it.</param>
-    /// <returns>False when it changes something, or has to be left to the log for another reason.</returns>
+    /// <summary>Applies a command to a scratch copy of the state.</summary>
+    /// <param name="result">The result that the state machine would return.</param>
+    /// <returns>False if the command changes the state or must go through the log for another reason.</returns>
     public static bool TryAnswer(ClusterState state, ReadOnlySpan<byte> command, out object? result)
     {
         ArgumentNullException.ThrowIfNull(state);
@@ -39,7 +39,7 @@ public static class UnchangedCommands
         }
         catch (FatalApplyException)
         {
-            // The log tells what is wrong with it.
+            // Let the normal apply path report the error.
             return false;
         }
 
@@ -49,7 +49,7 @@ public static class UnchangedCommands
         return true;
     }
 
-    /// <summary>A quick look whether it is worth trying: most writes change something, and must not pay for those that do not.</summary>
+    /// <summary>Cheaply checks whether a KV write is likely a no-op, so that ordinary writes do not pay for a trial run.</summary>
     public static bool IsLikely(ClusterState state, KvsRequest request)
     {
         ArgumentNullException.ThrowIfNull(state);
@@ -57,7 +57,7 @@ public static class UnchangedCommands
         return IsLikely(state.Tables, request.Op, request.DirEnt);
     }
 
-    /// <summary>The same for a registration: only one that is all there.</summary>
+    /// <summary>Cheaply checks whether a registration is likely a no-op because everything in it is already registered.</summary>
     public static bool IsLikely(ClusterState state, RegisterRequest request)
     {
         ArgumentNullException.ThrowIfNull(state);
@@ -79,7 +79,7 @@ public static class UnchangedCommands
         return true;
     }
 
-    /// <summary>The same for a transaction: one that has to fail, because a condition in it does not hold.</summary>
+    /// <summary>Cheaply checks whether a transaction is likely a no-op because one of its conditions fails.</summary>
     public static bool IsLikely(ClusterState state, TxnRequest request)
     {
         ArgumentNullException.ThrowIfNull(state);

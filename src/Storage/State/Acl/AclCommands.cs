@@ -6,10 +6,10 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of access control. A command of several changes makes all of them or none.</summary>
+/// <summary>Applies ACL commands. A command with several changes is atomic.</summary>
 internal static class AclCommands
 {
-    /// <summary>A token that counts as the anonymous one.</summary>
+    /// <summary>Default options for storing a token: no CAS, missing links not allowed, not replicated.</summary>
     public static readonly AclTokenSetRequest Plain = new();
 
     public static bool TryApply(StateEdit edit, ulong index, CommandType type, ReadOnlySpan<byte> body, out object? result)
@@ -22,7 +22,7 @@ internal static class AclCommands
         return !reader.Failed;
     }
 
-    /// <returns>Null, or why nothing may change.</returns>
+    /// <returns>The reason the command is rejected, or null.</returns>
     private static string? Apply(StateEdit edit, ulong index, CommandType type, ref MsgPackReader reader)
     {
         switch (type)
@@ -61,7 +61,7 @@ internal static class AclCommands
         }
     }
 
-    /// <summary>Stores the first token, once, or again with the reset index.</summary>
+    /// <summary>Stores the bootstrap token. Allowed only once, unless the correct reset index is given.</summary>
     public static string? Bootstrap(StateEdit edit, ulong index, ulong resetIndex, AclToken token, bool isLegacy)
     {
         if (BootstrapIndex(edit) is { } last)
@@ -75,7 +75,7 @@ internal static class AclCommands
         return null;
     }
 
-    /// <summary>When the first token was made, null for never.</summary>
+    /// <summary>Returns the index of the last ACL bootstrap, or null if there has been none.</summary>
     public static ulong? BootstrapIndex(StateEdit edit) => edit.Index.Get(RowKey.OfName(IndexNames.TokenBootstrap))?.Value;
 
     private static string? Each<T>(IReadOnlyList<T>? items, Func<T, string?> apply)

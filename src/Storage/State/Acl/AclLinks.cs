@@ -3,12 +3,12 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>The links of a token or role with the present names of what they lead to.</summary>
-/// <param name="Found">How many lead somewhere.</param>
+/// <summary>The links of a token or role, resolved to their targets' current names.</summary>
+/// <param name="Found">The number of links whose target exists.</param>
 internal readonly record struct AclLinks(IReadOnlyList<AclLink>? Links, int Found)
 {
-    /// <param name="owner">What has the links, for messages.</param>
-    /// <returns>Null, or the first link that cannot be.</returns>
+    /// <param name="owner">The kind of object that has the links, for error messages.</param>
+    /// <returns>The error for the first invalid link, or null.</returns>
     public static string? ResolvePolicies(
         StateEdit edit, string owner, IReadOnlyList<AclLink>? links, bool allowMissing, out AclLinks resolved) =>
         Resolve(links, owner, "policy", "policies", id => Find(edit, id), allowMissing, out resolved);
@@ -17,7 +17,7 @@ internal readonly record struct AclLinks(IReadOnlyList<AclLink>? Links, int Foun
     public static string? ResolveRoles(StateEdit edit, IReadOnlyList<AclLink>? links, bool allowMissing, out AclLinks resolved) =>
         Resolve(links, "Token", "role", "roles", id => FindRole(edit, id), allowMissing, out resolved);
 
-    /// <returns>Null, or that an identity has no name.</returns>
+    /// <returns>An error if an identity lacks a name or datacenter, or null.</returns>
     public static string? Check(
         string owner, IReadOnlyList<AclServiceIdentity>? services, IReadOnlyList<AclNodeIdentity>? nodes)
     {
@@ -57,7 +57,7 @@ internal readonly record struct AclLinks(IReadOnlyList<AclLink>? Links, int Foun
             AclLink? present = find(link.Id);
             if (present is null && !allowMissing) return $"No such {target} with ID: {link.Id}";
             if (present is not null) found++;
-            // Thousands of links may lead to one policy: they share its texts.
+            // Share the policy's strings, because thousands of links may reference one policy.
             named[i] = present is null ? link : present.Id == link.Id ? present : link with { Name = present.Name };
         }
 

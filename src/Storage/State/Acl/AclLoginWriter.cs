@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of auth methods and binding rules. All answer null or what keeps the change from being made.</summary>
+/// <summary>Writes and deletes auth methods and binding rules. Methods that can fail return an error message, or null on success.</summary>
 internal static class AclLoginWriter
 {
     public static AclAuthMethod? FindMethod(StateEdit edit, string name) => edit.Get(AclTables.AuthMethods, RowKey.OfName(name));
@@ -16,14 +16,14 @@ internal static class AclLoginWriter
         return null;
     }
 
-    /// <summary>Stores a method as it is.</summary>
+    /// <summary>Stores an auth method unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclAuthMethod method)
     {
         edit.Set(AclTables.AuthMethods, RowKey.OfName(method.Name), method);
         edit.RaiseIndex(IndexNames.AclAuthMethods, method.ModifyIndex);
     }
 
-    /// <summary>Its binding rules go with it, and the tokens of its logins.</summary>
+    /// <summary>Deletes an auth method, its binding rules and the tokens created by its logins.</summary>
     public static void DeleteMethod(StateEdit edit, ulong index, string name)
     {
         if (FindMethod(edit, name) is not { } method) return;
@@ -50,14 +50,14 @@ internal static class AclLoginWriter
         return null;
     }
 
-    /// <summary>Stores a rule as it is.</summary>
+    /// <summary>Stores a binding rule unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclBindingRule rule)
     {
         edit.Set(AclTables.BindingRules, RowKey.OfUuid(rule.Id), rule);
         edit.RaiseIndex(IndexNames.AclBindingRules, rule.ModifyIndex);
     }
 
-    /// <summary>A malformed id finds no rule, as everywhere, without an error.</summary>
+    /// <summary>Deletes a binding rule. A malformed ID matches no rule and is not an error.</summary>
     public static void DeleteRule(StateEdit edit, ulong index, string id)
     {
         if (UuidText.Check(id) is null && edit.Remove(AclTables.BindingRules, RowKey.OfUuid(id)))

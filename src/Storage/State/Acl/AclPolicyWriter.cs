@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of policies and roles. All answer null or what keeps the change from being made.</summary>
+/// <summary>Writes and deletes policies and roles. Methods that can fail return an error message, or null on success.</summary>
 internal static class AclPolicyWriter
 {
     public static string? Set(StateEdit edit, ulong index, AclPolicy policy)
@@ -15,7 +15,7 @@ internal static class AclPolicyWriter
         AclPolicy? stored = edit.Get(AclTables.Policies, RowKey.OfUuid(policy.Id));
         if (stored is not null && policy.Id == AclPolicy.GlobalManagementId)
         {
-            // Compared with the rules of the program, not with the stored ones: a newer version may bring others.
+            // Compare with the built-in rules, not the stored ones, because a newer version may change them.
             if (policy.Rules != AclPolicy.GlobalManagementRules)
                 return "Changing the Rules for the builtin global-management policy is not permitted";
             if (policy.Datacenters is { Count: > 0 })
@@ -28,7 +28,7 @@ internal static class AclPolicyWriter
         return null;
     }
 
-    /// <summary>Stores a policy as it is.</summary>
+    /// <summary>Stores a policy unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclPolicy policy)
     {
         byte[] key = RowKey.OfUuid(policy.Id);
@@ -65,7 +65,7 @@ internal static class AclPolicyWriter
         return null;
     }
 
-    /// <summary>Stores a role as it is.</summary>
+    /// <summary>Stores a role unmodified, without validation.</summary>
     public static void Insert(StateEdit edit, AclRole role)
     {
         byte[] key = RowKey.OfUuid(role.Id);

@@ -28,7 +28,7 @@ public static class AclReplay
         }
     }
 
-    /// <summary>A chunk does not show which command it belongs to.</summary>
+    /// <summary>Returns whether an entry may change ACLs. Includes all chunks, because a chunk does not reveal its command type.</summary>
     private static bool MayChangeAcls(LogEntry entry) => entry is { Type: EntryType.Command, Data.IsEmpty: false }
         && (!entry.Extensions.IsEmpty || RaftCommands.TypeOf(entry.Data.Span) is CommandType.AclLegacy or CommandType.AclBootstrap
             or CommandType.AclTokenSet or CommandType.AclTokenDelete or CommandType.AclPolicySet or CommandType.AclPolicyDelete

@@ -3,37 +3,37 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>The tables of access control.</summary>
+/// <summary>The ACL tables.</summary>
 internal static class AclTables
 {
-    /// <summary>By secret.</summary>
+    /// <summary>Tokens by secret ID.</summary>
     public static readonly GenericTable<AclToken> Tokens = new();
 
-    /// <summary>By accessor. Of two tokens with the same one the last written is found.</summary>
+    /// <summary>Tokens by accessor ID. If two tokens share an accessor ID, the last one written wins.</summary>
     public static readonly GenericTable<AclToken> TokensByAccessor = new();
 
-    /// <summary>Tokens that expire: by <see cref="Locality"/>, second, secret.</summary>
+    /// <summary>Expiring tokens, by <see cref="Locality"/>, expiration time in seconds and secret ID.</summary>
     public static readonly GenericTable<AclToken> TokensByExpiry = new();
 
-    /// <summary>Tokens of the old system that the leader has not renewed yet, by secret.</summary>
+    /// <summary>Legacy tokens that the leader has not upgraded yet, by secret ID.</summary>
     public static readonly GenericTable<AclToken> TokensWithoutAccessor = new();
 
-    /// <summary>By id.</summary>
+    /// <summary>Policies by ID.</summary>
     public static readonly GenericTable<AclPolicy> Policies = new();
 
     public static readonly GenericTable<AclPolicy> PoliciesByName = new();
 
-    /// <summary>By id.</summary>
+    /// <summary>Roles by ID.</summary>
     public static readonly GenericTable<AclRole> Roles = new();
 
     public static readonly GenericTable<AclRole> RolesByName = new();
 
-    /// <summary>By id.</summary>
+    /// <summary>Binding rules by ID.</summary>
     public static readonly GenericTable<AclBindingRule> BindingRules = new();
 
-    /// <summary>By name.</summary>
+    /// <summary>Auth methods by name.</summary>
     public static readonly GenericTable<AclAuthMethod> AuthMethods = new();
 
-    /// <summary>Where the tokens of this datacenter alone and those of all are kept apart.</summary>
+    /// <summary>Returns the key prefix that separates local tokens from global tokens.</summary>
     public static byte Locality(bool local) => local ? (byte)1 : (byte)0;
 }

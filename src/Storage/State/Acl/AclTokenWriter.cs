@@ -5,15 +5,15 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of tokens. All answer null or what keeps the change from being made.</summary>
+/// <summary>Writes and deletes tokens. Methods that can fail return an error message, or null on success.</summary>
 internal static class AclTokenWriter
 {
     private const string UnixEpoch = "token expiration time cannot be before the unix epoch: ";
 
     private static readonly long s_epochSeconds = DateTime.UnixEpoch.Ticks / TimeSpan.TicksPerSecond;
 
-    /// <param name="options">How the tokens of the request are to be taken.</param>
-    /// <param name="isLegacy">The token has the form of the old system and no accessor yet.</param>
+    /// <param name="options">The request's options, such as CAS and link validation.</param>
+    /// <param name="isLegacy">The token is a legacy token and has no accessor ID yet.</param>
     public static string? Set(StateEdit edit, ulong index, AclToken token, AclTokenSetRequest options, bool isLegacy = false)
     {
         if (token.SecretId.Length == 0) return "Missing ACL Token SecretID";
@@ -48,7 +48,7 @@ internal static class AclTokenWriter
         return Insert(edit, token) is { } fault ? $"failed inserting acl token: {fault}" : null;
     }
 
-    /// <summary>Stores a token as it is. One without a hash gets it.</summary>
+    /// <summary>Stores a token unmodified, except for computing a missing hash.</summary>
     public static string? Insert(StateEdit edit, AclToken token)
     {
         if (token.AccessorId.Length > 0 && UuidText.Check(token.AccessorId) is { } malformed)
@@ -74,7 +74,7 @@ internal static class AclTokenWriter
     public static string? DeleteBySecret(StateEdit edit, ulong index, string secret) =>
         Delete(edit, index, edit.Get(AclTables.Tokens, RowKey.OfText(secret)));
 
-    /// <summary>Deletes the tokens of a method's logins, if they were made while the method had its present kind.</summary>
+    /// <summary>Deletes the tokens created by an auth method's logins whose locality matches the method's current token locality.</summary>
     public static void DeleteOfMethod(StateEdit edit, ulong index, AclAuthMethod method)
     {
         bool areLocal = method.TokenLocality != AclAuthMethod.Global;
@@ -87,7 +87,7 @@ internal static class AclTokenWriter
         foreach (AclToken token in tokens) Remove(edit, index, token);
     }
 
-    /// <param name="index">Of the version that the change was made from, 0 for none.</param>
+    /// <param name="index">The expected modify index; 0 if the token must not exist.</param>
     private static bool IsExpected(ulong index, AclToken? stored) => index == 0 ? stored is null : index == stored?.ModifyIndex;
 
     private static string? Delete(StateEdit edit, ulong index, AclToken? token)

@@ -5,19 +5,19 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Reads of access control. Links have the present names of what they lead to, and dangling ones are left out; such a change alone
-/// wakes no blocking query.
+/// ACL queries. Links carry their targets' current names, and dangling links are omitted; such a change alone does not wake blocking
+/// queries.
 /// </summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Whether there ever was a token; the two others likewise.</summary>
+    /// <summary>Whether any token has ever been written. The next two properties do the same for policies and roles.</summary>
     public bool HasAclTokens => IndexOf(IndexNames.AclTokens) > 0;
 
     public bool HasAclPolicies => IndexOf(IndexNames.AclPolicies) > 0;
 
     public bool HasAclRoles => IndexOf(IndexNames.AclRoles) > 0;
 
-    /// <summary>Changes with every token, policy and role, and with nothing else.</summary>
+    /// <summary>A version that changes whenever a token, policy or role changes, and only then.</summary>
     public AclVersion AclVersion =>
         new(Tables.Rare.Of(AclTables.Tokens), Tables.Rare.Of(AclTables.Policies), Tables.Rare.Of(AclTables.Roles));
 
@@ -27,18 +27,18 @@ public sealed partial class ClusterState
     public QueryResult<AclToken?> AclTokenByAccessor(string accessor, WatchSet? watches) =>
         new(IndexOf(IndexNames.AclTokens), Refresh(Row(AclTables.TokensByAccessor, RowKey.OfUuid(accessor), watches)));
 
-    /// <summary>Ordered by secret.</summary>
+    /// <summary>Returns all tokens, ordered by secret ID.</summary>
     public QueryResult<IReadOnlyList<AclToken>> AclTokens(WatchSet? watches) =>
         new(IndexOf(IndexNames.AclTokens), [.. Rows(AclTables.Tokens, [], watches).Select(token => Refresh(token)!)]);
 
-    /// <summary>Tokens whose time has passed, the oldest first.</summary>
-    /// <param name="local">Those of this datacenter alone, or those of all.</param>
+    /// <summary>Returns expired tokens, oldest first.</summary>
+    /// <param name="local">True for local tokens, false for global tokens.</param>
     public IReadOnlyList<AclToken> ExpiredAclTokens(bool local, GoTime now, int most)
     {
         var expired = new List<AclToken>();
         foreach (ByteMapEntry<AclToken> row in Tables.Rare.Of(AclTables.TokensByExpiry).WithPrefix([AclTables.Locality(local)]))
         {
-            // Ordered by the full second.
+            // The table is ordered by whole seconds.
             if (row.Value.ExpirationTime!.Value.Seconds > now.Seconds || expired.Count == most) break;
             if (row.Value.HasExpired(now)) expired.Add(row.Value);
         }
@@ -46,8 +46,8 @@ public sealed partial class ClusterState
         return expired;
     }
 
-    /// <summary>When the next token expires, to the second; null while none does.</summary>
-    /// <param name="local">Those of this datacenter alone, or those of all.</param>
+    /// <summary>Returns the next token expiration time, accurate to a second, or null if no token expires.</summary>
+    /// <param name="local">True for local tokens, false for global tokens.</param>
     public GoTime? NextAclExpiry(bool local, WatchSet? watches)
     {
         byte[] locality = [AclTables.Locality(local)];
@@ -57,20 +57,20 @@ public sealed partial class ClusterState
         return null;
     }
 
-    /// <summary>Tokens of the old system that have no accessor yet, ordered by secret.</summary>
+    /// <summary>Returns the legacy tokens that have no accessor ID yet, ordered by secret ID.</summary>
     public IReadOnlyList<AclToken> AclTokensWithoutAccessor(WatchSet? watches) => Rows(AclTables.TokensWithoutAccessor, [], watches);
 
-    /// <summary>When tokens last changed; likewise policies and roles.</summary>
+    /// <summary>The index of the last token change. The next two properties do the same for policies and roles.</summary>
     public ulong AclTokenIndex => IndexOf(IndexNames.AclTokens);
 
     public ulong AclPolicyIndex => IndexOf(IndexNames.AclPolicies);
 
     public ulong AclRoleIndex => IndexOf(IndexNames.AclRoles);
 
-    /// <summary>When the first token was made, 0 for never.</summary>
+    /// <summary>The index of the last ACL bootstrap; 0 if there has been none.</summary>
     public ulong AclBootstrapIndex => IndexOf(IndexNames.TokenBootstrap);
 
-    /// <summary>Ordered by id.</summary>
+    /// <summary>Returns all policies, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<AclPolicy>> AclPolicies(WatchSet? watches) =>
         new(IndexOf(IndexNames.AclPolicies), Rows(AclTables.Policies, [], watches));
 
@@ -86,7 +86,7 @@ public sealed partial class ClusterState
     public QueryResult<AclRole?> AclRoleByName(string name, WatchSet? watches) =>
         new(IndexOf(IndexNames.AclRoles), Refresh(Row(AclTables.RolesByName, RowKey.OfName(name), watches)));
 
-    /// <summary>Ordered by id.</summary>
+    /// <summary>Returns all roles, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<AclRole>> AclRoles(WatchSet? watches) =>
         new(IndexOf(IndexNames.AclRoles), [.. Rows(AclTables.Roles, [], watches).Select(role => Refresh(role)!)]);
 
@@ -110,7 +110,7 @@ public sealed partial class ClusterState
 
     private string? RoleName(string id) => Tables.Rare.Of(AclTables.Roles).Get(RowKey.OfUuid(id))?.Name;
 
-    /// <returns>The same list when nothing has changed since it was written, as mostly.</returns>
+    /// <returns>The original list if all links are current, which is the common case.</returns>
     private static IReadOnlyList<AclLink>? Refresh(IReadOnlyList<AclLink>? links, Func<string, string?> nameOf)
     {
         if (links is null or { Count: 0 } || links.All(link => link.Name == nameOf(link.Id))) return links;
@@ -124,7 +124,9 @@ public sealed partial class ClusterState
     }
 }
 
-/// <summary>What decides the rights of all tokens, without keeping the state that it is from.</summary>
+/// <summary>
+/// Identifies a version of the token, policy and role tables, which determine all permissions, without retaining the rest of the state.
+/// </summary>
 public readonly struct AclVersion
 {
     private readonly object _tokens;

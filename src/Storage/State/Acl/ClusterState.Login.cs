@@ -4,22 +4,22 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of what logins need.</summary>
+/// <summary>Auth method and binding rule queries.</summary>
 public sealed partial class ClusterState
 {
-    /// <param name="name">Without regard to case.</param>
+    /// <param name="name">Case-insensitive.</param>
     public QueryResult<AclAuthMethod?> AclAuthMethod(string name, WatchSet? watches) =>
         new(IndexOf(IndexNames.AclAuthMethods), Row(AclTables.AuthMethods, RowKey.OfName(name), watches));
 
-    /// <summary>Ordered by name.</summary>
+    /// <summary>Returns all auth methods, ordered by name.</summary>
     public QueryResult<IReadOnlyList<AclAuthMethod>> AclAuthMethods(WatchSet? watches) =>
         new(IndexOf(IndexNames.AclAuthMethods), Rows(AclTables.AuthMethods, [], watches));
 
     public QueryResult<AclBindingRule?> AclBindingRule(string id, WatchSet? watches) =>
         new(IndexOf(IndexNames.AclBindingRules), Row(AclTables.BindingRules, RowKey.OfUuid(id), watches));
 
-    /// <summary>Ordered by id.</summary>
-    /// <param name="method">The name of an auth method, without regard to case; empty for all rules.</param>
+    /// <summary>Returns binding rules, ordered by ID.</summary>
+    /// <param name="method">An auth method name (case-insensitive); empty for all rules.</param>
     public QueryResult<IReadOnlyList<AclBindingRule>> AclBindingRules(string method, WatchSet? watches)
     {
         List<AclBindingRule> rules = Rows(AclTables.BindingRules, [], watches);

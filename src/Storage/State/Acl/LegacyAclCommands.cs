@@ -6,8 +6,8 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Commands of the legacy ACL system, where a token had its rules inside. Leaders write them while a server of the cluster has ACLs
-/// off, and for the legacy endpoints.
+/// Applies commands of the legacy ACL system, in which tokens embed their rules. Leaders write these commands for the legacy endpoints, and
+/// while any server in the cluster has ACLs disabled.
 /// </summary>
 internal static class LegacyAclCommands
 {
@@ -23,7 +23,7 @@ internal static class LegacyAclCommands
         return true;
     }
 
-    /// <summary>Old snapshots hold tokens in the old form.</summary>
+    /// <summary>Restores a legacy-format token from an old snapshot.</summary>
     public static string? Restore(StateEdit edit, LegacyAcl acl) => AclTokenWriter.Insert(edit, ToToken(acl));
 
     private static object? Apply(StateEdit edit, ulong index, string op, LegacyAcl acl) => op switch
@@ -52,7 +52,9 @@ internal static class LegacyAclCommands
         return token with { Hash = AclHash.Of(token) };
     }
 
-    /// <summary>The reply of a legacy bootstrap. A token without a type has no legacy form, and is stored all the same.</summary>
+    /// <summary>
+    /// Builds the reply to a legacy bootstrap. A token without a type has no legacy form and yields an error, but remains stored.
+    /// </summary>
     private static object FirstToken(StateEdit edit, string secret)
     {
         AclToken token = edit.Get(AclTables.Tokens, RowKey.OfText(secret))!;

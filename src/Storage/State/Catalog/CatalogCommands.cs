@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Register and Deregister.</summary>
+/// <summary>Applies Register and Deregister commands.</summary>
 internal static class CatalogCommands
 {
     public static bool TryRegister(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
@@ -19,8 +19,8 @@ internal static class CatalogCommands
         return true;
     }
 
-    /// <summary>Node, then service, then checks.</summary>
-    /// <returns>Null, or the first fault; what was written before it is for the caller to roll back.</returns>
+    /// <summary>Registers the node, then the service, then the checks.</summary>
+    /// <returns>The first error, or null. The caller must roll back any writes made before the error.</returns>
     public static string? Register(StateEdit edit, ulong index, RegisterRequest request, bool keepIndexes)
     {
         Node? known = NodeWriter.Find(edit, request.Node);

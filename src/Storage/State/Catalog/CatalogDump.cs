@@ -5,14 +5,14 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// All instances with their checks in one list. The last list is kept, for all states that follow from each other: it is given again
-/// while the catalog is the same, and the next one takes over the instances that have not changed. Thread safe.
+/// Builds the list of all instances with their checks. The last list is cached across all states of a lineage: it is returned again while
+/// the catalog is unchanged, and the next list reuses its unchanged instances. Thread safe.
 /// </summary>
 internal sealed class CatalogDump
 {
     private volatile Listing _last = new(Catalog.Of(StateTables.Empty), [], []);
 
-    /// <returns>Ordered by node, then service id.</returns>
+    /// <returns>The instances, ordered by node, then service ID.</returns>
     public IReadOnlyList<CheckServiceNode> Instances(StateTables tables)
     {
         Listing last = _last;
@@ -60,8 +60,8 @@ internal sealed class CatalogDump
     {
         public static Catalog Of(StateTables tables) => new(tables.Nodes, tables.Services, tables.ChecksByInstance);
 
-        /// <param name="scope">Only its memory is used.</param>
-        /// <param name="instance">A key of the table of services; without the id for the checks of the node.</param>
+        /// <param name="scope">A scratch buffer; its contents are overwritten.</param>
+        /// <param name="instance">A key of the services table; omit the service ID to get the node's checks.</param>
         public void AddChecks(ref KeyBuilder scope, scoped ReadOnlySpan<byte> instance, List<HealthCheck> checks)
         {
             scope.Clear();
@@ -71,6 +71,6 @@ internal sealed class CatalogDump
         }
     }
 
-    /// <param name="Keys">Of the instances, in the table of services.</param>
+    /// <param name="Keys">The instances' keys in the services table.</param>
     private sealed record Listing(Catalog Catalog, byte[][] Keys, CheckServiceNode[] Instances);
 }

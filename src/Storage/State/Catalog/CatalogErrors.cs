@@ -1,11 +1,11 @@
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Texts that more than one writer of the catalog gives.</summary>
+/// <summary>Error messages shared by the catalog writers.</summary>
 public static class CatalogErrors
 {
     public const string MissingNode = "Missing node registration";
     public const string MissingService = "Missing service registration";
 
-    /// <summary>A check is asked for without naming both its node and its id.</summary>
+    /// <summary>A check lookup lacks the node or the check ID.</summary>
     public const string MissingKey = "index error: object is missing a value for this index";
 }

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>What is derived from all service instances, built at first use and shared by states with the same instances.</summary>
+/// <summary>Data derived from all service instances, built lazily and shared by states with the same instances.</summary>
 internal sealed class CatalogLists(ByteMap<NodeService> byName)
 {
     private IReadOnlyList<ServiceTags>? _services;
@@ -14,10 +14,10 @@ internal sealed class CatalogLists(ByteMap<NodeService> byName)
 
     public bool HasServices => Volatile.Read(ref _services) is not null;
 
-    /// <summary>How many instances have each kind of part in the mesh.</summary>
+    /// <summary>The number of instances of each mesh kind.</summary>
     public IReadOnlyDictionary<string, int> MeshInstances => Volatile.Read(ref _meshInstances) ?? CountMeshInstances();
 
-    /// <summary>Groups instances by the exact text of their service name; tags keep the order they are met in.</summary>
+    /// <summary>Groups instances by case-sensitive service name; tags are listed in first-seen order.</summary>
     public static IReadOnlyList<ServiceTags> Group(IEnumerable<NodeService> instances)
     {
         var names = new SortedDictionary<string, (List<string> Tags, HashSet<string> Seen)>(StringComparer.Ordinal);

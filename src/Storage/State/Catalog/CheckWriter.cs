@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Writes and deletes health checks.</summary>
 internal static class CheckWriter
 {
-    /// <summary>Whether a check names what it is stored under; nothing can be looked up or written without.</summary>
+    /// <summary>Returns whether a check has the node and check ID required for lookups and writes.</summary>
     public static bool HasKey(HealthCheck check) => check.Node.Length > 0 && check.CheckId.Length > 0;
 
     public static HealthCheck? Find(StateEdit edit, string node, string checkId)
@@ -33,8 +33,10 @@ internal static class CheckWriter
         return ToList(edit.ChecksByInstance.WithPrefix(scope.Span));
     }
 
-    /// <summary>Adds or changes a check. A critical one ends the sessions that depend on it, even when nothing changed.</summary>
-    /// <returns>Null, or why nothing was written.</returns>
+    /// <summary>
+    /// Inserts or updates a check. A critical check invalidates the sessions that depend on it, even if the check is unchanged.
+    /// </summary>
+    /// <returns>The reason nothing was written, or null.</returns>
     public static string? Ensure(StateEdit edit, ulong index, HealthCheck check, bool keepIndexes)
     {
         if (!HasKey(check)) return $"failed health check lookup: {CatalogErrors.MissingKey}";
@@ -66,7 +68,7 @@ internal static class CheckWriter
         return null;
     }
 
-    /// <summary>Removes a check and ends the sessions that depend on it. A missing one is no error.</summary>
+    /// <summary>Deletes a check and invalidates the sessions that depend on it. A missing check is not an error.</summary>
     public static void Delete(StateEdit edit, ulong index, string node, string checkId)
     {
         if (Find(edit, node, checkId) is not { } check) return;
@@ -113,7 +115,10 @@ internal static class CheckWriter
         edit.ReportService(WatchTable.ServiceChecks, check.ServiceName);
     }
 
-    /// <summary>Takes a check from where it was; services that lose it to another place answer differently without a new index.</summary>
+    /// <summary>
+    /// Unlinks a check's old version. If the check moves to another instance, invalidates the former services' cached results without
+    /// advancing their index.
+    /// </summary>
     private static void Detach(StateEdit edit, HealthCheck existing, HealthCheck replacement)
     {
         RemoveSecondary(edit, existing);

@@ -7,17 +7,17 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Reads of nodes and services.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Shorter beginnings of a node id are not looked up.</summary>
+    /// <summary>The minimum length of a node ID prefix for lookups.</summary>
     private const int MinIdPrefix = 2;
 
-    /// <summary>Ordered by lower-cased name.</summary>
+    /// <summary>Returns all nodes, ordered by lowercased name.</summary>
     public QueryResult<IReadOnlyList<Node>> Nodes(WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Nodes);
         return new QueryResult<IReadOnlyList<Node>>(IndexOf(IndexNames.Nodes), ToList(Tables.Nodes.All()));
     }
 
-    /// <summary>By name, else by a prefix of the id (at least two hex digits, unambiguous).</summary>
+    /// <summary>Finds a node by name, or else by an unambiguous ID prefix of at least two hex digits.</summary>
     public Node? FindNode(string nameOrIdPrefix)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -26,7 +26,8 @@ public sealed partial class ClusterState
     }
 
     /// <summary>
-    /// Every service with the distinct tags of its instances, ordered by name. The list is shared between states with the same instances.
+    /// Returns every service with the distinct tags of its instances, ordered by name. The list is shared between states with the same
+    /// instances.
     /// </summary>
     public QueryResult<IReadOnlyList<ServiceTags>> Services(WatchSet? watches)
     {
@@ -34,7 +35,7 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<ServiceTags>>(IndexOf(IndexNames.Services), _lists.Services);
     }
 
-    /// <summary>The same list, built only from the instances that <paramref name="matches"/> accepts.</summary>
+    /// <summary>Returns service names and tags, built only from the instances that <paramref name="matches"/> accepts.</summary>
     public QueryResult<IReadOnlyList<ServiceTags>> MatchingServices(Func<Node, NodeService, bool> matches, WatchSet? watches)
     {
         WatchRow(watches, "", IndexNames.Services);
@@ -45,19 +46,19 @@ public sealed partial class ClusterState
             MaxIndex(IndexNames.Services, IndexNames.Nodes), CatalogLists.Group(instances));
     }
 
-    /// <summary>Instances ordered by node, then service ID. The list stays the same object until the service changes.</summary>
+    /// <summary>Returns a service's instances, ordered by node, then service ID. The list is cached until the service changes.</summary>
     public QueryResult<IReadOnlyList<ServiceInstance>> ServiceNodes(string service, WatchSet? watches)
     {
         IndexRow? row = Row(IndexNames.ServicePrefix, service);
         IReadOnlyList<ServiceInstance> instances = row?.Instances ?? BuildInstances(service, row);
-        // The row of a service moves with its checks as well, which this query does not return.
+        // Watch the instances: the service's index row also changes with its checks, which this query does not return.
         WatchRow(watches, WatchTable.Instances, IndexNames.ServicePrefix, service);
         bool exists = instances.Count > 0;
         ulong index = ServiceIndex(service, exists, withChecks: false, exists ? null : watches);
         return new QueryResult<IReadOnlyList<ServiceInstance>>(index, instances);
     }
 
-    /// <summary>A node and its services ordered by id, or null, without an index, for an unknown node.</summary>
+    /// <summary>Returns a node and its services, ordered by ID; null with index 0 for an unknown node.</summary>
     public QueryResult<(Node Node, IReadOnlyList<NodeService> Services)?> NodeServices(string nameOrIdPrefix, WatchSet? watches)
     {
         Node? node = FindNode(nameOrIdPrefix);
@@ -79,7 +80,7 @@ public sealed partial class ClusterState
     private Node? FindNodeById(string prefix)
     {
         if (prefix.Length < MinIdPrefix) return null;
-        // Ids are looked up by whole bytes: an odd last digit does not count.
+        // IDs are matched by whole bytes, so an odd trailing digit is ignored.
         if (prefix.Length % 2 != 0) prefix = prefix[..^1];
         Span<byte> digits = stackalloc byte[UuidText.MaxDigits];
         int count = UuidText.Normalize(prefix, digits);
@@ -108,17 +109,17 @@ public sealed partial class ClusterState
         return instances;
     }
 
-    /// <summary>The node named in the key of a row of a table of services.</summary>
-    /// <param name="scopeLength">Bytes of the key before the name.</param>
+    /// <summary>Returns the node named in a service table key.</summary>
+    /// <param name="scopeLength">The number of key bytes before the node name.</param>
     private Node NodeOf(byte[] key, int scopeLength) => NodeOf(Tables.Nodes, key.AsSpan(scopeLength));
 
-    /// <param name="key">Begins with the name.</param>
+    /// <param name="key">A key that starts with the node name.</param>
     internal static Node NodeOf(ByteMap<Node> nodes, ReadOnlySpan<byte> key) => nodes.Get(key[..key.IndexOf((byte)0)])
         ?? throw new InvalidOperationException("a service is registered on a node that does not exist");
 
     /// <summary>
-    /// The index of everything asked by service name. A service without instances shares the row of the last extinction, so
-    /// that its index does not fall back when the last instance vanishes.
+    /// Returns the index for queries by service name. A service without instances uses the last-extinction index, so its index does not go
+    /// backwards when the last instance is removed.
     /// </summary>
     private ulong ServiceIndex(string service, bool exists, bool withChecks, WatchSet? watches)
     {

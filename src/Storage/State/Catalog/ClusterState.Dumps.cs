@@ -4,10 +4,10 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads across the whole catalog: nodes with everything on them, and instances of all services.</summary>
+/// <summary>Catalog-wide queries: node dumps and service dumps.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Of the last change in the catalog: nodes, services or checks.</summary>
+    /// <summary>The index of the last change to any node, service or check.</summary>
     public ulong DumpIndex => Math.Max(MaxIndex(IndexNames.Nodes, IndexNames.Services), IndexOf(IndexNames.Checks));
 
     public QueryResult<NodeInfo?> NodeInfo(string node, WatchSet? watches)
@@ -20,7 +20,7 @@ public sealed partial class ClusterState
         return new QueryResult<NodeInfo?>(DumpIndex, Tables.Nodes.Get(key.Span) is { } found ? InfoOf(found) : null);
     }
 
-    /// <summary>Ordered by lower-cased name.</summary>
+    /// <summary>Returns all nodes with their services and checks, ordered by lowercased name.</summary>
     public QueryResult<IReadOnlyList<NodeInfo>> NodeDump(WatchSet? watches)
     {
         WatchCatalog(watches);
@@ -30,10 +30,10 @@ public sealed partial class ClusterState
     }
 
     /// <summary>
-    /// Instances with their checks of all services, ordered by node, then service id. Of all kinds it is the same list until something
-    /// in the catalog changes, and then the same instances but for those that did.
+    /// Returns the instances of all services with their checks, ordered by node, then service ID. Without a kind filter, the list is cached
+    /// until the catalog changes, and unchanged instances are reused after that.
     /// </summary>
-    /// <param name="kind">Only this kind, empty for services that are part of no mesh; null for all.</param>
+    /// <param name="kind">The service kind to return: empty for typical services, null for all.</param>
     public QueryResult<IReadOnlyList<CheckServiceNode>> ServiceDump(string? kind, WatchSet? watches)
     {
         if (kind is null)
@@ -55,8 +55,8 @@ public sealed partial class ClusterState
     }
 
     /// <summary>
-    /// Instances that listen on an address, their own or a tagged one, ordered by node, then service id. The index is 0, as
-    /// in the reference: such a read never waits for a greater one.
+    /// Returns the instances whose address or tagged address matches, ordered by node, then service ID. As in Consul, the index is 0, so
+    /// the query never waits for a higher index.
     /// </summary>
     public QueryResult<IReadOnlyList<ServiceInstance>> ServiceNodesByAddress(string address, WatchSet? watches)
     {
@@ -75,7 +75,7 @@ public sealed partial class ClusterState
     private static bool ListensOn(NodeService service, string address) =>
         service.Address == address || service.TaggedAddresses?.Any(tagged => tagged.Value.Address == address) == true;
 
-    /// <summary>Moves with every service of the kind, its node and its checks.</summary>
+    /// <summary>Returns the index of a service kind, which advances when any service of that kind, its node or its checks change.</summary>
     private ulong KindIndex(string kind, WatchSet? watches)
     {
         WatchRow(watches, IndexNames.KindPrefix, kind);

@@ -9,8 +9,8 @@ namespace Consul.Fast.Storage.State;
 public sealed partial class ClusterState
 {
     /// <summary>
-    /// Instances with their checks, ordered by node, then service id; of the checks those of the node come first, each
-    /// group ordered by id. The list stays the same object until the service, one of its nodes or one of the checks changes.
+    /// Returns a service's instances with their checks, ordered by node, then service ID. Node checks precede service checks, each ordered
+    /// by ID. The list is cached until the service or one of its nodes or checks changes.
     /// </summary>
     public QueryResult<IReadOnlyList<CheckServiceNode>> CheckServiceNodes(string service, WatchSet? watches)
     {
@@ -28,7 +28,7 @@ public sealed partial class ClusterState
         return Tables.Checks.Get(key.Span);
     }
 
-    /// <summary>How many checks are in each state.</summary>
+    /// <summary>Counts the checks in each status.</summary>
     public CheckCounts CountChecks()
     {
         CheckCounts counts = default;
@@ -36,26 +36,28 @@ public sealed partial class ClusterState
         return counts;
     }
 
-    /// <summary>All checks on a node, ordered by id.</summary>
+    /// <summary>Returns all checks on a node, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<HealthCheck>> NodeChecks(string node, WatchSet? watches)
     {
         WatchScope(watches, WatchTable.Checks, node);
         return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), ChecksOn(node));
     }
 
-    /// <summary>Checks of a service's instances, ordered by node, then id.</summary>
+    /// <summary>Returns the checks of a service's instances, ordered by node, then ID.</summary>
     public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecks(string service, WatchSet? watches)
     {
         WatchRow(watches, WatchTable.ServiceChecks, IndexNames.ServicePrefix, service);
         return new QueryResult<IReadOnlyList<HealthCheck>>(IndexOf(IndexNames.Checks), ChecksOf(service));
     }
 
-    /// <summary>The same checks with the service's index, which also moves when a node changes. For reads by node metadata.</summary>
+    /// <summary>
+    /// Returns a service's checks with the service's index, which also advances when a node changes. For queries filtered by node metadata.
+    /// </summary>
     public QueryResult<IReadOnlyList<HealthCheck>> ServiceChecksWithNodes(string service, WatchSet? watches) =>
         new(ServiceIndex(service, exists: true, withChecks: true, watches), ChecksOf(service));
 
-    /// <summary>Ordered by node, then id.</summary>
-    /// <param name="state">A <see cref="CheckStatus"/>, compared without case, or <c>any</c> in just this spelling.</param>
+    /// <summary>Returns the checks in a state, ordered by node, then ID.</summary>
+    /// <param name="state">A <see cref="CheckStatus"/> (case-insensitive), or <c>any</c> (case-sensitive).</param>
     public QueryResult<IReadOnlyList<HealthCheck>> ChecksInState(string state, WatchSet? watches)
     {
         bool any = state == CheckStatus.Any;
@@ -82,7 +84,7 @@ public sealed partial class ClusterState
         return instances;
     }
 
-    /// <param name="scope">Only its memory is used.</param>
+    /// <param name="scope">A scratch buffer; its contents are overwritten.</param>
     private CheckServiceNode HealthOf(Node node, NodeService service, ref KeyBuilder scope)
     {
         var checks = new List<HealthCheck>();

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Batches of network coordinates.</summary>
+/// <summary>Applies batches of network coordinate updates.</summary>
 internal static class CoordinateCommands
 {
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)
@@ -16,7 +16,7 @@ internal static class CoordinateCommands
         if (reader.Failed) return false;
         foreach (Coordinate coordinate in batch ?? [])
         {
-            // Both can happen at any time: agents report on their own, and nodes go away meanwhile.
+            // Invalid coordinates and unknown nodes are expected: agents report independently, and nodes may be removed meanwhile.
             if (coordinate.Point.IsValid && NodeWriter.Exists(edit, coordinate.Node)) Store(edit, coordinate);
         }
 

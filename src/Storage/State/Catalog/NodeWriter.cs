@@ -19,7 +19,7 @@ internal static class NodeWriter
 
     public static bool Exists(StateEdit edit, string name) => Find(edit, name) is not null;
 
-    /// <summary>The node with an id, or an error for a malformed one.</summary>
+    /// <summary>Finds a node by ID; returns an error if the ID is malformed.</summary>
     public static (Node? Node, string? Error) FindById(StateEdit edit, string id)
     {
         if (UuidText.CheckStrict(id) is { } malformed) return (null, $"node lookup by ID failed, wrong UUID: {malformed} for '{id}'");
@@ -28,9 +28,9 @@ internal static class NodeWriter
         return (edit.NodesById.TryGet(key.Span, out byte[]? row) ? edit.Nodes.Get(row) : null, null);
     }
 
-    /// <summary>Adds or changes a node; one that is known under another name by its id is renamed.</summary>
-    /// <param name="keepIndexes">For snapshots: the record's own indexes stay.</param>
-    /// <returns>Null, or why nothing was written.</returns>
+    /// <summary>Inserts or updates a node. A node whose ID is registered under another name is renamed.</summary>
+    /// <param name="keepIndexes">Preserves the record's own indexes, for snapshot restores.</param>
+    /// <returns>The reason nothing was written, or null.</returns>
     public static string? Ensure(StateEdit edit, ulong index, Node node, bool keepIndexes)
     {
         Node? existing = null;
@@ -62,7 +62,7 @@ internal static class NodeWriter
         return null;
     }
 
-    /// <summary>Removes a node with its services, checks, coordinates and sessions. A missing one is no error.</summary>
+    /// <summary>Deletes a node with its services, checks, coordinates and sessions. A missing node is not an error.</summary>
     public static void Delete(StateEdit edit, ulong index, string name)
     {
         if (Find(edit, name) is not { } node) return;
@@ -86,7 +86,7 @@ internal static class NodeWriter
         SessionWriter.InvalidateByNode(edit, index, node.Name);
     }
 
-    /// <summary>What changes a node changes the answer for each service on it.</summary>
+    /// <summary>Raises the index of every service on a node, because a node change affects their query results.</summary>
     public static void RaiseServices(StateEdit edit, ulong index, string node)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -96,7 +96,8 @@ internal static class NodeWriter
     }
 
     /// <summary>
-    /// A living node keeps its name: its serf check exists and is not critical. Anything else under the name is taken over.
+    /// Returns an error if the name belongs to a live node, i.e. one whose Serf check exists and is not critical. Otherwise the name can be
+    /// taken over.
     /// </summary>
     private static string? NameConflict(StateEdit edit, Node node, bool ignoreNodesWithoutId)
     {

@@ -4,8 +4,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// The rules for metadata of services and nodes, for files, registrations and the catalog alike. They are part of the replicated
-/// history: every replica refuses the same.
+/// Validates service and node metadata for config files, registrations and the catalog. Runs while the log is applied, so every server must
+/// reject the same input.
 /// </summary>
 public static class ServiceMeta
 {
@@ -15,16 +15,15 @@ public static class ServiceMeta
     private const string ReservedPrefix = "consul-";
     private const string WanFederation = "consul-wan-federation";
 
-    /// <param name="kind">Of the service; empty for an ordinary one and for a node. Mesh gateways may have the key for WAN
-    /// federation.</param>
-    /// <returns>Null, or what is wrong.</returns>
+    /// <param name="kind">The service kind; empty for a typical service or a node. Mesh gateways may use the WAN federation key.</param>
+    /// <returns>The validation error, or null.</returns>
     public static string? Check(string kind, SortedMap<string>? meta)
     {
         ArgumentNullException.ThrowIfNull(kind);
         return Check(meta, key => IsReserved(kind, key));
     }
 
-    /// <summary>Checks metadata that is looked for: it may be what Consul itself gives to nodes.</summary>
+    /// <summary>Validates metadata used as a filter, which may include the reserved keys that Consul sets on nodes.</summary>
     public static string? CheckWanted(SortedMap<string>? meta) => Check(meta, static _ => false);
 
     private static string? Check(SortedMap<string>? meta, Func<string, bool> isReserved)
@@ -45,7 +44,7 @@ public static class ServiceMeta
         if (!key.All(static c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-')) return "Key contains invalid characters";
         if (key.Length > MaxKeyLength) return $"Key is too long (limit: {MaxKeyLength} characters)";
         if (isReserved(key)) return $"Key prefix '{ReservedPrefix}' is reserved for internal use";
-        // The limit counts bytes, as the reference does.
+        // The limit is in bytes, as in Consul.
         return Encoding.UTF8.GetByteCount(value) > MaxValueLength ? $"Value is too long (limit: {MaxValueLength} characters)" : null;
     }
 

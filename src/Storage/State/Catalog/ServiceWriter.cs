@@ -25,7 +25,7 @@ internal static class ServiceWriter
         return services;
     }
 
-    /// <returns>Null, or why nothing was written.</returns>
+    /// <returns>The reason nothing was written, or null.</returns>
     public static string? Ensure(StateEdit edit, ulong index, string node, NodeService service, bool keepIndexes)
     {
         if (ServiceMeta.Check(service.Kind, service.Meta) is { } fault)
@@ -35,7 +35,7 @@ internal static class ServiceWriter
         MeshTopology.SetProxy(edit, index, node, service, existing);
         if (!NodeWriter.Exists(edit, node)) return CatalogErrors.MissingNode;
         if (!IsValid(service.Weights)) service = service with { Weights = ServiceWeights.Default };
-        // Only the agent that registered it needs it; the catalog does not keep it.
+        // Only the registering agent needs this flag, so the catalog does not store it.
         if (service.LocallyRegisteredAsSidecar) service = service with { LocallyRegisteredAsSidecar = false };
         if (existing is not null && RecordEquality.SameStored(existing, service)) return null;
         if (!keepIndexes) service = service with { CreateIndex = existing?.CreateIndex ?? index, ModifyIndex = index };
@@ -52,7 +52,7 @@ internal static class ServiceWriter
         return null;
     }
 
-    /// <summary>Removes an instance with its checks. A missing one is no error.</summary>
+    /// <summary>Deletes an instance and its checks. A missing instance is not an error.</summary>
     public static void Delete(StateEdit edit, ulong index, string node, string serviceId)
     {
         if (Find(edit, node, serviceId) is not { } service) return;
@@ -109,8 +109,8 @@ internal static class ServiceWriter
     }
 
     /// <summary>
-    /// The service that an instance represents in the mesh: a proxy for its destination, one that knows the protocol for itself,
-    /// any other for none.
+    /// Returns the service that an instance serves in the mesh: a proxy's destination, a Connect-native instance's own service, or null
+    /// otherwise.
     /// </summary>
     private static string? ConnectName(NodeService service)
     {
@@ -118,7 +118,10 @@ internal static class ServiceWriter
         return service.Connect.Native ? service.Service : null;
     }
 
-    /// <summary>An instance that is registered again may have another service name; answers for the old one change then.</summary>
+    /// <summary>
+    /// Removes an instance from the name index and invalidates the results for that name, because a re-registration may change the service
+    /// name.
+    /// </summary>
     private static void RemoveByName(StateEdit edit, string node, NodeService existing)
     {
         edit.ServicesByName.Remove(NameKey(node, existing));

@@ -7,7 +7,7 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Node, service and check operations in transactions. They follow the write rules of registrations.</summary>
 internal static class TxnCatalog
 {
-    /// <returns>Null, or why the transaction fails.</returns>
+    /// <returns>The error that fails the transaction, or null.</returns>
     public static string? Apply(StateEdit edit, ulong index, TxnNodeOp op, List<TxnResult> results)
     {
         Node asked = op.Node;
@@ -88,7 +88,9 @@ internal static class TxnCatalog
         }
     }
 
-    /// <summary>The verb's error for a check without a node or an id; null where the verb itself is wrong, or reports it later.</summary>
+    /// <summary>
+    /// Returns the verb's error for a check without a node or ID; null if the verb is unknown or reports the error later.
+    /// </summary>
     private static string? LookupFault(string verb) => verb switch
     {
         TxnVerbs.Get or TxnVerbs.Cas => $"failed check lookup: {CatalogErrors.MissingKey}",
@@ -97,10 +99,12 @@ internal static class TxnCatalog
         _ => null,
     };
 
-    /// <summary>Index 0 asks that nothing is there yet; any other that exactly this version is.</summary>
+    /// <summary>
+    /// Evaluates a CAS condition: index 0 requires that the record does not exist, any other index must match the stored one.
+    /// </summary>
     private static bool MaySet(ulong asked, ulong? stored) => asked == 0 ? stored is null : stored == asked;
 
-    /// <summary>Reports the node as it stands, found by its id when one is given.</summary>
+    /// <summary>Adds the stored node to the results, looking it up by ID if one is given.</summary>
     private static string? Report(StateEdit edit, Node asked, List<TxnResult> results, string? missing)
     {
         (Node? node, string? fault) = asked.Id.Length > 0 ? NodeWriter.FindById(edit, asked.Id) : (NodeWriter.Find(edit, asked.Name), null);

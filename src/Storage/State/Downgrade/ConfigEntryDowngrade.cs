@@ -4,7 +4,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State.Downgrade;
 
-/// <summary>Rewrites a config entry that has unknown fields, so that it neither allows more nor selects another service.</summary>
+/// <summary>
+/// Rewrites a config entry that has unknown fields, so that dropping them neither allows more traffic nor selects a different service.
+/// </summary>
 internal sealed class ConfigEntryDowngrade(IConfigEntry entry, UnknownFields unknown, DowngradeReport report)
 {
     /// <summary>Newer versions store a hash of the content in every entry.</summary>

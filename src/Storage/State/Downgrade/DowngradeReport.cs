@@ -22,7 +22,7 @@ internal sealed class DowngradeReport
         }
     }
 
-    /// <summary>Records a change that keeps a record from allowing more than it did. Identical changes are reported once.</summary>
+    /// <summary>Records a change that prevents a record from becoming more permissive. Identical changes are reported once.</summary>
     /// <param name="unknown">The fields that made the change necessary.</param>
     public void AddChange(string record, string change, IEnumerable<string> unknown)
     {

@@ -7,14 +7,16 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Reads of the key-value store.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Allocates nothing without a watch set. A missing key reports <see cref="KvTableIndex"/>.</summary>
+    /// <summary>
+    /// Returns an entry, or null. Does not allocate without a watch set. The index for a missing key is <see cref="KvTableIndex"/>.
+    /// </summary>
     public DirEntry? KvGet(ReadOnlySpan<byte> key, WatchSet? watches)
     {
         watches?.AddKey(WatchTable.Kv, key);
         return Tables.Kv.Get(key);
     }
 
-    /// <summary>Entries in byte order of their keys.</summary>
+    /// <summary>Returns the entries with a prefix, in byte order of their keys.</summary>
     public QueryResult<IReadOnlyList<DirEntry>> KvList(ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
         var entries = new List<DirEntry>();
@@ -22,24 +24,24 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<DirEntry>>(KvPrefixIndex(prefix), entries);
     }
 
-    /// <summary>The entries of <see cref="KvList"/> without a copy, for <c>foreach</c>; allocates nothing without a watch set.</summary>
+    /// <summary>Enumerates the entries of <see cref="KvList"/> without copying them. Does not allocate without a watch set.</summary>
     public KvRange KvWalk(ReadOnlySpan<byte> prefix, WatchSet? watches)
     {
         watches?.AddPrefix(WatchTable.Kv, prefix);
         return new KvRange(Tables.Kv.WithPrefix(prefix));
     }
 
-    /// <summary>The entries with the prefix that do not come before <paramref name="start"/>, a key with it.</summary>
+    /// <summary>Enumerates the entries with a prefix, starting at <paramref name="start"/>, which must have the prefix.</summary>
     public KvRange KvWalkFrom(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> start) => new(Tables.Kv.WithPrefix(prefix, start));
 
     /// <summary>
-    /// <see cref="KvPrefixIndex(ReadOnlySpan{byte})"/> for up to so many entries. Of more it is that of all keys, which is never less:
-    /// who waits for a greater one misses nothing.
+    /// Returns <see cref="KvPrefixIndex(ReadOnlySpan{byte})"/> if at most <c>most</c> entries match. Otherwise returns the table index,
+    /// which is never lower, so blocking queries miss no change.
     /// </summary>
     public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix, int most) =>
         HasAtMost(Tables.Kv, prefix, most) ? KvPrefixIndex(prefix) : KvTableIndex;
 
-    /// <summary>The index of a listing: the newest change under the prefix, deletions included.</summary>
+    /// <summary>Returns the index for a prefix listing: the latest change under the prefix, including deletions.</summary>
     public ulong KvPrefixIndex(ReadOnlySpan<byte> prefix)
     {
         if (prefix.IsEmpty) return KvTableIndex;

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>KVS commands, read in place from the log entry.</summary>
+/// <summary>Applies KVS commands, decoding them in place from the log entry.</summary>
 internal static class KvCommands
 {
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)

@@ -5,16 +5,18 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Fetches what the next commands of a batch will read of the key-value store. Changes nothing. Used by one loop.</summary>
+/// <summary>
+/// Prefetches the KV entries that the next commands of a batch will read into the CPU cache. Read-only; used only by the apply loop.
+/// </summary>
 internal sealed class KvLookahead
 {
-    /// <summary>A smaller store stays in the processor's cache by itself.</summary>
+    /// <summary>Stores with fewer keys stay in the CPU cache without prefetching.</summary>
     internal const int KeysMin = 20_000;
 
     private readonly ReadOnlyMemory<byte>[] _keys = new ReadOnlyMemory<byte>[ByteMapPrefetch.Width];
     private readonly DirEntry[] _near = new DirEntry[ByteMapPrefetch.Width];
 
-    /// <returns>The first of <paramref name="entries"/>: as many as it has looked at.</returns>
+    /// <returns>The prefix of <paramref name="entries"/> that was examined.</returns>
     public ReadOnlySpan<LogEntry> Next(ByteMapEdit<DirEntry> store, ReadOnlySpan<LogEntry> entries)
     {
         if (!ProcessorCache.CanPrefetch || entries.Length < 2 || store is not { Count: >= KeysMin, Root: { } root }) return entries;
@@ -29,7 +31,7 @@ internal sealed class KvLookahead
         return entries;
     }
 
-    /// <summary>Empty for other commands.</summary>
+    /// <summary>Returns the key of a KV command; empty for other commands.</summary>
     private static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> command) =>
         command.Span is [(byte)CommandType.Kvs, .. var body] && KvsCommand.TryDecode(body, out KvsCommand kvs)
         && command.Span.Overlaps(kvs.DirEnt.Key, out int start) ? command.Slice(start, kvs.DirEnt.Key.Length) : default;

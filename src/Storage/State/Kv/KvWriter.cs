@@ -5,20 +5,22 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes to the key-value store, shared by commands, transactions and the end of sessions.</summary>
+/// <summary>Writes to the KV store; shared by commands, transactions and session invalidation.</summary>
 internal static class KvWriter
 {
     public const string MissingSession = "missing session";
 
-    /// <summary>Stores value and flags; the holder of the lock stays, the lock index is taken from the request.</summary>
-    /// <returns>The entry as it stands now; the old one when nothing differs.</returns>
+    /// <summary>Stores the value and flags. Preserves the lock holder and takes the lock index from the request.</summary>
+    /// <returns>The stored entry; the existing one if nothing changed.</returns>
     public static DirEntry Set(StateEdit edit, ulong index, in DirEntryView request)
     {
         DirEntry? existing = edit.Kv.Get(request.Key);
         return Store(edit, index, request, existing, existing?.Session ?? "", request.LockIndex);
     }
 
-    /// <summary>With request index 0 only if the key is missing, else only if it stands at that index.</summary>
+    /// <summary>
+    /// Performs a check-and-set: request index 0 requires that the key does not exist, any other index must match its modify index.
+    /// </summary>
     /// <returns>The entry, or null when the condition does not hold.</returns>
     public static DirEntry? SetIfUnchanged(StateEdit edit, ulong index, in DirEntryView request)
     {
@@ -66,7 +68,7 @@ internal static class KvWriter
         edit.Changes.Add(WatchTable.Kv, existing.Key);
     }
 
-    /// <returns>True when the key is gone now: it was missing, or stood at the request's index.</returns>
+    /// <returns>True if the key was deleted or did not exist; false if its modify index does not match.</returns>
     public static bool DeleteIfUnchanged(StateEdit edit, ulong index, in DirEntryView request)
     {
         DirEntry? existing = edit.Kv.Get(request.Key);
@@ -76,7 +78,7 @@ internal static class KvWriter
         return true;
     }
 
-    /// <summary>Removes all keys with a prefix; one tombstone stands for them, none when the prefix is empty.</summary>
+    /// <summary>Deletes all keys with a prefix and leaves one tombstone for the prefix, unless the prefix is empty.</summary>
     public static void DeleteTree(StateEdit edit, ulong index, ReadOnlySpan<byte> prefix)
     {
         foreach (ByteMapEntry<DirEntry> entry in edit.Kv.WithPrefix(prefix)) MoveLock(edit, entry.Key, entry.Value.Session, "");
@@ -92,14 +94,14 @@ internal static class KvWriter
         edit.Changes.AddRange(WatchTable.Kv, range);
     }
 
-    /// <summary>Ends the hold of a session on a key without touching anything else of the entry.</summary>
+    /// <summary>Releases a session's lock on a key, leaving the rest of the entry unchanged.</summary>
     public static void Release(StateEdit edit, ulong index, DirEntry held)
     {
         DirEntryView view = DirEntryView.Of(held);
         Store(edit, index, view, held, "", held.LockIndex);
     }
 
-    /// <summary>Puts back an entry of a snapshot as it is.</summary>
+    /// <summary>Restores an entry from a snapshot, unmodified.</summary>
     public static void Restore(StateEdit edit, DirEntry entry)
     {
         edit.Kv.Set(entry.Key, entry);

@@ -3,12 +3,12 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Keys that cannot be locked for a while because their holder's session ended. Local to this server, from its own clock; no part
-/// of the replicated state. Thread safe.
+/// Keys that temporarily cannot be locked because their holder's session was invalidated. Local to this server and based on its clock; not
+/// part of the replicated state. Thread safe.
 /// </summary>
 internal sealed class LockDelayTable(TimeProvider time)
 {
-    /// <summary>From this size on, adding first drops what has expired.</summary>
+    /// <summary>Once the table reaches this size, an insert first removes expired entries.</summary>
     private const int SweepSize = 1024;
 
     private readonly Lock _gate = new();
@@ -27,7 +27,7 @@ internal sealed class LockDelayTable(TimeProvider time)
         }
     }
 
-    /// <summary>What is left of a key's delay, zero for none.</summary>
+    /// <summary>Returns a key's remaining lock-delay, or zero if there is none.</summary>
     public TimeSpan Remaining(ReadOnlySpan<byte> key)
     {
         if (Volatile.Read(ref _count) == 0) return TimeSpan.Zero;

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reaping of tombstones. Moves no index: blocking queries that could notice have timed out long ago.</summary>
+/// <summary>Reaps tombstones. Advances no index, because any blocking query that could notice has long since timed out.</summary>
 internal static class TombstoneCommands
 {
     public static bool TryApply(StateEdit edit, ReadOnlySpan<byte> body, out object? result)

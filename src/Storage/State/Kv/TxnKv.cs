@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Key-value operations in transactions.</summary>
 internal static class TxnKv
 {
-    /// <returns>Null, or why the transaction fails.</returns>
+    /// <returns>The error that fails the transaction, or null.</returns>
     public static string? Apply(StateEdit edit, ulong index, TxnKvOp op, List<TxnResult> results)
     {
         DirEntryView request = DirEntryView.Of(op.DirEnt);
@@ -79,7 +79,7 @@ internal static class TxnKv
         }
     }
 
-    /// <summary>Reports an entry without its value, which the caller knows or did not ask for.</summary>
+    /// <summary>Adds an entry to the results without its value, which the client either supplied or did not request.</summary>
     private static string? Written(DirEntry entry, List<TxnResult> results)
     {
         results.Add(new TxnResult

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>The note that a leader writes for each certificate it signs. It changes nothing but the log's index.</summary>
+/// <summary>Applies the command that the leader writes for each leaf certificate it signs. Only advances the Raft index.</summary>
 internal static class CertificateCommands
 {
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)

@@ -4,19 +4,19 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of the mesh's certificate authority.</summary>
+/// <summary>Connect CA queries.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Ordered by id. The index is that of their table.</summary>
+    /// <summary>Returns the CA roots, ordered by ID, with the index of the roots table.</summary>
     public QueryResult<IReadOnlyList<CARoot>> CaRoots(WatchSet? watches) =>
         new(IndexOf(IndexNames.CaRoots), Rows(ConnectCaCommands.Roots, [], watches));
 
-    /// <summary>The root that signs; null before there is one.</summary>
+    /// <summary>The active root; null if there is none yet.</summary>
     public CARoot? ActiveCaRoot => Rows(ConnectCaCommands.Roots, [], watches: null).Find(static root => root.Active);
 
-    /// <summary>Null before the authority has started for the first time.</summary>
+    /// <summary>Returns the CA configuration, or null if the CA has never been initialized.</summary>
     public CAConfiguration? CaConfiguration(WatchSet? watches) => Row(ConnectCaCommands.Configuration, [], watches);
 
-    /// <summary>The keys of the built-in provider under one of its ids.</summary>
+    /// <summary>Returns the built-in provider's state for a provider ID.</summary>
     public CAConsulProviderState? CaProviderState(string id) => Row(ConnectCaCommands.ProviderStates, RowKey.OfText(id), watches: null);
 }

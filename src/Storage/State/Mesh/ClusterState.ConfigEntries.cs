@@ -5,19 +5,19 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of configuration entries and of what follows from them. The index is that of the whole table.</summary>
+/// <summary>Queries for config entries and data derived from them. All return the index of the whole table.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>The entry of a name, null when there is none.</summary>
+    /// <summary>Returns a config entry by kind and name, or null if there is none.</summary>
     /// <param name="kind">One of <see cref="ConfigEntryKinds"/>.</param>
     public QueryResult<IConfigEntry?> ConfigEntry(string kind, string name, WatchSet? watches) =>
         new(IndexOf(IndexNames.ConfigEntries), new ConfigEntrySource(this, watches).Find(kind, name));
 
-    /// <summary>All entries of a kind, by name.</summary>
+    /// <summary>Returns all entries of a kind, ordered by name.</summary>
     public QueryResult<IReadOnlyList<IConfigEntry>> ConfigEntries(string kind, WatchSet? watches) =>
         new(IndexOf(IndexNames.ConfigEntries), new ConfigEntrySource(this, watches).OfKind(kind));
 
-    /// <summary>All entries of several kinds, by kind and name.</summary>
+    /// <summary>Returns all entries of several kinds, ordered by kind and name.</summary>
     public QueryResult<IReadOnlyList<IConfigEntry>> ConfigEntries(IEnumerable<string> kinds, WatchSet? watches)
     {
         var source = new ConfigEntrySource(this, watches);
@@ -25,7 +25,7 @@ public sealed partial class ClusterState
             IndexOf(IndexNames.ConfigEntries), [.. kinds.Distinct().Order(StringComparer.Ordinal).SelectMany(source.OfKind)]);
     }
 
-    /// <summary>Where calls of a service lead; the same object as long as no configuration entry changes.</summary>
+    /// <summary>Returns a service's discovery chain, cached until any config entry changes.</summary>
     public QueryResult<ServiceChain> DiscoveryChain(DiscoveryChainQuery query, WatchSet? watches)
     {
         ServiceChain? chain = _chains.Find(query);
@@ -38,7 +38,7 @@ public sealed partial class ClusterState
         return new(IndexOf(IndexNames.ConfigEntries), chain);
     }
 
-    /// <summary>Works a chain out anew.</summary>
+    /// <summary>Compiles a discovery chain, bypassing the cache.</summary>
     internal ServiceChain CompileChain(DiscoveryChainQuery query)
     {
         var looked = new WatchSet();
@@ -51,7 +51,9 @@ public sealed partial class ClusterState
         };
     }
 
-    /// <summary>The settings of a service's proxy from the entries, or the error; and whether there is any entry for it.</summary>
+    /// <summary>
+    /// Resolves a proxy's settings from config entries. Returns the settings or an error, and whether any relevant entry exists.
+    /// </summary>
     public QueryResult<(ServiceSettings? Settings, string? Fault, bool HasEntries)> ResolvedServiceConfig(
         ServiceSettingsQuery query, WatchSet? watches)
     {
@@ -62,7 +64,7 @@ public sealed partial class ClusterState
 
     private sealed class ConfigEntrySource(ClusterState state, WatchSet? watches) : IConfigEntrySource
     {
-        /// <summary>Whether any of the entries that were looked for is there.</summary>
+        /// <summary>Whether any lookup has found an entry.</summary>
         public bool HasFound { get; private set; }
 
         public IConfigEntry? Find(string kind, string name)

@@ -5,13 +5,14 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Reads of the instances that represent a service in the mesh: its proxies, and its connect-native instances, ordered by node, then
-/// service id; behind them the gateways that lead to it.
+/// Queries for a service's Connect-capable instances: its proxies and Connect-native instances, ordered by node, then service ID, followed
+/// by its terminating gateways.
 /// </summary>
 public sealed partial class ClusterState
 {
     /// <summary>
-    /// The index is that of the asked service and of gateways, as in the reference: a proxy under a name of its own does not move it.
+    /// Returns a service's Connect-capable instances. As in Consul, the index covers the requested service and its gateways; a proxy
+    /// registered under another name does not advance it.
     /// </summary>
     public QueryResult<IReadOnlyList<ServiceInstance>> ConnectServiceNodes(string service, WatchSet? watches)
     {
@@ -22,7 +23,7 @@ public sealed partial class ClusterState
         foreach (ByteMapEntry<NodeService> entry in Tables.ServicesByConnect.WithPrefix(scope.Span))
         {
             Node node = NodeOf(entry.Key, scope.Span.Length);
-            // Where the asked service has no row of its own, changes of nodes count.
+            // If the requested service has no index row, node changes determine the index.
             WatchNode(watches, node.Name);
             instances.Add(new ServiceInstance(node, entry.Value));
         }
@@ -39,7 +40,10 @@ public sealed partial class ClusterState
         return new QueryResult<IReadOnlyList<ServiceInstance>>(index, instances);
     }
 
-    /// <summary>The same with their checks. The index is the highest of the services that the instances are registered as.</summary>
+    /// <summary>
+    /// Returns a service's Connect-capable instances with their checks. The index is the maximum over the service names that the instances
+    /// are registered under.
+    /// </summary>
     public QueryResult<IReadOnlyList<CheckServiceNode>> CheckConnectServiceNodes(string service, WatchSet? watches)
     {
         WatchScope(watches, WatchTable.ConnectServices, service);

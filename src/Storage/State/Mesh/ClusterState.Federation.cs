@@ -4,14 +4,14 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of what datacenters tell of their mesh gateways. The index is that of the whole table.</summary>
+/// <summary>Federation state queries. All return the index of the whole table.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>What a datacenter tells, null when it has not.</summary>
+    /// <summary>Returns a datacenter's federation state, or null if there is none.</summary>
     public QueryResult<FederationState?> FederationStateOf(string datacenter, WatchSet? watches) =>
         new(IndexOf(IndexNames.FederationStates), Row(FederationCommands.Table, RowKey.OfName(datacenter), watches));
 
-    /// <summary>By the names of datacenters.</summary>
+    /// <summary>Returns all federation states, ordered by datacenter name.</summary>
     public QueryResult<IReadOnlyList<FederationState>> FederationStates(WatchSet? watches) =>
         new(IndexOf(IndexNames.FederationStates), Rows(FederationCommands.Table, [], watches));
 }

@@ -6,21 +6,21 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of what gateways lead to.</summary>
+/// <summary>Queries for the links between gateways and services.</summary>
 public sealed partial class ClusterState
 {
     /// <summary>
-    /// The services that a gateway leads to, by name, then port. What it leads to as to all others is left out where the listener
-    /// cannot carry it.
+    /// Returns the services linked to a gateway, ordered by name, then port. Services linked by a wildcard are omitted if their protocol
+    /// does not match the listener's.
     /// </summary>
     public QueryResult<IReadOnlyList<GatewayService>> ServicesOfGateway(string gateway, WatchSet? watches) =>
         Carried(Rows(GatewayServices.Table, RowKey.ScopeOf(gateway), watches), watches);
 
-    /// <summary>The same of all gateways.</summary>
+    /// <summary>Returns the services linked to all gateways.</summary>
     public QueryResult<IReadOnlyList<GatewayService>> ServicesOfGateways(WatchSet? watches) =>
         Carried(Rows(GatewayServices.Table, [], watches), watches);
 
-    /// <summary>Instances of the ingress gateways that lead to a service, with their checks.</summary>
+    /// <summary>Returns the instances of a service's ingress gateways, with their checks.</summary>
     public QueryResult<IReadOnlyList<CheckServiceNode>> CheckIngressServiceNodes(string service, WatchSet? watches)
     {
         var instances = new List<CheckServiceNode>();
@@ -39,7 +39,7 @@ public sealed partial class ClusterState
         }
     }
 
-    /// <summary>The names of the gateways of a kind that lead to a service, by whatever protocol.</summary>
+    /// <summary>Returns the names of the gateways of a kind that are linked to a service, regardless of protocol.</summary>
     private List<string> GatewaysTo(string service, string kind, WatchSet? watches, ref ulong index)
     {
         var gateways = new List<string>();
@@ -47,7 +47,7 @@ public sealed partial class ClusterState
         {
             if (link.GatewayKind != kind) continue;
             index = Math.Max(index, link.ModifyIndex);
-            // One for each listener.
+            // Deduplicate, because there is one link per listener.
             if (!gateways.Contains(link.Gateway)) gateways.Add(link.Gateway);
         }
 

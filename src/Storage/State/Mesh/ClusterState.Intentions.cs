@@ -7,26 +7,26 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Reads of intentions. Each is a source in the configuration entry of its destination; what the old table holds counts until a leader
-/// has made entries of it.
+/// Intention queries. Each intention is a source in its destination's config entry. The legacy table is used until a leader has migrated it
+/// to config entries.
 /// </summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Whether intentions are configuration entries.</summary>
+    /// <summary>Returns whether intentions are stored as config entries.</summary>
     public bool HasIntentionEntries(WatchSet? watches) =>
         SystemMetadata(SystemMetadataEntry.IntentionFormat, watches) == SystemMetadataEntry.IntentionsAreConfigEntries;
 
-    /// <summary>All of them, the one that counts most first.</summary>
+    /// <summary>Returns all intentions, highest precedence first.</summary>
     public QueryResult<IReadOnlyList<Intention>> Intentions(WatchSet? watches) => HasIntentionEntries(watches)
         ? new(IndexOf(IndexNames.ConfigEntries), IntentionList.Sorted(IntentionEntries(watches).SelectMany(IntentionList.Of)))
         : OldIntentions(watches);
 
-    /// <summary>Those of the old table.</summary>
+    /// <summary>Returns the intentions in the legacy table.</summary>
     public QueryResult<IReadOnlyList<Intention>> OldIntentions(WatchSet? watches) =>
         new(IndexOf(IndexNames.Intentions), IntentionList.Sorted(Rows(LegacyIntentions.Table, [], watches)));
 
-    /// <summary>Those that count when a service is called, or calls: its own and those for all.</summary>
-    /// <param name="isSource">It calls.</param>
+    /// <summary>Returns the intentions that match a service as destination or source, including wildcard intentions.</summary>
+    /// <param name="isSource">Matches the service as the source instead of the destination.</param>
     public QueryResult<IReadOnlyList<Intention>> IntentionsFor(string service, bool isSource, WatchSet? watches)
     {
         if (!HasIntentionEntries(watches))
@@ -44,7 +44,7 @@ public sealed partial class ClusterState
         bool IsFor(string name) => name == ConfigEntryKinds.Wildcard || name == service;
     }
 
-    /// <summary>The one between exactly these names, null when there is none.</summary>
+    /// <summary>Returns the intention with exactly this source and destination, or null if there is none.</summary>
     public QueryResult<Intention?> IntentionBetween(string source, string destination, WatchSet? watches)
     {
         if (!HasIntentionEntries(watches))
@@ -58,7 +58,7 @@ public sealed partial class ClusterState
         return new(IndexOf(IndexNames.ConfigEntries), found);
     }
 
-    /// <summary>The one with an id, null when there is none. Only those have one that were written in the old way.</summary>
+    /// <summary>Returns an intention by ID, or null if there is none. Only intentions written through the legacy API have an ID.</summary>
     /// <param name="id">A UUID.</param>
     public QueryResult<Intention?> IntentionById(string id, WatchSet? watches)
     {
