@@ -121,7 +121,7 @@ internal abstract class PeriodicCheck : TimerEntry, IRunningCheck, IThreadPoolWo
         {
             // The check was stopped, so the result is not needed.
         }
-#pragma warning disable CA1031 // A check that fails in an unforeseen way is a critical check, not a crashed agent.
+#pragma warning disable CA1031 // An unexpected exception must make the check critical, not crash the agent.
         catch (Exception fault)
 #pragma warning restore CA1031
         {

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Checks;
 
 /// <summary>An alias check for a service on another node. Watches that node's checks with blocking queries.</summary>
-#pragma warning disable CA1001 // A source without a timer holds nothing that needs disposal.
+#pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
 internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType type, Func<string> token)
     : IRunningCheck
 #pragma warning restore CA1001

@@ -61,7 +61,7 @@ internal sealed class AgentCommand : ICommand
 
     private async Task<int> RunAsync(LoadedConfig loaded, AgentLogging logging, ConfigEnvironment environment, CommandContext context)
     {
-        // Before anything is printed: the framework's console settles for good what becomes of an interrupt.
+        // Register signals before any output, because .NET's console permanently fixes the SIGINT handling on first use.
         using var signals = new ProcessSignals(
             PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, ProcessSignals.UserOne);
         ILogger logger = logging.CreateLogger("agent");
@@ -93,7 +93,7 @@ internal sealed class AgentCommand : ICommand
         logger.ExitCode(exitCode);
         return exitCode;
 
-        // The identity of the node stays.
+        // Reloads the configuration, preserving the node ID.
         LoadedConfig Load(ConfigObject? given)
         {
             LoadedConfig next = ConfigLoader.Load(Input() with { Given = given }, environment);

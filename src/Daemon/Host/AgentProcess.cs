@@ -23,12 +23,11 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Host;
 
 /// <summary>
-/// A whole agent in this process: everything is created, connected, started and stopped here, in Consul's order, and
-/// nothing else knows all the parts.
+/// The agent's composition root. Creates, wires, starts and stops all components in Consul's order; no other class references them all.
 /// </summary>
 internal sealed class AgentProcess : IAgentProcess, IAgentControl
 {
-    /// <summary>What requests under way get to end at shutdown; waiting queries would take minutes.</summary>
+    /// <summary>How long in-flight requests may take to finish at shutdown; blocking queries would take minutes.</summary>
     private static readonly TimeSpan HttpDrainTime = TimeSpan.FromSeconds(1);
 
     private readonly AgentProcessContext _context;
@@ -220,7 +219,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     private async Task<string> RollBackTlsAsync(string error) =>
         await ReloadTlsAsync(_config) is { } tlsError ? $"{error}; restoring the previous TLS configuration failed: {tlsError}" : error;
 
-    /// <summary>Watches call this agent with its certificates, which have changed.</summary>
+    /// <summary>Restarts the watches after the certificates that they use to connect to this agent have changed.</summary>
     private async Task RenewWatchesAsync()
     {
         await _reloading.WaitAsync();
@@ -234,7 +233,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         }
     }
 
-    /// <summary>Connects what happens in the LAN pool with the parts that it concerns.</summary>
+    /// <summary>Subscribes the components to gossip pool events.</summary>
     private void ListenToPools()
     {
         if (_server is not null)
@@ -258,7 +257,9 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
 
     private HttpOptions HttpSettingsOf(AgentConfig config) => HttpSettings.From(config) with { UserToken = () => _tokens.User };
 
-    /// <summary>A server knows all checks of its datacenter, a client its own.</summary>
+    /// <summary>
+    /// Returns the applied index and the check counts: for the whole datacenter on a server, and for the local checks on a client.
+    /// </summary>
     private (ulong LogIndex, CheckCounts Checks) Progress() => _server is null
         ? (0, CheckCounts.Of(_local.Agent.State.Checks()))
         : (_server.Consensus.Status.AppliedIndex, _server.Store.Current.CountChecks());
@@ -275,7 +276,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         return new CoordinateSender(_pools.Lan, servers, options, () => _tokens.Agent, callers, _context.Time, _logger);
     }
 
-    /// <summary>Null for a client whose certificate does not come from the servers.</summary>
+    /// <summary>Creates the client's certificate manager, or returns null if the certificate is not issued by the servers.</summary>
     private AgentCertificate? CertificateOf(ClientNode client)
     {
         ILogger logger = _context.Logging.CreateLogger("agent.auto_config");
@@ -294,7 +295,10 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         return new DnsServer(_config, new Responder(_config, catalog, version, _context.Metrics, logger), _timers, logger);
     }
 
-    /// <summary>Version of what DNS answers are made from; what one default token was shown is never told with another.</summary>
+    /// <summary>
+    /// Returns the state version for the DNS cache. Mixes in the DNS token, so that responses cached under one token are never served under
+    /// another.
+    /// </summary>
     private ulong VersionToRead(bool allowStale)
     {
         ulong version = _server!.VersionToRead(allowStale);

@@ -6,11 +6,11 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>What the command that starts an agent gives it.</summary>
-/// <param name="Config">With the node id filled in.</param>
+/// <summary>The dependencies that the <c>agent</c> command passes to the agent.</summary>
+/// <param name="Config">The configuration, with the node ID filled in.</param>
 /// <param name="ReadConfig">
-/// Reads all sources again and returns <paramref name="Config"/> with the new values of the reloadable keys. Throws
-/// <see cref="ConfigException"/> with the text for the user.
+/// Rereads all sources and returns <paramref name="Config"/> with the new values of the reloadable keys. Throws
+/// <see cref="ConfigException"/> with a user-facing message.
 /// </param>
 internal sealed record AgentProcessContext(
     AgentConfig Config, AgentLogging Logging, MetricsRegistry Metrics, Func<AgentConfig> ReadConfig, TimeProvider Time)
@@ -18,13 +18,10 @@ internal sealed record AgentProcessContext(
     /// <summary>Files and directories that the configuration is read from.</summary>
     public IReadOnlyList<string> ConfigFiles { get; init; } = [];
 
-    /// <summary>Has what the servers gave a client with <c>auto_config</c>; null for all other agents.</summary>
+    /// <summary>Holds the settings that a client with <c>auto_config</c> received from the servers; null for all other agents.</summary>
     public AutoConfigEnrollment? AutoConfig { get; init; }
 
-    /// <summary>
-    /// Applies the log level and the metric filters of a new configuration; an unknown level is reported and the old
-    /// one kept.
-    /// </summary>
+    /// <summary>Applies the log level and metric filters of a new configuration. An unknown level is logged and ignored.</summary>
     public void ReloadTelemetry(AgentConfig config)
     {
         if (LogLevels.TryParse(config.Logging.Level, out LogLevel level)) Logging.Level = level;
@@ -33,5 +30,5 @@ internal sealed record AgentProcessContext(
     }
 }
 
-/// <summary>Makes the agent of a configuration; it starts nothing yet.</summary>
+/// <summary>Creates an agent from its configuration, without starting it.</summary>
 internal delegate IAgentProcess AgentProcessFactory(AgentProcessContext context);

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>Runs an agent until a signal, the API or a fault ends it, and gives the exit code.</summary>
-/// <param name="error">Gets the metrics when they are asked for by signal.</param>
+/// <summary>Runs an agent until a signal, an API request or an error stops it, and returns the exit code.</summary>
+/// <param name="error">Receives the metrics dump on SIGUSR1.</param>
 internal sealed class AgentRunner(
     IAgentProcess process, AgentProcessContext context, ChannelReader<PosixSignal> signals, TextWriter error)
 {
@@ -48,7 +48,7 @@ internal sealed class AgentRunner(
         }
     }
 
-    /// <summary>The exit code when the signal ends the agent, else null.</summary>
+    /// <summary>Handles a signal. Returns the exit code if the signal stops the agent, otherwise null.</summary>
     private async Task<int?> HandleAsync(PosixSignal signal)
     {
         if (signal == ProcessSignals.UserOne)

@@ -11,7 +11,7 @@ using Consul.Fast.Daemon.Telemetry.Traffic;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>The whole HTTP interface: one line for each area of the API.</summary>
+/// <summary>Registers all HTTP routes, with one line per API area.</summary>
 internal static class ApiRoutes
 {
     public static RouteTable Create(
@@ -59,7 +59,7 @@ internal static class ApiRoutes
         return routes;
     }
 
-    /// <summary>The web interface, and the root that leads to it.</summary>
+    /// <summary>Registers the web UI and the root path that leads to it.</summary>
     private static void MapPage(RouteTable routes, AgentConfig config)
     {
         UiEndpoint? page = config.Ui.IsServed ? new UiEndpoint(config.Ui, config.Acl.Enabled) : null;

@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>What the agent prints before its log.</summary>
+/// <summary>The startup banner that the agent prints before its log.</summary>
 internal static class Banner
 {
     private const int LabelWidth = 18;
@@ -32,7 +32,7 @@ internal static class Banner
         return text.Append("\n==> Log data will now stream in as it occurs:\n\n").ToString();
     }
 
-    /// <summary>A port, or -1 as long as nothing would answer there.</summary>
+    /// <summary>Returns the port, or -1 if its listener is not implemented.</summary>
     private static int Served(string key, int port) => SchemaNode.Root.PathTo(key)[^1].Key.Effect == KeyEffect.Effective ? port : -1;
 
     private static void AppendLine(StringBuilder text, string label, string value) =>

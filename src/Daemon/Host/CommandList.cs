@@ -19,7 +19,7 @@ using Consul.Fast.Daemon.Watch;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>Every command of the program; a new one is one line here.</summary>
+/// <summary>All CLI commands. Register a new command by adding a line here.</summary>
 internal static class CommandList
 {
     public static IReadOnlyList<ICommand> All() =>

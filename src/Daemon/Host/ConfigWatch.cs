@@ -7,8 +7,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Host;
 
 /// <summary>
-/// Reloads the configuration when its files change. Files are compared by what they hold, so that links which change their target count,
-/// and a change has to look the same twice: several files often change together.
+/// Reloads the configuration when its files change. Files are compared by content, so that a retargeted symlink is detected. A change must
+/// be stable for two consecutive polls, because several files often change together.
 /// </summary>
 internal sealed class ConfigWatch : IDisposable
 {
@@ -22,8 +22,8 @@ internal sealed class ConfigWatch : IDisposable
     private string _loaded;
     private string _seen;
 
-    /// <param name="paths">The files and directories of the configuration.</param>
-    /// <param name="reload">Gives the reason of a refusal, or null.</param>
+    /// <param name="paths">The configuration files and directories.</param>
+    /// <param name="reload">Reloads the configuration and returns the error, or null on success.</param>
     public ConfigWatch(IReadOnlyList<string> paths, Func<Task<string?>> reload, TimeProvider time, ILogger logger)
     {
         _paths = paths;
@@ -47,7 +47,7 @@ internal sealed class ConfigWatch : IDisposable
         bool isSettled = files == _seen;
         _seen = files;
         if (!isSettled || files == _loaded) return;
-        // A refused one is not tried again before it changes.
+        // A rejected configuration is not retried until the files change again.
         _loaded = files;
         _ = ReloadAsync();
     }
@@ -74,7 +74,7 @@ internal sealed class ConfigWatch : IDisposable
             }
             catch (Exception fault) when (GoErrors.IsFileFault(fault))
             {
-                // In the middle of a change; once it lasts, the reload says what is wrong.
+                // The files may be in the middle of an update. If the error persists, the reload reports it.
                 hash.AppendData([0]);
             }
         }

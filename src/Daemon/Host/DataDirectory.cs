@@ -10,8 +10,8 @@ internal static class DataDirectory
     private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute
         | UnixFileMode.GroupRead | UnixFileMode.GroupExecute | UnixFileMode.OtherRead | UnixFileMode.OtherExecute;
 
-    /// <summary>Creates the directory when it is missing and proves that it can be written.</summary>
-    /// <exception cref="ConfigException">It cannot be used; the message names it.</exception>
+    /// <summary>Creates the directory if it is missing, and verifies that it is writable.</summary>
+    /// <exception cref="ConfigException">The directory is unusable; the message includes its path.</exception>
     public static void Prepare(string path)
     {
         if (File.Exists(path)) throw new ConfigException($"data_dir \"{path}\" is not a directory");

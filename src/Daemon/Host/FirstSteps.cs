@@ -5,12 +5,12 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>What to do with an agent that has just started.</summary>
+/// <summary>The getting-started hints that the agent logs after startup.</summary>
 internal static class FirstSteps
 {
     private const string UsualAddress = "http://127.0.0.1:8500";
 
-    /// <summary>Where a command on this host reaches the agent; null without HTTP.</summary>
+    /// <summary>Returns the address at which a local CLI reaches the agent, or null if HTTP is disabled.</summary>
     public static string? AddressOf(AgentConfig config)
     {
         if (config.Addresses.Http.Count == 0) return null;
@@ -21,7 +21,7 @@ internal static class FirstSteps
         return $"http://{new IPEndPoint(address, endPoint.Port)}";
     }
 
-    /// <summary>A command that shows something at once, and works as it is written.</summary>
+    /// <summary>Returns an example command that can be pasted unchanged and shows immediate output.</summary>
     public static string Command(string address) =>
         address == UsualAddress ? "consul-fast members" : ShellText.Command($"consul-fast members -http-addr={address}");
 }

@@ -2,23 +2,23 @@ using Consul.Fast.Daemon.Config;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>A running agent, as the command that started it and the HTTP interface drive it. Thread safe.</summary>
+/// <summary>A running agent, as controlled by the <c>agent</c> command and the HTTP API. Thread safe.</summary>
 internal interface IAgentProcess : IAsyncDisposable
 {
     /// <summary>
-    /// Completes when the agent ends by itself, with the exit code: after a leave through the API, or when a listener fails.
+    /// Completes with the exit code when the agent stops on its own: after a leave through the API, or when a listener fails.
     /// </summary>
     Task<int> Ended { get; }
 
-    /// <summary>Brings everything up, in Consul's order.</summary>
-    /// <exception cref="IOException">Data or listeners cannot be opened; the message is for the user.</exception>
+    /// <summary>Starts all components, in Consul's order.</summary>
+    /// <exception cref="IOException">The data directory or a listener cannot be opened; the message is shown to the user.</exception>
     /// <exception cref="ConfigException">A configured definition cannot be registered.</exception>
     Task StartAsync(CancellationToken cancellation);
 
-    /// <summary>Applies a new configuration as far as it may change while running.</summary>
-    /// <returns>Null, or why it was refused; then the old one stays in force.</returns>
+    /// <summary>Applies the reloadable settings of a new configuration.</summary>
+    /// <returns>Null on success. Otherwise the error, and the old configuration stays in effect.</returns>
     Task<string?> ReloadAsync(AgentConfig config);
 
-    /// <summary>Leaves the cluster gracefully. The process goes on until it is disposed.</summary>
+    /// <summary>Leaves the cluster gracefully. The agent keeps running until it is disposed.</summary>
     Task LeaveAsync();
 }

@@ -26,8 +26,8 @@ internal static partial class LogLifecycle
     public static partial void RunBroken(this ILogger logger, Exception fault);
 
     /// <summary>
-    /// Reports why the agent did not start. Expected errors (of disk, network or configuration) are logged by their message; any
-    /// other is a bug and is logged with its stack trace.
+    /// Logs why the agent failed to start. Expected disk, network and configuration errors are logged with their message only; any other
+    /// exception is a bug and is logged with its stack trace.
     /// </summary>
     public static void StartFailed(this ILogger logger, Exception fault)
     {

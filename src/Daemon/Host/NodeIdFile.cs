@@ -7,15 +7,17 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>The identity of the node: configured, or kept in the data directory, or made anew.</summary>
+/// <summary>Resolves the node ID: from the configuration, from the data directory, or by generating a new one.</summary>
 internal static class NodeIdFile
 {
     private const string Name = "node-id";
     private static readonly string[] HostIdFiles =
         ["/sys/class/dmi/id/product_uuid", "/etc/machine-id", "/proc/sys/kernel/random/boot_id"];
 
-    /// <summary>The lower-case UUID of this node. A new one is written to the data directory, which must exist.</summary>
-    /// <exception cref="ConfigException">The configured or stored id is no UUID, or the file cannot be used.</exception>
+    /// <summary>
+    /// Returns this node's ID as a lowercase UUID. A newly generated ID is written to the data directory, which must exist.
+    /// </summary>
+    /// <exception cref="ConfigException">The configured or stored ID is not a UUID, or the file cannot be accessed.</exception>
     public static string Resolve(NodeConfig node)
     {
         try
@@ -35,7 +37,7 @@ internal static class NodeIdFile
         string file = Path.Combine(node.DataDir, Name);
         if (File.Exists(file)) return Parse(File.ReadAllText(file).Trim(), $"NodeID in {file} is invalid");
         string id = NewId(node);
-        // In development mode nothing is written, even when there is a directory.
+        // Dev mode persists nothing, even if there is a data directory.
         if (!node.DevMode) AtomicFile.Write(file, Encoding.ASCII.GetBytes(id), durable: true);
         return id;
     }
@@ -53,7 +55,7 @@ internal static class NodeIdFile
         return new Guid(hash.AsSpan(0, 16), bigEndian: true).ToString("D");
     }
 
-    /// <summary>The UUID the system has for this host; null when there is none.</summary>
+    /// <summary>Returns the host's UUID from the operating system, or null if there is none.</summary>
     private static string? HostId()
     {
         foreach (string file in HostIdFiles)
@@ -64,7 +66,7 @@ internal static class NodeIdFile
             }
             catch (UnauthorizedAccessException)
             {
-                // Only root may read some of them; the next one serves as well.
+                // Some of these files are readable only by root; try the next one.
             }
         }
 

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>The file that holds the process id while the agent runs.</summary>
+/// <summary>The file that holds the process ID while the agent runs.</summary>
 internal sealed class PidFile : IDisposable
 {
     private readonly string _path;

@@ -3,7 +3,9 @@ using Consul.Fast.Daemon.Telemetry;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>The group <c>configuration</c> of the figures: settings that do not do what they say. There is none when all do.</summary>
+/// <summary>
+/// The <c>configuration</c> stats group, which lists the settings that have no effect or need a restart. Omitted if there are none.
+/// </summary>
 internal static class SettingStats
 {
     public static IEnumerable<StatGroup> Of(AgentConfig config)

@@ -5,10 +5,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>Runs a part of the start of an agent; a signal meanwhile cancels it.</summary>
+/// <summary>Runs one step of the agent's startup, and cancels it if a termination signal arrives.</summary>
 internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logger)
 {
-    /// <summary>False when it failed or was cancelled; the log says why.</summary>
+    /// <summary>Runs the step. Returns false and logs the reason if it failed or was canceled.</summary>
     public async Task<bool> RunAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
     {
         using var cancelStart = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -51,7 +51,7 @@ internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logg
         }
         catch (OperationCanceledException)
         {
-            // The start is over; from now on signals mean something else.
+            // The step has finished; later signals are handled elsewhere.
         }
     }
 }

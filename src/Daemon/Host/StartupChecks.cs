@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Host;
 
-/// <summary>Faults of the configuration that its loading lets pass and the start of an agent does not.</summary>
+/// <summary>Configuration checks that run at agent startup, but not when the configuration is merely loaded.</summary>
 internal static class StartupChecks
 {
     private const int MinProtocol = 2;
@@ -22,7 +22,7 @@ internal static class StartupChecks
 
         CheckProtocol(config.Node.Protocol);
         if (IntroTokens.Check(config.AutoConfig) is { } fault) throw new ConfigException(fault);
-        // Read here already: like Consul, an agent reports unusable certificates before anything else.
+        // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (config.Server.Enabled) ServerStorage.CheckOwner(config);
     }

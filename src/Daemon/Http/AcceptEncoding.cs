@@ -3,10 +3,10 @@ using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>The compression that a client accepts.</summary>
+/// <summary>Parses the <c>Accept-Encoding</c> header.</summary>
 internal static class AcceptEncoding
 {
-    /// <summary>True when gzip is named with a weight above zero; <c>*</c> does not name it.</summary>
+    /// <summary>Returns true if gzip is listed with a quality value above zero; <c>*</c> does not count.</summary>
     public static bool AllowsGzip(in StringValues header)
     {
         foreach (string? line in header)

@@ -4,28 +4,30 @@ using Consul.Fast.Daemon.Http.Routing;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// The rights of who calls this agent's own endpoints, which no server looks at. Each route says what it needs where it is registered;
-/// without access control its handler is called as it is.
+/// Authorizes requests to this agent's local endpoints, which no server checks. Each route declares the permission it requires when it is
+/// registered. If ACLs are disabled, the handler is called directly.
 /// </summary>
-/// <param name="node">This node's name, on which most of these rights are.</param>
+/// <param name="node">The local node name, to which most of these permissions apply.</param>
 internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthorizer delivery, string node)
 {
-    /// <summary>Everybody may do everything.</summary>
+    /// <summary>Allows every request.</summary>
     public static readonly AgentAuthorization Open = new(OpenAccess.Instance, DeliveryAuthorizer.Open, "");
 
     public bool AreAsked => tokens.IsEnabled;
 
     public string Node => node;
 
-    /// <summary>For whoever may read what is said of this node.</summary>
+    /// <summary>Wraps a handler to require read permission on the resource for this node.</summary>
     public HttpHandler Reads(AccessResource resource, HttpHandler handler) =>
         Needs(handler, rights => rights.MayRead(resource, node));
 
-    /// <summary>For whoever may write it.</summary>
+    /// <summary>Wraps a handler to require write permission on the resource for this node.</summary>
     public HttpHandler Writes(AccessResource resource, HttpHandler handler) =>
         Needs(handler, rights => rights.MayWrite(resource, node));
 
-    /// <summary>For a handler that decides itself, by what it finds. Unknown tokens do not come so far.</summary>
+    /// <summary>
+    /// Wraps a handler that does its own authorization based on the data it finds. Unknown tokens are rejected before the handler runs.
+    /// </summary>
     public HttpHandler Asks(Func<HttpExchange, Authorizer, ValueTask> handler)
     {
         if (!AreAsked) return exchange => handler(exchange, Authorizer.ManageAll);
@@ -37,12 +39,12 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
         };
     }
 
-    /// <summary>Those of another token than the request's.</summary>
+    /// <summary>Resolves a token other than the request's.</summary>
     public ValueTask<ResolvedToken> OfAsync(string secret) => tokens.ResolveAsync(secret);
 
-    /// <summary>Returns the permissions that apply to a result which is delivered after a wait.</summary>
+    /// <summary>Returns the permissions that apply to a result delivered after blocking.</summary>
     /// <param name="earlier">The permissions that the request started with.</param>
-    /// <returns>The error of a token that is no longer valid, otherwise null; and the permissions.</returns>
+    /// <returns>The error if the token has become invalid (otherwise null), and the current permissions.</returns>
     public async ValueTask<(string? Error, Authorizer Current)> ReauthorizeAsync(HttpExchange exchange, Authorizer earlier) =>
         await delivery.ResolveAsync(exchange.Token()) is { } caller ? (caller.Error, caller.Authorizer) : (null, earlier);
 

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
 /// Resumes a handler with its request body, on <see cref="HeavyWorkQueue.Payloads"/> if the body is expensive to decode. A task cannot
-/// guarantee that: one that completes before the handler awaits it lets the handler continue on the connection thread.
+/// guarantee this: if it completes before the handler awaits it, the handler continues on the connection thread.
 /// </summary>
 internal readonly struct BodyAwaitable(HttpExchange exchange, ValueTask<ReadOnlyMemory<byte>> reading) : ICriticalNotifyCompletion
 {

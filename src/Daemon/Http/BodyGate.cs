@@ -7,10 +7,10 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Denies a request before its expensive body is decoded, if the token could not be allowed whatever the body holds. The real
-/// authorization follows after decoding.
+/// Denies a request before its expensive body is decoded, if the token would be denied regardless of the body's content. Full authorization
+/// follows after decoding.
 /// </summary>
-/// <param name="resources">The route needs write permission on one of these.</param>
+/// <param name="resources">The route requires write permission on at least one of these resources.</param>
 internal sealed class BodyGate(ITokenResolver tokens, params AccessResource[] resources)
 {
     /// <summary>
@@ -62,11 +62,11 @@ internal sealed class BodyGate(ITokenResolver tokens, params AccessResource[] re
         }
         catch (Exception ex) when (ex is JsonException or InvalidOperationException)
         {
-            // A malformed body is forwarded nowhere.
+            // A malformed body is never forwarded.
             return false;
         }
     }
 }
 
-/// <summary>Ends a handler whose request a <see cref="BodyGate"/> denied. The message is the error.</summary>
+/// <summary>Aborts a handler whose request a <see cref="BodyGate"/> denied. The message is the error.</summary>
 internal sealed class BodyDeniedException(string message) : Exception(message);

@@ -1,18 +1,18 @@
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>The largest body that an endpoint reads into memory.</summary>
-/// <param name="Bytes">The largest length that is taken.</param>
-/// <param name="Setting">The setting that changes it; empty when none does.</param>
+/// <summary>The size limit for a request body that an endpoint reads into memory.</summary>
+/// <param name="Bytes">The maximum length in bytes.</param>
+/// <param name="Setting">The configuration key that controls the limit; empty if it is fixed.</param>
 internal readonly record struct BodyLimit(long Bytes, string Setting = "")
 {
     /// <summary>
-    /// For definitions, registrations and all else that has no limit of its own. Real ones have some kilobytes, rarely hundreds of
-    /// them; a value of the KV store may have an eighth of this.
+    /// The limit for definitions, registrations and all other bodies without a limit of their own. Real bodies are a few kilobytes, rarely
+    /// hundreds; the limit for a KV value is an eighth of this.
     /// </summary>
     public static readonly BodyLimit Definition = new(4 * 1024 * 1024);
 
-    /// <summary>The refusal of a larger body.</summary>
-    /// <param name="declared">The length that the request declares; null for a chunked one.</param>
+    /// <summary>Returns the error message for an oversized body.</summary>
+    /// <param name="declared">The request's declared length; null for a chunked request.</param>
     public string Refusal(long? declared)
     {
         string body = declared is { } length ? $"Request body({length} bytes)" : "Request body";
@@ -21,5 +21,5 @@ internal readonly record struct BodyLimit(long Bytes, string Setting = "")
     }
 }
 
-/// <summary>Ends a handler whose request has a body above its limit; the message is the answer.</summary>
+/// <summary>Aborts a handler whose request body exceeds its limit. The message is the response body.</summary>
 internal sealed class BodyTooLargeException(string message) : Exception(message);

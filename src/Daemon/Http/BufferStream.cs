@@ -2,7 +2,7 @@ using System.Buffers;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Lets writers of streams write into a buffer.</summary>
+/// <summary>A write-only stream over a pooled buffer.</summary>
 internal sealed class BufferStream(PooledBuffer buffer) : Stream
 {
     public override bool CanRead => false;

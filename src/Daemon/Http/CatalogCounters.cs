@@ -2,7 +2,7 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Counters of the calls and results of one catalog route. Thread safe; allocates nothing.</summary>
+/// <summary>Request, success and error counters for one catalog route. Thread safe; does not allocate.</summary>
 internal sealed class CatalogCounters
 {
     private readonly string _method;
@@ -19,7 +19,7 @@ internal sealed class CatalogCounters
         _failed = metrics.Series(MetricKind.Counter, $"client.rpc.error.{name}", label);
     }
 
-    /// <summary>The counters of a route; null for one that has none.</summary>
+    /// <summary>Returns the counters for a route, or null if it has none.</summary>
     /// <param name="node">The name of this node.</param>
     public static CatalogCounters? Of(string pattern, IMetrics metrics, string node) => pattern switch
     {

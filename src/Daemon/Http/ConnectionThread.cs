@@ -2,12 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>The threads that find sockets ready and run their requests: what takes long there holds up other connections.</summary>
+/// <summary>
+/// Helpers for the threads that poll sockets and run their requests inline. Slow work on these threads stalls other connections.
+/// </summary>
 internal static class ConnectionThread
 {
-    /// <summary>Lists from this length on take milliseconds to write.</summary>
+    /// <summary>Lists of at least this length take milliseconds to write.</summary>
     public const int LongList = 500;
 
-    /// <summary>Goes on elsewhere. The exchange stays valid.</summary>
+    /// <summary>Continues on the thread pool. The exchange stays valid.</summary>
     public static ConfiguredTaskAwaitable LeaveAsync() => Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
 }

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// A connection that gives the others their turn. The thread that finds data on a socket serves it until there is no more; a client that
-/// never pauses, with a pipeline of requests or an endless body, would keep it for ever, and with it all connections of that thread.
+/// A transport that periodically yields to other connections. The thread that finds data on a socket serves it until it is drained, so a
+/// client that never pauses (pipelined requests or an endless body) would otherwise starve all other connections on that thread.
 /// </summary>
 internal sealed class FairTransport(IDuplexPipe connection, Socket socket) : IDuplexPipe
 {
@@ -17,14 +17,18 @@ internal sealed class FairTransport(IDuplexPipe connection, Socket socket) : IDu
 
     private sealed class Reader(PipeReader input, Socket socket) : PipeReader
     {
-        /// <summary>Reads between two looks at the socket; a power of two. A look is a system call.</summary>
+        /// <summary>The number of reads between two polls of the socket; a power of two. Each poll is a system call.</summary>
         private const int ReadsPerLook = 32;
 
-        /// <summary>So many looks in a row that find data: a client that merely answers quickly is not seen with any so often.</summary>
+        /// <summary>
+        /// The connection yields after this many consecutive polls find data. A client that is merely fast does not have pending data that
+        /// often.
+        /// </summary>
         private const int LooksPerTurn = 4;
 
         /// <summary>
-        /// Meanwhile the buffer of the connection fills, which stops the reading from the socket; what follows runs on the thread pool.
+        /// How long the connection yields. Meanwhile its buffer fills, which pauses reading from the socket; processing then resumes on the
+        /// thread pool.
         /// </summary>
         private static readonly TimeSpan Rest = TimeSpan.FromMilliseconds(1);
 

@@ -3,13 +3,13 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Compresses the bodies of answers. Thread safe.</summary>
+/// <summary>Compresses response bodies. Thread safe.</summary>
 internal static class GzipBody
 {
-    /// <summary>Room for the largest value of a key in JSON; a larger body is not worth its copy.</summary>
+    /// <summary>The size limit for shared compression. Fits the largest KV value as JSON; a larger body is not worth copying.</summary>
     public const int SharedMax = 1024 * 1024;
 
-    /// <summary>A large body lets other queued work run after each slice of this size.</summary>
+    /// <summary>A large body yields to other queued work after each slice of this size.</summary>
     private const int SliceBytes = 256 * 1024;
 
     private static readonly WeakReference<Compressed?> s_last = new(null);
@@ -33,7 +33,7 @@ internal static class GzipBody
     public static async ValueTask CompressAsync(ReadOnlyMemory<byte> body, PooledBuffer output)
     {
         bool isExpensive = PayloadWork.IsExpensiveToCompress(body.Length);
-        // A waiting request holds no compressor, which takes hundreds of kilobytes.
+        // Queue before creating the compressor, which takes hundreds of kilobytes.
         if (isExpensive) await HeavyWorkQueue.Payloads.EnterAsync();
         using GZipStream gzip = Open(output);
         for (; isExpensive && body.Length > SliceBytes; body = body[SliceBytes..])
@@ -60,7 +60,7 @@ internal static class GzipBody
         }
     }
 
-    /// <summary>For a client that does not take what is compressed already.</summary>
+    /// <summary>Decompresses a precompressed body for a client that does not accept gzip.</summary>
     public static ReadOnlyMemory<byte> Unpack(ReadOnlyMemory<byte> gzip)
     {
         using var input = new GZipStream(new MemoryStream(gzip.ToArray()), CompressionMode.Decompress);
@@ -69,7 +69,10 @@ internal static class GzipBody
         return body.GetBuffer().AsMemory(0, (int)body.Length);
     }
 
-    /// <summary>For blocking queries: those that one change wakes come in a row with the same body, which is compressed once.</summary>
+    /// <summary>
+    /// Compresses a body, reusing the previous result if the body is identical. Blocking queries woken by the same change arrive
+    /// consecutively with the same body.
+    /// </summary>
     public static Task<byte[]> CompressSharedAsync(ReadOnlySpan<byte> body)
     {
         if (s_last.TryGetTarget(out Compressed? last) && !last.Gzip.WaitAsync().IsFaulted && body.SequenceEqual(last.Body))

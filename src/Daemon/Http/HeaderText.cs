@@ -3,18 +3,18 @@ using System.Buffers;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// What may stand in a header. Texts of users go into headers as UTF-8, and the web server refuses those with control
-/// characters, which would cost the whole answer.
+/// Validates and sanitizes header text. User-supplied strings go into headers as UTF-8, and Kestrel rejects values with control characters,
+/// which would fail the whole response.
 /// </summary>
 internal static class HeaderText
 {
     private static readonly SearchValues<char> NameCharacters =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
-    /// <summary>Whether a text can be the name of a header.</summary>
+    /// <summary>Returns whether a string is a valid header name.</summary>
     public static bool IsName(string text) => text.Length > 0 && !text.AsSpan().ContainsAnyExcept(NameCharacters);
 
-    /// <summary>The text with blanks in place of control characters, and none around it.</summary>
+    /// <summary>Replaces control characters with spaces and trims the result.</summary>
     public static string Clean(string text)
     {
         if (text.AsSpan().ContainsAnyInRange('\0', '\x1f') || text.Contains('\x7f', StringComparison.Ordinal))

@@ -11,23 +11,23 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Takes each request from the server through router, common headers, checks and handler in Consul's order. A request
-/// whose handler need not wait is answered on the calling thread without an allocation.
+/// Runs each request through routing, common headers, checks and the handler, in Consul's order. If the handler completes synchronously,
+/// the request is served on the calling thread without allocating.
 /// </summary>
-/// <param name="meter">Counts the requests of the API; null for none.</param>
+/// <param name="meter">Counts API requests; null for none.</param>
 internal sealed class HttpApplication(RouteTable routes, HttpOptions options, ILogger logger, RequestMeter? meter = null)
     : IHttpApplication<HttpExchange>
 {
     private volatile HttpOptions _options = options;
 
-    /// <summary>The present settings; a reload replaces them for all later requests.</summary>
+    /// <summary>The current settings. A reload replaces them for all later requests.</summary>
     public HttpOptions Options
     {
         get => _options;
         set => _options = value;
     }
 
-    /// <summary>Whether somebody looks at each request, which takes its exchange.</summary>
+    /// <summary>Whether every request is reported to a request watch or the debug log, which requires its exchange.</summary>
     public bool ReportsEachRequest => routes.Watch.IsActive || logger.IsEnabled(LogLevel.Debug);
 
     public HttpExchange CreateContext(IFeatureCollection contextFeatures)
@@ -133,7 +133,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         return IsAdmitted(exchange, route) ? route.Handler(exchange) : default;
     }
 
-    /// <summary>The checks between router and handler; false when the answer is set.</summary>
+    /// <summary>Runs the checks between routing and the handler. Returns false if a check has set the response.</summary>
     private static bool IsAdmitted(HttpExchange exchange, Route route)
     {
         HttpOptions options = exchange.Options;
@@ -206,7 +206,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         HttpLog.RequestFinished(logger, exchange.Method, LogUrl.Redact(exchange.RawTarget), exchange.RemoteEndPoint, latency);
     }
 
-    /// <summary>Answers a request that ran out of memory. Its memory is free again, so that the others go on.</summary>
+    /// <summary>Responds to a request that ran out of memory. Its memory has been released, so other requests can continue.</summary>
     private async Task RefuseAsync(HttpExchange exchange, OutOfMemoryException exception)
     {
         try
@@ -223,11 +223,11 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
     }
 
-    /// <summary>A handler's failure costs its connection, nothing else.</summary>
+    /// <summary>Logs a handler failure and aborts only that connection.</summary>
     private void Fail(HttpExchange exchange, Exception exception)
     {
         string url = LogUrl.Redact(exchange.RawTarget);
-        // The client went away while its request was read or its answer written.
+        // The client disconnected while its request was being read or its response written.
         if (exception is OperationCanceledException or IOException) HttpLog.Abandoned(logger, url, exchange.RemoteEndPoint);
         else HttpLog.HandlerFailed(logger, exception, exchange.Method, url, exchange.RemoteEndPoint);
         exchange.Abort();

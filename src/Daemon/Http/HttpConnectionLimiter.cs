@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Connections;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Bounds the connections from one source address. One above the bound gets a fixed reply at once and is closed; clients
-/// on Unix sockets are not counted. Thread safe.
+/// Limits the connections per source address. A connection over the limit immediately gets a fixed 429 response and is closed. Clients on
+/// Unix sockets are not counted. Thread safe.
 /// </summary>
 internal sealed class HttpConnectionLimiter(int limit)
 {
@@ -27,13 +27,15 @@ internal sealed class HttpConnectionLimiter(int limit)
         set => _limiter.Limit = value;
     }
 
-    /// <summary>Counts a connection of this address, which has to leave; false when there are too many.</summary>
+    /// <summary>
+    /// Counts a connection from an address, or returns false if the limit is reached. On success, the caller must call <c>Leave</c> later.
+    /// </summary>
     public bool TryEnter(IPAddress address) => _limiter.TryEnter(address);
 
     public void Leave(IPAddress address) => _limiter.Leave(address);
 
-    /// <summary>Serves a connection when its source may have one more.</summary>
-    /// <param name="open">Makes a connection that is not served ready for the answer, if it can.</param>
+    /// <summary>Serves a connection if its source address is under the limit, and rejects it otherwise.</summary>
+    /// <param name="open">Prepares a rejected connection for the error response; returns false if it cannot.</param>
     public async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next, Func<ConnectionContext, Task<bool>> open)
     {
         if (connection.RemoteEndPoint is not IPEndPoint { Address: var address })
@@ -58,7 +60,7 @@ internal sealed class HttpConnectionLimiter(int limit)
         }
     }
 
-    /// <summary>Tells a client that it has too many connections.</summary>
+    /// <summary>Sends the 429 response to a client that has too many connections.</summary>
     public static async Task RefuseAsync(ConnectionContext connection)
     {
         try

@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Accepts the connections of one address for the web server. The listener that comes with it tries again at once when no file
-/// descriptor is left, which burns the thread that serves connections, so that none of them gets an answer.
+/// Accepts connections on one address for Kestrel. Kestrel's own listener retries immediately when file descriptors run out, which spins
+/// the thread that serves connections, so that no request gets a response.
 /// </summary>
 internal sealed class HttpConnectionListener : IConnectionListener
 {
@@ -26,14 +26,14 @@ internal sealed class HttpConnectionListener : IConnectionListener
     private readonly SocketConnectionContextFactory _connections = new(
         new SocketConnectionFactoryOptions
         {
-            // Handlers never block, so the thread that finds a socket ready may as well run the request.
+            // Handlers never block, so the request can run inline on the thread that polls the socket.
             UnsafePreferInlineScheduling = true,
-            // Thousands of waiting queries: a connection without data holds no buffer.
+            // There may be thousands of blocking queries, so an idle connection must not hold a buffer.
             WaitForDataBeforeAllocatingBuffer = true,
         },
         NullLogger.Instance);
 
-    /// <param name="isEncrypted">The connections are those of HTTPS.</param>
+    /// <param name="isEncrypted">Whether this is an HTTPS listener.</param>
     public HttpConnectionListener(Socket listener, bool isEncrypted, ILogger logger)
     {
         _isEncrypted = isEncrypted;
@@ -42,10 +42,10 @@ internal sealed class HttpConnectionListener : IConnectionListener
         EndPoint = listener.LocalEndPoint!;
     }
 
-    /// <summary>Where it listens, with the port that port 0 became.</summary>
+    /// <summary>The bound endpoint, with the actual port if port 0 was requested.</summary>
     public EndPoint EndPoint { get; }
 
-    /// <summary>The next connection; null when the listener is closed.</summary>
+    /// <summary>Returns the next connection, or null if the listener is closed.</summary>
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
         for (TimeSpan pause = PauseMin; !_stop.IsCancellationRequested;)
@@ -54,7 +54,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
             try
             {
                 ValueTask<Socket> arrival = _listener.AcceptAsync(_stop.Token);
-                // While more are waiting the loop goes on without end, and this thread has others to serve.
+                // Yield: with a backlog of connections this loop would never wait, and would starve the thread's other connections.
                 if (arrival.IsCompleted) await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
                 if (Open(await arrival) is { } connection) return connection;
             }
@@ -64,11 +64,11 @@ internal sealed class HttpConnectionListener : IConnectionListener
             }
             catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
             {
-                // The client gave up while it waited; the next one is not concerned.
+                // The client disconnected while in the backlog; accept the next connection.
             }
             catch (Exception exception)
             {
-                // The system has run out of something: accepting again at once would only burn a core.
+                // A system resource is exhausted. Back off, because retrying immediately would only spin.
                 if (_failures.Begins()) HttpLog.AcceptFailed(_logger, EndPoint, exception.Message);
                 await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
@@ -92,7 +92,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
         _stop.Dispose();
     }
 
-    /// <summary>Null when the client has gone already.</summary>
+    /// <summary>Wraps an accepted socket. Returns null if the client has already disconnected.</summary>
     private ConnectionContext? Open(Socket socket)
     {
         try

@@ -12,8 +12,8 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Consul.Fast.Daemon.Http;
 
 /// <content>
-/// Building the answer. Everything is synchronous into a buffer of the exchange, which goes out with its length after the
-/// handler has returned; setting a second answer replaces the first.
+/// Builds the response. The body is written synchronously to the exchange's buffer and sent with its length after the handler returns.
+/// Setting a second response replaces the first.
 /// </content>
 internal sealed partial class HttpExchange
 {
@@ -23,13 +23,15 @@ internal sealed partial class HttpExchange
     /// <summary>Smaller bodies are not worth compressing.</summary>
     private const int GzipThreshold = 1400;
 
-    /// <summary>Larger bodies are handed over in pieces of this size, at the client's pace.</summary>
+    /// <summary>Larger bodies are written in chunks of this size, with backpressure from the client.</summary>
     private const int PieceBytes = 64 * 1024;
 
-    /// <summary>A client that reads quickly never makes a write wait, so the sender yields its thread after this many pieces.</summary>
+    /// <summary>A fast client never causes backpressure, so the sender yields its thread after this many chunks.</summary>
     private const int PiecesPerTurn = 16;
 
-    /// <summary>A shared body up to this size goes into the connection's buffer at once; larger ones at the client's pace.</summary>
+    /// <summary>
+    /// A shared body up to this size is written to the connection's buffer in one step; larger bodies are written in chunks.
+    /// </summary>
     private const int SharedAtOnceBytes = 256 * 1024;
 
     private int _status = StatusCodes.Status200OK;
@@ -37,31 +39,31 @@ internal sealed partial class HttpExchange
     private bool _started;
     private bool _isStream;
 
-    // A body that other exchanges send as well; empty when the answer is in the exchange's own buffer.
+    // A body shared with other exchanges; empty if the response is in the exchange's own buffer.
     private ReadOnlyMemory<byte> _shared;
     private bool _isSharedGzip;
 
     /// <summary>Writes a JSON body that was too large for the handler's thread; null if there is none.</summary>
     private Action? _deferredJson;
 
-    /// <summary>The error text of the answer, for the log; null when there is none.</summary>
+    /// <summary>The response's error message, for the log; null if there is none.</summary>
     internal string? ErrorText { get; private set; }
 
-    /// <summary>Status of the answer as set so far.</summary>
+    /// <summary>The current response status code.</summary>
     public int Status => _status;
 
-    /// <summary>Whether an answer's head has gone into the connection.</summary>
+    /// <summary>Whether the response headers have been written to the connection.</summary>
     internal bool HasStarted => _started;
 
-    /// <summary>Whether it was up to others how long the request took: it may have waited for a change, or for its client.</summary>
+    /// <summary>Whether this is a blocking query or a stream, whose duration depends on a change or on the client.</summary>
     internal bool TakesItsTime => _isStream || (_query.Count > 0 && _query.Has("index"));
 
-    /// <summary>Whether JSON is to be indented.</summary>
+    /// <summary>Whether JSON output is indented.</summary>
     public bool IsPretty => _options.PrettyAlways || (_query.Count > 0 && _query.Has("pretty"));
 
     public void SetHeader(string name, string value) => Headers[name] = HeaderText.Clean(value);
 
-    /// <summary>Answers with a text.</summary>
+    /// <summary>Responds with plain text.</summary>
     public void Text(int status, string text) => Text(status, text, TextContentType);
 
     public void Text(int status, string text, string contentType)
@@ -71,17 +73,17 @@ internal sealed partial class HttpExchange
         _body.Advance(Encoding.UTF8.GetBytes(text, span));
     }
 
-    /// <summary>Answers without a body.</summary>
+    /// <summary>Responds without a body.</summary>
     public void Empty(int status = StatusCodes.Status200OK) => SetAnswer(status, null);
 
-    /// <summary>Answers with bytes that are copied before this returns.</summary>
+    /// <summary>Responds with a copy of the given bytes.</summary>
     public void Bytes(int status, string contentType, ReadOnlySpan<byte> body)
     {
         SetAnswer(status, contentType);
         _body.Write(body);
     }
 
-    /// <summary>Answers with a failed call's text under the status that Consul gives it.</summary>
+    /// <summary>Responds with an RPC error, using the status code that Consul maps it to.</summary>
     public void Error(string error)
     {
         if (error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal)
@@ -102,7 +104,7 @@ internal sealed partial class HttpExchange
         ErrorText = error;
     }
 
-    /// <summary>Answers with a failed call's text under a status of the handler's choice.</summary>
+    /// <summary>Responds with an RPC error and the given status code.</summary>
     public void Error(int status, string error)
     {
         (string text, string? explanation) = Denial.Split(error);
@@ -111,7 +113,7 @@ internal sealed partial class HttpExchange
         ErrorText = error;
     }
 
-    /// <summary>400 with <c>Bad request: </c> before the reason.</summary>
+    /// <summary>Responds 400 with the reason prefixed by <c>Bad request: </c>.</summary>
     public void BadRequest(string reason)
     {
         string text = "Bad request: " + reason;
@@ -119,7 +121,7 @@ internal sealed partial class HttpExchange
         ErrorText = text;
     }
 
-    /// <summary>404 with the reason.</summary>
+    /// <summary>Responds 404 with the reason.</summary>
     public void NotFound(string reason)
     {
         Text(StatusCodes.Status404NotFound, reason);
@@ -136,7 +138,7 @@ internal sealed partial class HttpExchange
         if (!PayloadWork.TryWriteJson(_body, IsPretty, value, write)) DeferJson(value, write);
     }
 
-    /// <summary>Adds a value as JSON to the body as it stands, whatever its type.</summary>
+    /// <summary>Appends a value as JSON to the current body, regardless of its content type.</summary>
     public void AppendJson<T>(T value, Action<Utf8JsonWriter, T> write) => JsonBody.Write(_body, IsPretty, value, write);
 
     /// <summary>Responds 200 with a list as JSON; a long list is written off the connection thread.</summary>
@@ -147,9 +149,9 @@ internal sealed partial class HttpExchange
         Json(items, write);
     }
 
-    /// <summary>Answers 200 with JSON that other requests get too. It is sent from where it is and must never change.</summary>
-    /// <param name="body">The text, or its compressed form for a request that <see cref="Compresses"/>.</param>
-    /// <param name="isGzip">Which of them.</param>
+    /// <summary>Responds 200 with a JSON body that is shared with other requests. The body is not copied and must never change.</summary>
+    /// <param name="body">The JSON, or its compressed form if the request <see cref="Compresses"/>.</param>
+    /// <param name="isGzip">Whether the body is compressed.</param>
     public void SharedJson(ReadOnlyMemory<byte> body, bool isGzip) => Shared(JsonContentType, body, isGzip);
 
     /// <inheritdoc cref="SharedJson"/>
@@ -160,10 +162,10 @@ internal sealed partial class HttpExchange
         _isSharedGzip = isGzip;
     }
 
-    /// <summary>Whether a body of this length goes out compressed.</summary>
+    /// <summary>Returns whether a body of this length is sent compressed.</summary>
     public bool Compresses(int length) => length >= GzipThreshold && AcceptsGzip;
 
-    /// <summary>Answers 200 with the JSON value <c>true</c>.</summary>
+    /// <summary>Responds 200 with the JSON value <c>true</c>.</summary>
     public void JsonTrue() => JsonBool(true);
 
     public void JsonBool(bool value)
@@ -174,10 +176,10 @@ internal sealed partial class HttpExchange
     }
 
     /// <summary>
-    /// Starts a 200 answer of exactly <paramref name="length"/> bytes and returns where to put them, straight into the
-    /// connection's buffer when nothing has to be done to them. All bytes must be written before the handler returns.
+    /// Starts a 200 response of exactly <paramref name="length"/> bytes and returns the span to write them to. Unless the body is
+    /// compressed, the span is in the connection's buffer. All bytes must be written before the handler returns.
     /// </summary>
-    /// <remarks>Headers cannot be set any more.</remarks>
+    /// <remarks>Headers cannot be set afterwards.</remarks>
     public Span<byte> BeginBody(int length, string contentType, out IBufferWriter<byte> output)
     {
         SetAnswer(StatusCodes.Status200OK, contentType);
@@ -185,7 +187,7 @@ internal sealed partial class HttpExchange
         if (length < GzipThreshold || !AcceptsGzip)
         {
             Task started = StartHead(length);
-            // Nothing is sent by starting, so it never waits; if it should, the buffered way is right as well.
+            // Starting the response sends nothing, so it completes synchronously unless it fails.
             if (started.IsCompletedSuccessfully) output = _responseBody.Writer;
             else throw new InvalidOperationException("the head of an answer could not be written", started.Exception);
         }
@@ -194,10 +196,10 @@ internal sealed partial class HttpExchange
     }
 
     /// <summary>
-    /// Starts an answer whose body the handler streams; the caller disposes the stream when the body is complete. Disposing
-    /// it early leaves the answer visibly cut.
+    /// Starts a streamed response. The caller disposes the stream when the body is complete; disposing it early leaves the response visibly
+    /// truncated.
     /// </summary>
-    /// <param name="contentType">Null sends none.</param>
+    /// <param name="contentType">Null omits the header.</param>
     public async ValueTask<Stream> BeginStreamAsync(int status, string? contentType)
     {
         SetAnswer(status, contentType);
@@ -209,10 +211,10 @@ internal sealed partial class HttpExchange
         return gzip ? new GZipStream(stream, CompressionLevel.Fastest, leaveOpen: true) : stream;
     }
 
-    /// <summary>Drops the connection without an answer, or cuts the answer short.</summary>
+    /// <summary>Aborts the connection, without a response or in the middle of one.</summary>
     public void Abort() => _features.Get<IHttpRequestLifetimeFeature>()!.Abort();
 
-    /// <summary>Hands the answer to the connection. Completes in place for all but large bodies.</summary>
+    /// <summary>Writes the response to the connection. Completes synchronously except for large bodies.</summary>
     internal ValueTask CompleteAsync()
     {
         if (_started) return default;
@@ -258,7 +260,9 @@ internal sealed partial class HttpExchange
         return default;
     }
 
-    /// <summary>Asks with the size: the writer of a connection that is gone gives what is asked for, and nothing without a size.</summary>
+    /// <summary>
+    /// Copies a body to the writer. The size hint is required: the writer of a closed connection returns only as much buffer as requested.
+    /// </summary>
     private static void Copy(ReadOnlySpan<byte> body, PipeWriter writer)
     {
         body.CopyTo(writer.GetSpan(body.Length));
@@ -300,7 +304,7 @@ internal sealed partial class HttpExchange
     {
         _started = true;
         _response.StatusCode = _status;
-        // Renamed since; Go keeps the old name, and clients print it.
+        // Go still uses the old reason phrase for 413, and clients print it.
         if (_status == StatusCodes.Status413PayloadTooLarge) _response.ReasonPhrase = "Request Entity Too Large";
         IHeaderDictionary headers = _response.Headers;
         if (_contentType is not null) headers.ContentType = _contentType;

@@ -5,15 +5,15 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <content>Reading the request's body.</content>
+/// <content>Reads the request body.</content>
 internal sealed partial class HttpExchange
 {
-    /// <summary>A body of up to this declared size is waited for in the connection's own buffers and copied once.</summary>
+    /// <summary>A body with a declared size up to this limit accumulates in the connection's buffers and is copied once.</summary>
     private const int WaitWholeBytes = 1024 * 1024;
 
     /// <summary>
-    /// How long the rest of a refused body is read and dropped. Most clients send all of it before they look for an answer, and
-    /// closing the connection under them would destroy the answer.
+    /// How long the rest of a rejected body is drained. Most clients send the whole body before reading the response, and closing the
+    /// connection earlier would lose the response.
     /// </summary>
     private static readonly TimeSpan RefusedBodyTime = TimeSpan.FromSeconds(30);
 
@@ -21,8 +21,8 @@ internal sealed partial class HttpExchange
     internal bool HasExpensiveBody { get; private set; }
 
     /// <summary>
-    /// Reads a body that the handler decodes. If decoding is expensive, the handler continues on <see cref="HeavyWorkQueue.Payloads"/>.
-    /// A body above a limit ends the handler with 413, and one that the route's <see cref="BodyGate"/> denies ends it with 403.
+    /// Reads a body for the handler to decode. If decoding is expensive, the handler continues on <see cref="HeavyWorkQueue.Payloads"/>. An
+    /// oversized body aborts the handler with 413, and a denial by the route's <see cref="BodyGate"/> aborts it with 403.
     /// </summary>
     public BodyAwaitable ReadBodyAsync() => ReadBodyAsync(BodyLimit.Definition);
 
@@ -30,14 +30,14 @@ internal sealed partial class HttpExchange
     public BodyAwaitable ReadBodyAsync(BodyLimit limit) => new(this, ReadCheckedBodyAsync(limit));
 
     /// <summary>
-    /// Reads the whole body into an array of exactly its size, which the caller may keep. A body above the limit ends the handler with 413.
+    /// Reads the whole body into an exactly sized array, which the caller may retain. An oversized body aborts the handler with 413.
     /// </summary>
     public ValueTask<ReadOnlyMemory<byte>> ReadRawBodyAsync(BodyLimit limit)
     {
         if (ContentLength is 0) return new ValueTask<ReadOnlyMemory<byte>>(ReadOnlyMemory<byte>.Empty);
         if (ContentLength > limit.Bytes) return ValueTask.FromException<ReadOnlyMemory<byte>>(TooLarge(limit));
         PipeReader reader = BodyReader;
-        // A small body has nearly always come with the head.
+        // A small body nearly always arrives together with the headers.
         if (ContentLength is { } length and <= WaitWholeBytes && reader.TryRead(out ReadResult result))
         {
             if (result.Buffer.Length == length)
@@ -53,7 +53,7 @@ internal sealed partial class HttpExchange
         return ReadBodySlowAsync(reader, limit);
     }
 
-    /// <summary>Answers 413, then takes the rest of the body from the client, so that it gets to read the answer.</summary>
+    /// <summary>Responds 413, then drains the rest of the body so that the client can read the response.</summary>
     internal async ValueTask RefuseBodyAsync(string text)
     {
         Text(StatusCodes.Status413PayloadTooLarge, text);
@@ -67,7 +67,7 @@ internal sealed partial class HttpExchange
         }
         catch (OperationCanceledException)
         {
-            // The server closes a connection whose request has not ended.
+            // Kestrel closes a connection whose request body is incomplete.
         }
     }
 

@@ -7,13 +7,13 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <content>The parameters and headers that all reads share.</content>
+/// <content>Parses the query parameters and sets the headers that are common to all reads.</content>
 internal sealed partial class HttpExchange
 {
-    /// <summary>Follows the refusal of anything that names a namespace.</summary>
+    /// <summary>The suffix of every error that rejects a namespace.</summary>
     internal const string EnterpriseSuffix = " - Namespaces are a Consul Enterprise feature";
 
-    /// <summary>How the default consistency is called.</summary>
+    /// <summary>The name of the default consistency mode.</summary>
     private const string LeaderMode = "leader";
 
     private static readonly string[] s_peerParameters = ["peer", "sg", "sameness-group"];
@@ -21,7 +21,7 @@ internal sealed partial class HttpExchange
     private string? _mode;
     private KeyRequest? _keyRequest;
 
-    /// <summary>The consistency that a read was made with.</summary>
+    /// <summary>The consistency mode that the read used.</summary>
     public string ConsistencyLevel => _mode ?? LeaderMode;
 
     private bool AcceptsGzip
@@ -33,7 +33,7 @@ internal sealed partial class HttpExchange
         }
     }
 
-    /// <summary>A fresh request object that lives as long as this exchange: KV reads need no other allocation.</summary>
+    /// <summary>Returns a reset request object that is owned by this exchange, so that KV reads need no other allocation.</summary>
     public KeyRequest RentKeyRequest()
     {
         KeyRequest request = _keyRequest ??= new KeyRequest();
@@ -42,10 +42,10 @@ internal sealed partial class HttpExchange
     }
 
     /// <summary>
-    /// Fills a request from the parameters that all reads share. The order of faults is consistency,
-    /// <c>Cache-Control</c>, wait, index.
+    /// Fills a request from the parameters common to all reads. Errors are checked in this order: consistency, <c>Cache-Control</c>, wait,
+    /// index.
     /// </summary>
-    /// <returns>False when the 400 answer is set.</returns>
+    /// <returns>False if a 400 response has been set.</returns>
     public bool TryParseQueryOptions(QueryRequest request)
     {
         if (RefusesOthers()) return false;
@@ -58,8 +58,8 @@ internal sealed partial class HttpExchange
         return TryParseConsistency(request) && TryParseCacheControl(request) && TryParseWait(request) && ParseTarget(request);
     }
 
-    /// <summary>The consistency parameters alone, for calls that look at nothing else.</summary>
-    /// <returns>False when the 400 answer is set.</returns>
+    /// <summary>Parses only the consistency parameters, for endpoints that use no others.</summary>
+    /// <returns>False if a 400 response has been set.</returns>
     public bool TryParseConsistency(QueryRequest request)
     {
         bool explicitMode = _query.Has("leader");
@@ -96,14 +96,17 @@ internal sealed partial class HttpExchange
         return true;
     }
 
-    /// <summary>The ACL token: parameter, header, bearer, the agent's own.</summary>
+    /// <summary>
+    /// Returns the ACL token, from the first of: the query parameter, <c>X-Consul-Token</c>, the bearer token, and the agent's default
+    /// token.
+    /// </summary>
     public string Token()
     {
         if (_query.Count > 0 && _query.Get("token") is { Length: > 0 } parameter) return parameter;
         return HeaderToken() is { Length: > 0 } header ? header : _options.UserToken();
     }
 
-    /// <summary>The token in the request's headers; empty for none.</summary>
+    /// <summary>Returns the token from the request headers; empty if there is none.</summary>
     public string HeaderToken()
     {
         IHeaderDictionary headers = RequestHeaders;
@@ -112,13 +115,13 @@ internal sealed partial class HttpExchange
         return headers.Authorization.Count > 0 ? BearerToken(headers.Authorization[0]) : "";
     }
 
-    /// <summary>The asked datacenter, empty for the agent's own.</summary>
+    /// <summary>Returns the requested datacenter; empty for the local datacenter.</summary>
     public string Datacenter() => _query.Count == 0 ? ""
         : _query.Get("datacenter") is { Length: > 0 } laterName ? laterName : _query.Get("dc") ?? "";
 
     /// <summary>
-    /// True when the request names a namespace, a partition or another cluster, none of which are here; the answer is set. Without a
-    /// word the caller would get what has the same name here.
+    /// Rejects a request that specifies a namespace, partition or peer, none of which are supported. Ignoring them would silently return
+    /// the local object with the same name. Returns true if the error response has been set.
     /// </summary>
     public bool RefusesNamespace()
     {
@@ -159,14 +162,14 @@ internal sealed partial class HttpExchange
         return false;
     }
 
-    /// <summary>Sets the headers of a read's metadata; the default value stands for a failed read.</summary>
+    /// <summary>Sets the query metadata headers. Pass the default value for a failed read.</summary>
     public void SetMeta(QueryMeta meta, bool effectiveConsistency)
     {
         SetMeta(meta, Math.Max(meta.Index, 1).ToString(CultureInfo.InvariantCulture));
         if (effectiveConsistency) Headers["X-Consul-Effective-Consistency"] = ConsistencyLevel;
     }
 
-    /// <summary>The same with a ready text of the index.</summary>
+    /// <summary>Sets the query metadata headers, with a preformatted index.</summary>
     public void SetMeta(in QueryMeta meta, string index)
     {
         IHeaderDictionary headers = Headers;
@@ -177,7 +180,9 @@ internal sealed partial class HttpExchange
         if (meta.FilteredByAcls) headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
     }
 
-    /// <summary>Sets the headers of an answer out of a view. Whoever told it is not known to know a leader.</summary>
+    /// <summary>
+    /// Sets the query metadata headers for a response from a materialized view. A view cannot tell whether its server knows a leader.
+    /// </summary>
     public void SetViewMeta(string index)
     {
         IHeaderDictionary headers = Headers;
@@ -188,7 +193,7 @@ internal sealed partial class HttpExchange
         headers["X-Consul-Effective-Consistency"] = _mode ?? LeaderMode;
     }
 
-    /// <summary>Known leader and last contact only, for the reads that report no index.</summary>
+    /// <summary>Sets only the known-leader and last-contact headers, for reads that report no index.</summary>
     public void SetContact(in QueryMeta meta)
     {
         Headers["X-Consul-Knownleader"] = meta.KnownLeader ? "true" : "false";
@@ -198,8 +203,8 @@ internal sealed partial class HttpExchange
     private static string LastContact(in QueryMeta meta) =>
         meta.LastContactNs == 0 ? "0" : ((long)meta.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>How old a kept answer may be.</summary>
-    /// <returns>False when the 400 answer is set.</returns>
+    /// <summary>Parses <c>Cache-Control</c>, which limits the age of a cached result.</summary>
+    /// <returns>False if a 400 response has been set.</returns>
     public bool TryParseCacheControl(QueryRequest request)
     {
         foreach (string? header in RequestHeaders.CacheControl)
@@ -227,8 +232,8 @@ internal sealed partial class HttpExchange
         return true;
     }
 
-    /// <summary>The parameters <c>wait</c> and <c>index</c> alone.</summary>
-    /// <returns>False when the 400 answer is set.</returns>
+    /// <summary>Parses only the <c>wait</c> and <c>index</c> parameters.</summary>
+    /// <returns>False if a 400 response has been set.</returns>
     public bool TryParseWait(QueryRequest request)
     {
         if (_query.Get("wait") is { Length: > 0 } wait)
@@ -251,7 +256,7 @@ internal sealed partial class HttpExchange
             }
 
             request.MinQueryIndex = value;
-            // The token of the connection is made on demand, so only a call that waits asks for it.
+            // The connection's cancellation token is allocated on demand, so only blocking queries request it.
             if (value > 0) request.Cancellation = Aborted;
         }
 

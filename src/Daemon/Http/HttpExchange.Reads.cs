@@ -4,21 +4,21 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <content>Reads, of the servers or of the agent's cache. They may sleep.</content>
+/// <content>Reads from the servers or the agent cache. Blocking reads may be parked.</content>
 internal sealed partial class HttpExchange
 {
-    /// <summary>Makes a read, once more at the leader when the answer is older than the request allows.</summary>
+    /// <summary>Performs a read, and retries it on the leader if the result is staler than the request allows.</summary>
     public ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(
         RpcServices services, ServiceMethod<TRequest, TReply> method, TRequest request)
         where TRequest : QueryRequest => request.AllowStale && request.MaxStale > TimeSpan.Zero
             ? ReadFreshEnoughAsync(services, method, request) : CallAsync(services, method, request);
 
-    /// <summary>Makes a read, out of the cache when the request allows it.</summary>
+    /// <summary>Performs a read, from the agent cache if the request allows it.</summary>
     public ValueTask<RpcResult<TReply>> ReadAsync<TRequest, TReply>(AgentCache cache, CacheType<TRequest, TReply> type, TRequest request)
         where TRequest : QueryRequest =>
         request.UseCache ? ReadKeptAsync(cache, type, request) : ReadAsync(cache.Services, type.Method, request);
 
-    /// <summary>Sets the cache headers: hit or miss, and on a hit the age.</summary>
+    /// <summary>Sets the cache headers: hit or miss, and the age of a hit.</summary>
     public void SetCacheHeaders(bool isHit, TimeSpan age)
     {
         Headers["X-Cache"] = isHit ? "HIT" : "MISS";
@@ -50,7 +50,7 @@ internal sealed partial class HttpExchange
         if (answer.Result.Error is not null) return answer.Result;
         if (IsTooStale(request, answer.Result)) return await cache.Services.CallAsync(type.Method, request);
         SetCacheHeaders(answer.IsHit, answer.Age);
-        // Its rows are the same objects for the next request.
+        // The next request gets the same row objects from the cache.
         request.IsAnsweredHere = true;
         return answer.Result;
     }
@@ -64,7 +64,7 @@ internal sealed partial class HttpExchange
         return SleepOn(request, cache.WaitAsync(type, request), AsleepInCache<TReply>());
     }
 
-    /// <summary>Whether an answer is older than the request allows, which then has to be made once more, to the leader.</summary>
+    /// <summary>Returns whether a result is staler than the request allows. If so, updates the request for a retry on the leader.</summary>
     private bool IsTooStale<T>(QueryRequest request, in RpcResult<T> result)
     {
         if (request.MaxStale <= TimeSpan.Zero || !request.AllowStale) return false;

@@ -6,25 +6,25 @@ using Microsoft.AspNetCore.Http;
 namespace Consul.Fast.Daemon.Http;
 
 /// <content>
-/// Blocking queries that hold no exchange while they wait. Their handler runs twice: the first time its call is taken from it, it
-/// is told of a failure, and its answer is dropped; the second time, when the call has ended, it gets the result in place of a new call.
-/// So a handler must change nothing before its first blocking call; and what it answers must not depend on who asks (<see
-/// cref="Direct.SharedResponse"/>).
+/// Parks blocking queries, so that they hold no exchange while they wait. The handler runs twice. In the first run, the connection takes
+/// over its pending call, the handler gets a placeholder error, and its response is discarded. In the second run, after the call has
+/// completed, the handler gets that result instead of making a new call. A handler must therefore have no side effects before its first
+/// blocking call, and its response must not depend on the client (see <see cref="Direct.SharedResponse"/>).
 /// </content>
 internal sealed partial class HttpExchange
 {
     private bool _maySleep;
 
-    /// <summary>The call that has ended, in the handler's second run until it is taken.</summary>
+    /// <summary>The completed call during the handler's second run, until the handler consumes it.</summary>
     internal ParkedQuery? Woken { get; private set; }
 
-    /// <summary>The call that the connection has to wait for, after the handler's first run.</summary>
+    /// <summary>The pending call that the connection must wait for after the handler's first run.</summary>
     internal ParkedQuery? Sleeping { get; private set; }
 
-    /// <summary>What a handler that asks a cache is told in its first run.</summary>
+    /// <summary>Returns the placeholder result of a cache read in the handler's first run.</summary>
     public static CacheResult<T> AsleepInCache<T>() => new(Asleep<T>(), IsHit: false, default);
 
-    /// <summary>The result of the first run's call, in the second.</summary>
+    /// <summary>In the handler's second run, gets the result of the call from the first run.</summary>
     public bool TryWake<T>(QueryRequest? request, out ValueTask<T> call)
     {
         call = default;
@@ -35,20 +35,20 @@ internal sealed partial class HttpExchange
         return true;
     }
 
-    /// <summary>The call itself, or a failure when the connection waits for it instead of the handler.</summary>
+    /// <summary>Returns the call itself, or a placeholder error if the call is parked on the connection.</summary>
     public ValueTask<RpcResult<T>> SleepOn<T>(QueryRequest request, ValueTask<RpcResult<T>> call) => SleepOn(
         request,
         call,
         Asleep<T>(),
         static (one, other) => ReferenceEquals(one.Value, other.Value) && one.Meta == other.Meta && one.Error == other.Error);
 
-    /// <summary>Waits for something of the agent's own.</summary>
-    /// <param name="start">Begins the wait, which must not keep the exchange.</param>
-    /// <param name="asleep">Stands for the result in the handler's first run.</param>
+    /// <summary>Waits for an event in the local agent, parking the request if possible.</summary>
+    /// <param name="start">Starts the wait, which must not retain the exchange.</param>
+    /// <param name="asleep">The placeholder result for the handler's first run.</param>
     public ValueTask<T> WaitAsync<T>(Func<ValueTask<T>> start, T asleep) =>
         TryWake(request: null, out ValueTask<T> woken) ? woken : SleepOn(request: null, start(), asleep);
 
-    /// <summary>For a connection that can begin the request again.</summary>
+    /// <summary>Enables parking, for a connection that can replay the request.</summary>
     /// <param name="woken">Null in the first run.</param>
     internal void AllowSleep(ParkedQuery? woken) => (_maySleep, Woken) = (woken is null, woken);
 
@@ -60,7 +60,7 @@ internal sealed partial class HttpExchange
         _maySleep = false;
         if (!sleeps) return call;
         Sleeping = new ParkedQuery<T>(request, call, isSame);
-        // The call goes on with them.
+        // The parked call still uses these objects, so they must not be reused.
         (_keyRequest, _argumentBytes) = (null, null);
         return new ValueTask<T>(asleep);
     }

@@ -5,10 +5,10 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <content>From the request target to the route.</content>
+/// <content>Resolves the request target to a route.</content>
 internal sealed partial class HttpExchange
 {
-    /// <summary>Finds the route; false when the answer is already set.</summary>
+    /// <summary>Finds the route. Returns false if a response has already been set.</summary>
     internal bool TryRoute(RouteTable routes)
     {
         if (_target == AnyPath)
@@ -20,7 +20,7 @@ internal sealed partial class HttpExchange
         ReadOnlySpan<char> path = _target.AsSpan(_pathStart, _pathEnd - _pathStart);
         if (!UrlPath.IsPlain(path))
         {
-            // What begins with two slashes is nobody's address, and may be one of the API with one too many.
+            // A path that starts with two slashes is never passed on as sent, because it may be an API path with an extra slash.
             if (!path.StartsWith("//", StringComparison.Ordinal) && routes.Match(path) is { TakesPathAsSent: true } reader)
             {
                 _route = reader;
@@ -52,7 +52,7 @@ internal sealed partial class HttpExchange
 
     private bool IsWrite => !HttpMethods.IsGet(Method) && !HttpMethods.IsHead(Method);
 
-    /// <summary>Reads the query string; false when an escape in it is broken.</summary>
+    /// <summary>Parses the query string. Returns false if it has an invalid escape.</summary>
     internal bool TryParseQuery() => _query.Parse(_target, _pathEnd + 1);
 
     internal bool PathStartsWith(string prefix) => _decoded is null
@@ -60,8 +60,8 @@ internal sealed partial class HttpExchange
         : _decoded.AsSpan().StartsWith(Encoding.UTF8.GetBytes(prefix));
 
     /// <summary>
-    /// Refuses a name that would become another one in the cleaned path. Clients follow a redirect silently, and would write or
-    /// delete another key. Reads are redirected, because programs that join parts of a key with one slash too many rely on it.
+    /// Rejects a write whose name would change when the path is cleaned. Clients follow redirects silently, and would write or delete a
+    /// different key. Reads are still redirected, because clients that join key segments with an extra slash rely on it.
     /// </summary>
     private bool RefusesName(RouteTable routes, ReadOnlySpan<byte> path)
     {
@@ -74,7 +74,7 @@ internal sealed partial class HttpExchange
     }
 
     /// <param name="path">The path as sent.</param>
-    /// <param name="asNamed">The decoded path, when it had to be cleaned; else null.</param>
+    /// <param name="asNamed">The decoded path before cleaning, if cleaning changed it; otherwise null.</param>
     private bool TryDecodePath(ReadOnlySpan<char> path, out byte[]? asNamed)
     {
         asNamed = null;

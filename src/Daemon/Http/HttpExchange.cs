@@ -9,12 +9,12 @@ using Microsoft.AspNetCore.Http.Features;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// One request and its answer. Reused for later requests, also of other connections, and valid only while its handler runs; one thread
-/// at a time. Everything that a plain request does not need is made on demand.
+/// An HTTP request and its response. Reused for later requests, including those of other connections, so it is valid only while its handler
+/// runs. Not thread safe. Anything that a simple request does not need is allocated on demand.
 /// </summary>
 internal sealed partial class HttpExchange
 {
-    /// <summary>The target of an OPTIONS request about the server as a whole.</summary>
+    /// <summary>The target of a server-wide OPTIONS request.</summary>
     private const string AnyPath = "*";
 
     private readonly QueryParameters _query = new();
@@ -27,25 +27,25 @@ internal sealed partial class HttpExchange
     private HttpOptions _options = null!;
     private Route? _route;
 
-    // The raw target and where its path lies in it.
+    // The raw request target, followed by the bounds of its path.
     private string _target = "";
     private RefusalWriter? _refusals;
     private int _pathStart;
     private int _pathEnd;
 
-    // Set when the path is not its own decoded form: its decoded bytes, and the same with one character per byte.
+    // Set only if the path needed decoding: the decoded bytes, and the same bytes as a Latin-1 string.
     private byte[]? _decoded;
     private string? _decodedLatin1;
 
-    // The argument of a plain path, as bytes; rented.
+    // The argument bytes of a path that needed no decoding; rented from the array pool.
     private byte[]? _argumentBytes;
 
     public string Method => _request.Method;
 
-    /// <summary>Headers of the request.</summary>
+    /// <summary>The request headers.</summary>
     public IHeaderDictionary RequestHeaders => _request.Headers;
 
-    /// <summary>Headers of the answer.</summary>
+    /// <summary>The response headers.</summary>
     public IHeaderDictionary Headers => _response.Headers;
 
     public HttpOptions Options => _options;
@@ -56,12 +56,12 @@ internal sealed partial class HttpExchange
     /// <summary>The decoded path.</summary>
     public string Path => _decoded is null ? _target[_pathStart.._pathEnd] : Encoding.UTF8.GetString(_decoded);
 
-    /// <summary>What a prefix pattern left over, decoded; empty for an exact one.</summary>
+    /// <summary>The decoded path after the route's prefix; empty for an exact route.</summary>
     public string Argument => _decoded is null
         ? _target[ArgumentStart.._pathEnd]
         : Encoding.UTF8.GetString(_decoded.AsSpan(_route!.Pattern.Length));
 
-    /// <summary>The same as raw bytes.</summary>
+    /// <summary>The decoded path after the route's prefix, as raw bytes.</summary>
     public ReadOnlyMemory<byte> ArgumentBytes
     {
         get
@@ -79,12 +79,12 @@ internal sealed partial class HttpExchange
         }
     }
 
-    /// <summary>True when the path below a prefix pattern is empty.</summary>
+    /// <summary>Whether the path after the route's prefix is empty.</summary>
     public bool ArgumentIsEmpty => (_decoded is null ? _pathEnd - _pathStart : _decoded.Length) == _route!.Pattern.Length;
 
     public QueryParameters Query => _query;
 
-    /// <summary>Fires when the client goes away. Asking for it costs an allocation, so only handlers that wait do.</summary>
+    /// <summary>Canceled when the client disconnects. Accessing it allocates, so only handlers that block use it.</summary>
     public CancellationToken Aborted => _features.Get<IHttpRequestLifetimeFeature>()!.RequestAborted;
 
     /// <summary>Address of the client, or <c>@</c> for a Unix socket.</summary>
@@ -105,7 +105,7 @@ internal sealed partial class HttpExchange
         ? new IPEndPoint(address, _features.Get<IHttpConnectionFeature>()!.RemotePort).ToString()
         : "@";
 
-    /// <summary>Declared length of the body; null for a chunked one or none.</summary>
+    /// <summary>The declared body length; null if the body is chunked or absent.</summary>
     public long? ContentLength => _request.Headers.ContentLength;
 
     public PipeReader BodyReader => _features.Get<IRequestBodyPipeFeature>()!.Reader;
@@ -116,7 +116,7 @@ internal sealed partial class HttpExchange
 
     private ReadOnlySpan<char> PathChars => _decodedLatin1 ?? _target.AsSpan(_pathStart, _pathEnd - _pathStart);
 
-    /// <summary>Starts with the next request of the connection.</summary>
+    /// <summary>Begins the connection's next request.</summary>
     internal void Begin(IFeatureCollection features, HttpOptions options)
     {
         if (!ReferenceEquals(_features, features))
@@ -134,7 +134,7 @@ internal sealed partial class HttpExchange
         FindPath();
     }
 
-    /// <summary>Forgets the request and gives its memory back; the connection may now be idle for hours.</summary>
+    /// <summary>Resets the exchange and releases its buffers, because the connection may stay idle for hours.</summary>
     internal void End()
     {
         _query.Clear();

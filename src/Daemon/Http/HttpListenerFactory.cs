@@ -6,10 +6,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Opens the addresses that the web server listens on.</summary>
+/// <summary>Binds the addresses that Kestrel listens on.</summary>
 internal sealed class HttpListenerFactory(ILogger logger) : IConnectionListenerFactory
 {
-    /// <summary>What waits between two turns of the accept loop; the kernel's own cap (somaxconn) usually lies below.</summary>
+    /// <summary>The accept backlog. The kernel's own limit (somaxconn) is usually lower.</summary>
     private const int Backlog = 4096;
 
     public ValueTask<IConnectionListener> BindAsync(EndPoint endpoint, CancellationToken cancellationToken = default)

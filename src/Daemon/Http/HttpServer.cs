@@ -12,10 +12,10 @@ using Microsoft.Extensions.Options;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>The HTTP interface of an agent: Kestrel without host, container or middleware.</summary>
+/// <summary>The agent's HTTP server: Kestrel without the generic host, DI container or middleware.</summary>
 internal sealed class HttpServer : IAsyncDisposable
 {
-    /// <summary>What a request head may have beyond the configured limit.</summary>
+    /// <summary>The number of bytes by which request headers may exceed the configured limit.</summary>
     private const int HeaderSlop = 4096;
 
     private const int DefaultHeaderBytes = 1024 * 1024;
@@ -23,15 +23,15 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Kestrel copies all earlier values of a header for each repetition, on the connection thread.</summary>
     public const int MaxHeaderCount = 2048;
 
-    /// <summary>A body up to this size is taken from the socket before its handler asks for it.</summary>
+    /// <summary>Up to this many body bytes are read from the socket before the handler requests them.</summary>
     private const int BodyReadAheadBytes = 2 * 1024 * 1024;
 
-    /// <summary>Requests at the same time on one connection of HTTP/2; what Go's server allows.</summary>
+    /// <summary>Maximum concurrent streams per HTTP/2 connection, the same as in Go's server.</summary>
     private const int StreamsMax = 250;
 
     /// <summary>
-    /// Clients may hold connections as long as they like. The server's own "infinite" overflows when it becomes a number of
-    /// nanoseconds and closes every connection at the next tick, so this is a time that merely never comes.
+    /// Clients may keep connections open indefinitely. Kestrel's own infinite timeout overflows when converted to nanoseconds and closes
+    /// every connection at the next tick, so this is just a very long timeout.
     /// </summary>
     private static readonly TimeSpan NoTimeout = TimeSpan.FromDays(3650);
 
@@ -49,8 +49,8 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>HTTPS addresses that stay closed until there is a certificate.</summary>
     private HttpListenAddress[] _pending = [];
 
-    /// <param name="tls">The certificates of the listeners for HTTPS; null when there are none.</param>
-    /// <param name="meter">Counts the requests of the API; null for none.</param>
+    /// <param name="tls">The certificates for the HTTPS listeners; null if there are none.</param>
+    /// <param name="meter">Counts API requests; null for none.</param>
     public HttpServer(RouteTable routes, HttpOptions options, ILogger logger, TlsContext? tls = null, RequestMeter? meter = null)
     {
         _options = options;
@@ -62,14 +62,14 @@ internal sealed class HttpServer : IAsyncDisposable
         _direct = new DirectServer(_application, _limiter, HeadMax, logger);
     }
 
-    /// <summary>Addresses that are listened on, with the ports that port 0 became. Empty before the start.</summary>
+    /// <summary>The bound endpoints, with the actual ports where port 0 was requested. Empty before startup.</summary>
     public IReadOnlyList<EndPoint> EndPoints { get; private set; } = [];
 
     private int HeadMax => (_options.MaxHeaderBytes > 0 ? _options.MaxHeaderBytes : DefaultHeaderBytes) + HeaderSlop;
 
     /// <summary>
-    /// Makes sockets complete where they become ready instead of on the thread pool. Must run before the first socket of
-    /// the process; the runtime reads it once.
+    /// Makes socket operations complete inline on the polling thread instead of on the thread pool. Must be called before the process
+    /// creates its first socket, because the runtime reads the setting once.
     /// </summary>
     public static void PreferInlineCompletions()
     {
@@ -77,8 +77,8 @@ internal sealed class HttpServer : IAsyncDisposable
         if (Environment.GetEnvironmentVariable(Name) is null) Environment.SetEnvironmentVariable(Name, "1");
     }
 
-    /// <summary>Opens the listeners; the HTTPS listeners only if there is a certificate.</summary>
-    /// <exception cref="IOException">An address cannot be listened on.</exception>
+    /// <summary>Opens the listeners. HTTPS listeners open only if there is a certificate.</summary>
+    /// <exception cref="IOException">An address cannot be bound.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
     {
         foreach (HttpListenAddress listener in _options.Listeners)
@@ -96,8 +96,10 @@ internal sealed class HttpServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Opens the HTTPS listeners that were waiting for a certificate, if there is one now. One call at a time.</summary>
-    /// <returns>Null, or why they cannot be opened; the next call tries again.</returns>
+    /// <summary>
+    /// Opens the HTTPS listeners that were waiting for a certificate, if one is available. Must not be called concurrently.
+    /// </summary>
+    /// <returns>Null on success, otherwise the error; the next call retries.</returns>
     public async Task<string?> OpenPendingHttpsAsync()
     {
         if (_pending.Length == 0 || !_tls.HasCertificate) return null;
@@ -113,14 +115,16 @@ internal sealed class HttpServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Applies what may change while running; listeners and header limits stay.</summary>
+    /// <summary>Applies the reloadable settings. Listeners and header limits do not change.</summary>
     public void Reload(HttpOptions options)
     {
         _limiter.Limit = options.MaxConnectionsPerClient;
         _application.Options = options;
     }
 
-    /// <summary>Closes the listeners, waits for running requests until <paramref name="cancellation"/>, then drops them.</summary>
+    /// <summary>
+    /// Closes the listeners and waits for in-flight requests until <paramref name="cancellation"/> fires, then aborts them.
+    /// </summary>
     public async Task StopAsync(CancellationToken cancellation)
     {
         HttpLog.Stopping(_logger);
@@ -157,7 +161,7 @@ internal sealed class HttpServer : IAsyncDisposable
     {
         int head = HeadMax;
         var server = new KestrelServerOptions { AddServerHeader = false, AllowHostHeaderOverride = true };
-        // The default takes ASCII alone and drops the connection over anything else.
+        // By default, Kestrel accepts only ASCII in response headers and otherwise drops the connection.
         server.ResponseHeaderEncodingSelector = static _ => Encoding.UTF8;
         server.Limits.MaxRequestHeadersTotalSize = head;
         server.Limits.MaxRequestLineSize = head;

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>The HTTP interface's settings out of the agent's configuration.</summary>
+/// <summary>Builds the HTTP interface settings from the agent's configuration.</summary>
 internal static class HttpSettings
 {
     public static HttpOptions From(AgentConfig config) => new()
@@ -11,7 +11,7 @@ internal static class HttpSettings
         Listeners =
         [
             .. config.Addresses.Http.Select(address => Listener(address, config.Http.UnixSockets)),
-            // Like Consul: a Unix socket speaks in the clear, whichever list it stands in.
+            // As in Consul, a Unix socket never uses TLS, even if it is listed as an HTTPS address.
             .. config.Addresses.Https.Select(address => Listener(address, config.Http.UnixSockets) with
             {
                 IsEncrypted = address.EndPoint is not null,

@@ -16,18 +16,18 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// A connection of HTTPS. TLS lies directly on the socket and decrypts into the buffer that the web server reads, so that a request
-/// costs what it costs in the clear, and the encryption. Idle, it holds no buffer.
+/// An HTTPS connection. TLS runs directly on the socket and decrypts into the buffer that Kestrel reads, so the only overhead over
+/// plaintext is the encryption. An idle connection holds no buffer.
 /// </summary>
 internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature, ITlsApplicationProtocolFeature, IMemoryPoolFeature
 {
-    /// <summary>What TLS puts into one record at most, so that it also goes out with one system call.</summary>
+    /// <summary>The maximum TLS record payload, so that each record is sent with one system call.</summary>
     private const int RecordBytes = 16 * 1024;
 
-    /// <summary>Received and not yet read by a request: above this the client has to wait.</summary>
+    /// <summary>The maximum number of received but unread bytes before backpressure applies.</summary>
     private const int UnreadMax = 1024 * 1024;
 
-    /// <summary>For a client that takes no farewell.</summary>
+    /// <summary>The timeout for sending the TLS close_notify alert to a client that is not reading.</summary>
     private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(5);
 
     private static readonly PinnedBlockPool s_records = new(RecordBytes, retainedMax: 256);
@@ -56,7 +56,7 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         Features.Set<IMemoryPoolFeature>(this);
     }
 
-    /// <summary>Only after the handshake.</summary>
+    /// <summary>Valid only after the handshake.</summary>
     public override IDuplexPipe Transport { get; set; } = null!;
 
     public override string ConnectionId { get; set; } = "https";
@@ -82,9 +82,9 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         Task.FromResult(((ITlsConnectionFeature)this).ClientCertificate);
 
     /// <summary>
-    /// Shakes hands; null when the connection can be served. Otherwise the reason, which is empty for a client that merely went away.
+    /// Performs the TLS handshake. Returns null on success; otherwise the error, which is empty if the client simply disconnected.
     /// </summary>
-    /// <param name="limit">For the handshake; zero means no limit.</param>
+    /// <param name="limit">The handshake timeout; zero means no limit.</param>
     public async Task<string?> OpenAsync(TlsHandshake handshake, TimeSpan limit)
     {
         if (limit > TimeSpan.Zero)
@@ -119,7 +119,7 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         }
         catch (Exception gone) when (CloseReason.IsLoss(gone))
         {
-            // It has ended by itself.
+            // The connection is already closed.
         }
 
         _socket.Dispose();
@@ -149,13 +149,11 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         }
         catch (Exception gone) when (gone is TimeoutException or InvalidOperationException || CloseReason.IsLoss(gone))
         {
-            // Nobody is there to hear it.
+            // The client has disconnected or is not reading.
         }
     }
 
-    /// <summary>
-    /// Reads until the end, also while a request is answered: a client that goes away ends its waiting query by that.
-    /// </summary>
+    /// <summary>Reads until EOF, even while a request is being handled, so that a client disconnect cancels its blocking query.</summary>
     private async Task ReceiveAsync(SslStream stream, PipeWriter input)
     {
         Exception? failure = null;
@@ -177,11 +175,11 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         }
 
         await input.CompleteAsync(failure);
-        // Who waits for this does so with code of its own, which must not run in the middle of ours.
+        // Cancel on the thread pool, so that the registered callbacks do not run inline in this method.
         ThreadPool.UnsafeQueueUserWorkItem(static closed => closed.Cancel(), _closed, preferLocal: false);
     }
 
-    /// <summary>Until there is something to read; holds no memory.</summary>
+    /// <summary>Waits for data with a zero-byte read, which holds no buffer.</summary>
     private static ValueTask<int> WaitAsync(SslStream stream) => stream.ReadAsync(Memory<byte>.Empty);
 
     private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;

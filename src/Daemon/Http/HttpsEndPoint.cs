@@ -2,5 +2,5 @@ using System.Net;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>An address to listen on for HTTPS. The web server hands addresses on as they are, so their type can tell.</summary>
+/// <summary>Marks a listen address as HTTPS. Kestrel passes endpoints through unchanged, so the type identifies HTTPS listeners.</summary>
 internal sealed class HttpsEndPoint(IPEndPoint endPoint) : IPEndPoint(endPoint.Address, endPoint.Port);

@@ -4,10 +4,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Stands between the limit of connections and the web server: lets through who has shaken hands.</summary>
+/// <summary>Connection middleware between the connection limiter and Kestrel that performs the TLS handshake.</summary>
 internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger logger)
 {
-    /// <summary>A client above the limit gets to read why, if it is quick.</summary>
+    /// <summary>
+    /// The handshake timeout for a client over the connection limit, which gets the 429 response only if it is fast enough.
+    /// </summary>
     private static readonly TimeSpan RefusalLimit = TimeSpan.FromMilliseconds(250);
 
     public async Task OnConnectionAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -19,7 +21,7 @@ internal sealed class HttpsHandshakes(TlsContext tls, TimeSpan limit, ILogger lo
         else if (failure.Length > 0) HttpLog.HandshakeFailed(logger, connection.RemoteEndPoint, failure);
     }
 
-    /// <summary>True when an answer can be written to a client that is not served.</summary>
+    /// <summary>Performs the handshake for a rejected client. Returns true if the error response can be written.</summary>
     public async Task<bool> OpenForRefusalAsync(ConnectionContext connection) =>
         await ((HttpsConnection)connection).OpenAsync(tls.ForHttps(), RefusalLimit) is null;
 }

@@ -3,13 +3,14 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Bounds the structure of a JSON request body. Its length alone does not bound decoding: three bytes can become a record of hundreds.
+/// Limits the structure of a JSON request body. A length limit alone does not bound the decoding cost: three bytes can become a record of
+/// hundreds of bytes.
 /// </summary>
 internal static class JsonBodyLimits
 {
     public const int MaxValues = 262_144;
 
-    /// <summary>Objects and arrays.</summary>
+    /// <summary>The maximum number of objects and arrays.</summary>
     public const int MaxContainers = 32_768;
 
     /// <summary>The parser revisits a value for each level above it, so a body nested deeper than this gets a lower limit.</summary>
@@ -18,7 +19,7 @@ internal static class JsonBodyLimits
     public const int MaxValuesIfDeep = 16_384;
 
     /// <summary>Scans without allocating. Syntax errors are left to the decoder, which stops at them before it builds anything.</summary>
-    /// <returns>The limit that the body exceeds, or null.</returns>
+    /// <returns>The error message if the body exceeds a limit, otherwise null.</returns>
     public static string? Check(ReadOnlySpan<byte> body)
     {
         var scanner = new JsonScanner(body);

@@ -6,12 +6,12 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Caches the JSON of lists, written once per change. An answer is reused only when the list asked for consists of the same rows;
-/// rows are immutable, so the same rows give the same bytes. Thread safe.
+/// Caches the JSON encoding of lists, so that each list is encoded once per change. An entry is reused only if the requested list has the
+/// same rows; rows are immutable, so the same rows produce the same bytes. Thread safe.
 /// </summary>
 internal sealed class JsonListCache<T>
 {
-    /// <summary>What an answer takes beside its text: the entry, and a reference to each row.</summary>
+    /// <summary>The fixed overhead of an entry, in addition to its JSON and one reference per row.</summary>
     private const int EntryBytes = 512;
 
     private readonly ConcurrentDictionary<string, Answer> _answers = new(StringComparer.Ordinal);
@@ -19,9 +19,9 @@ internal sealed class JsonListCache<T>
     private readonly Action<Utf8JsonWriter, IReadOnlyList<T>> _write;
     private readonly Func<T, T, bool> _same;
 
-    /// <param name="memory">Bounds what is kept.</param>
+    /// <param name="memory">Bounds the memory of cached responses.</param>
     /// <param name="write">Writes the list.</param>
-    /// <param name="same">Whether two items consist of the same rows; cheap.</param>
+    /// <param name="same">Returns whether two items consist of the same rows; must be cheap.</param>
     public JsonListCache(ResponseCacheBudget memory, Action<Utf8JsonWriter, IReadOnlyList<T>> write, Func<T, T, bool> same)
     {
         _memory = memory;
@@ -30,14 +30,14 @@ internal sealed class JsonListCache<T>
         memory.Join(_answers.Clear);
     }
 
-    /// <summary>Answers 200 with the list.</summary>
+    /// <summary>Responds 200 with the list.</summary>
     /// <param name="exchange">The request.</param>
-    /// <param name="read">The read that gave the list.</param>
-    /// <param name="key">What was asked for; each distinct question has its own answer.</param>
-    /// <param name="items">The list. It is kept, and must never change.</param>
+    /// <param name="read">The query that produced the list.</param>
+    /// <param name="key">Identifies the query; each distinct query has its own entry.</param>
+    /// <param name="items">The list. It is retained and must never change.</param>
     public async ValueTask SendAsync(HttpExchange exchange, QueryRequest read, string key, IReadOnlyList<T> items)
     {
-        // Rows from another server are new each time: no later request could have the same.
+        // Rows from a remote server are new objects each time, so no later request could reuse the entry.
         if (items.Count == 0 || exchange.IsPretty || !read.IsAnsweredHere)
         {
             await exchange.JsonListAsync(items, _write);
@@ -50,7 +50,7 @@ internal sealed class JsonListCache<T>
         else exchange.SharedJson(answer.Gzip.Ready ?? await MakeAsync(key, answer, answer.Gzip, CompressAsync), isGzip: true);
     }
 
-    /// <summary>The answer that consists of these rows, written or not.</summary>
+    /// <summary>Returns the entry for these rows, creating it if necessary. Its JSON may not be encoded yet.</summary>
     private Answer Find(string key, IReadOnlyList<T> items)
     {
         Answer? made = null;
@@ -63,7 +63,7 @@ internal sealed class JsonListCache<T>
         }
     }
 
-    /// <summary>Makes one form of an answer, or waits while another request does.</summary>
+    /// <summary>Produces the plain or gzip form of an entry, or waits for another request that is producing it.</summary>
     private async ValueTask<byte[]> MakeAsync(string key, Answer answer, SharedBytes form, Func<Answer, ValueTask<byte[]>> make)
     {
         if (!form.TryClaim()) return await form.WaitAsync();

@@ -4,12 +4,12 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// Decides by size which work on a request may run on the calling thread. Each threshold stands for a few milliseconds; larger work
+/// Decides by size which work on a request may run on the calling thread. Each threshold corresponds to a few milliseconds; larger work
 /// moves to <see cref="HeavyWorkQueue.Payloads"/>.
 /// </summary>
 internal static class PayloadWork
 {
-    /// <summary>The JSON of a list with this many rows is assumed to be large without trying.</summary>
+    /// <summary>A list with this many rows is assumed to produce large JSON, without trying to encode it inline.</summary>
     public const int LargeListRows = 4096;
 
     private const int InlineTargetLength = 8 * 1024;
@@ -21,7 +21,7 @@ internal static class PayloadWork
 
     public static bool IsLongTarget(string target) => target.Length > InlineTargetLength;
 
-    /// <summary>Whether a JSON body is long, or may hold many values: decoding costs far more per value than per byte.</summary>
+    /// <summary>Returns whether a JSON body is long or may contain many values. Decoding costs far more per value than per byte.</summary>
     public static bool IsExpensiveToDecode(ReadOnlySpan<byte> body) => body.Length > InlineBodyBytes
         || (body.Length > InlineBodyValues && body.Count((byte)',') + body.Count((byte)'{') + body.Count((byte)'[') > InlineBodyValues);
 

@@ -3,20 +3,20 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Who speaks HTTP in the clear to a port of HTTPS is told so, in the words of Go's server.</summary>
+/// <summary>Detects plaintext HTTP requests on an HTTPS port and responds with the same error as Go's server.</summary>
 internal static class PlainClient
 {
     /// <summary>The first byte of every TLS connection.</summary>
     private const byte HandshakeRecord = 22;
 
-    /// <summary>Time for the client to read the answer and to close.</summary>
+    /// <summary>How long the client has to read the response and close the connection.</summary>
     private static readonly TimeSpan CloseLimit = TimeSpan.FromSeconds(1);
 
     private static readonly byte[] Answer = "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n"u8.ToArray();
 
     /// <summary>
-    /// Waits for the first byte, which stays in the socket. Null when TLS begins; otherwise why the connection is over, empty for a
-    /// client that has gone.
+    /// Peeks at the first byte. Returns null if it starts a TLS handshake; otherwise the reason for closing the connection, which is empty
+    /// if the client disconnected.
     /// </summary>
     public static async Task<string?> MeetAsync(Socket socket, CancellationToken deadline)
     {
@@ -47,7 +47,9 @@ internal static class PlainClient
         || head.SequenceEqual("POST "u8) || head.SequenceEqual("PUT /"u8) || head.SequenceEqual("OPTIO"u8)
         || head.SequenceEqual("DELET"u8) || head.SequenceEqual("PATCH"u8);
 
-    /// <summary>Closing with unread bytes would take the answer back.</summary>
+    /// <summary>
+    /// Sends the error and drains the request. Closing with unread data would reset the connection and lose the response.
+    /// </summary>
     private static async Task RefuseAsync(Socket socket, CancellationToken deadline)
     {
         await socket.SendAsync(Answer, SocketFlags.None, deadline);
@@ -59,12 +61,12 @@ internal static class PlainClient
         {
             while (await socket.ReceiveAsync(rest, SocketFlags.None, limit.Token) > 0)
             {
-                // Not wanted.
+                // Discard the data.
             }
         }
         catch (Exception gone) when (CloseReason.IsLoss(gone))
         {
-            // It has been answered.
+            // The response has already been sent.
         }
     }
 }

@@ -2,9 +2,7 @@ using System.Buffers;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>
-/// A growing byte buffer that borrows from the shared pool only while it holds something. One owner, one thread at a time.
-/// </summary>
+/// <summary>A growable byte buffer that rents from the shared pool only while it holds data. Single owner; not thread safe.</summary>
 internal sealed class PooledBuffer : IBufferWriter<byte>
 {
     private const int FirstSize = 4096;
@@ -40,7 +38,7 @@ internal sealed class PooledBuffer : IBufferWriter<byte>
         return _array.AsSpan(_written);
     }
 
-    /// <summary>Forgets the content and gives the memory back.</summary>
+    /// <summary>Clears the content and returns the array to the pool.</summary>
     public void Clear()
     {
         _written = 0;

@@ -3,12 +3,12 @@ using System.Text;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// The query string of one request. Pairs are slices of the raw text; only what is escaped or asked for becomes a string.
-/// Reused from request to request.
+/// The parsed query string of a request. Pairs are slices of the raw target; only escaped or requested values are allocated as strings.
+/// Reused across requests.
 /// </summary>
 internal sealed class QueryParameters
 {
-    /// <summary>Parameters such as <c>tag</c> are compared with every row.</summary>
+    /// <summary>The maximum number of parameters, because parameters such as <c>tag</c> are compared with every row.</summary>
     public const int MaxCount = 4096;
 
     private string _text = "";
@@ -21,10 +21,10 @@ internal sealed class QueryParameters
     public static bool HasTooMany(string target) =>
         target.IndexOf('?', StringComparison.Ordinal) is >= 0 and int start && target.AsSpan(start).Count('&') >= MaxCount;
 
-    /// <summary>Takes the part of a request target after <paramref name="start"/>.</summary>
+    /// <summary>Parses the part of a request target from <paramref name="start"/> on.</summary>
     /// <returns>
-    /// False when an escape is broken or a pair holds a semicolon, which some take for a separator and others do not; what
-    /// could be read stays readable.
+    /// False if an escape is invalid or a pair contains a semicolon, which only some parsers treat as a separator. The valid pairs remain
+    /// available.
     /// </returns>
     public bool Parse(string target, int start)
     {
@@ -50,17 +50,17 @@ internal sealed class QueryParameters
         _text = "";
     }
 
-    /// <summary>Whether the parameter is there, with or without a value.</summary>
+    /// <summary>Returns whether the parameter is present, with or without a value.</summary>
     public bool Has(string name) => Find(name) >= 0;
 
-    /// <summary>The first value; empty when given without one, null when absent.</summary>
+    /// <summary>Returns the first value: empty if the parameter has no value, null if it is absent.</summary>
     public string? Get(string name)
     {
         int index = Find(name);
         return index < 0 ? null : ValueAt(index);
     }
 
-    /// <summary>All values in order, empty when absent.</summary>
+    /// <summary>Returns all values in order; empty if the parameter is absent.</summary>
     public IReadOnlyList<string> GetAll(string name)
     {
         List<string>? values = null;
@@ -72,7 +72,7 @@ internal sealed class QueryParameters
         return values ?? (IReadOnlyList<string>)[];
     }
 
-    /// <summary>The whole query in its normal form: pairs ordered by name, everything but unreserved characters escaped.</summary>
+    /// <summary>Encodes the query in canonical form: pairs sorted by name, with all but unreserved characters escaped.</summary>
     public string Encode()
     {
         var result = new StringBuilder();
@@ -125,7 +125,7 @@ internal sealed class QueryParameters
         return true;
     }
 
-    /// <param name="decoded">Null when the text is its own decoded form.</param>
+    /// <param name="decoded">Null if the text needs no decoding.</param>
     private static bool TryUnescape(ReadOnlySpan<char> text, out string? decoded)
     {
         decoded = null;

@@ -8,18 +8,18 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>What the reads of the catalog and of health have in common.</summary>
+/// <summary>Helpers shared by the catalog and health read endpoints.</summary>
 internal static class ReadAnswers
 {
-    /// <summary>By the list they were translated from; each list is always translated by the same rule.</summary>
+    /// <summary>Translated lists, keyed by their source list. A given list is always translated by the same rule.</summary>
     private static readonly ConditionalWeakTable<object, object> s_translated = [];
 
-    /// <summary>Reads the shared parameters. False when the answer is set.</summary>
+    /// <summary>Parses the common query parameters. Returns false if an error response has been set.</summary>
     public static bool TryPrepare(HttpExchange exchange, QueryRequest request) =>
         !exchange.RefusesNamespace() && exchange.TryParseQueryOptions(request);
 
-    /// <summary>The same for a read whose path must name something.</summary>
-    /// <param name="missing">Text of the 400 answer to an empty name.</param>
+    /// <summary>Parses the common query parameters for a read whose path must include a name.</summary>
+    /// <param name="missing">The body of the 400 response if the name is empty.</param>
     public static bool TryPrepare(HttpExchange exchange, QueryRequest request, string missing)
     {
         if (!TryPrepare(exchange, request)) return false;
@@ -28,7 +28,7 @@ internal static class ReadAnswers
         return false;
     }
 
-    /// <summary>Reads the tags that must all be present.</summary>
+    /// <summary>Parses the <c>tag</c> parameters, all of which an instance must have.</summary>
     public static void ReadTags(HttpExchange exchange, ServiceSpecificRequest request)
     {
         if (exchange.Query.Count == 0 || !exchange.Query.Has("tag")) return;
@@ -38,7 +38,7 @@ internal static class ReadAnswers
         request.TagFilter = true;
     }
 
-    /// <summary>Reads from where the rows are to be sorted by distance; <c>_agent</c> is this agent's own node.</summary>
+    /// <summary>Parses <c>near</c>, the node by whose distance the results are sorted; <c>_agent</c> is the local node.</summary>
     public static void ReadNear(HttpExchange exchange, QueryRequest request)
     {
         if (exchange.Query.Count == 0 || exchange.Query.Get("near") is not { Length: > 0 } near) return;
@@ -49,10 +49,8 @@ internal static class ReadAnswers
             Ip: "");
     }
 
-    /// <summary>
-    /// Sets the metadata headers, on failure as well, and the error answer if there is one.
-    /// </summary>
-    /// <returns>True when there is a value to answer.</returns>
+    /// <summary>Sets the metadata headers, even on failure, and the error response if the read failed.</summary>
+    /// <returns>True if the read succeeded.</returns>
     public static bool Succeeded<T>(HttpExchange exchange, in RpcResult<T> result)
     {
         if (result.Error is { } error)
@@ -66,13 +64,13 @@ internal static class ReadAnswers
         return true;
     }
 
-    /// <summary>Whether the addresses in an answer are to be those for callers from outside their datacenter.</summary>
-    /// <param name="datacenter">Where the answer is from; empty for the agent's own.</param>
+    /// <summary>Returns whether a response's addresses must be translated to WAN addresses.</summary>
+    /// <param name="datacenter">The datacenter that the result comes from; empty for the local datacenter.</param>
     public static bool IsTranslated(HttpExchange exchange, string datacenter) =>
         exchange.Options.TranslateWanAddresses && datacenter.Length > 0 && datacenter != exchange.Options.Datacenter;
 
-    /// <summary>The rows with the addresses that the caller can use.</summary>
-    /// <param name="isKept">The next request gets the same list, and is to get the same translated one.</param>
+    /// <summary>Returns the rows, with their addresses translated if required.</summary>
+    /// <param name="isKept">Whether the list is cached, in which case its translation is cached too.</param>
     public static IReadOnlyList<T> Translate<T>(
         HttpExchange exchange, string datacenter, IReadOnlyList<T> rows, Func<T, T> translate, bool isKept = false)
     {
@@ -82,20 +80,20 @@ internal static class ReadAnswers
         T[] Translated(IReadOnlyList<T> rows) => [.. rows.Select(translate)];
     }
 
-    /// <summary>Whether an answer depends on more than its path, so that it is not worth keeping.</summary>
+    /// <summary>Returns whether a result depends on more than the path, so that it is not worth caching.</summary>
     public static bool IsNarrowed(QueryRequest request) =>
         request.Filter.Length > 0 || request.NodeMetaFilters is not null || request.Source.Node.Length > 0;
 
     /// <summary>
-    /// What a list of instances was asked for by, so that those who ask the same share its text; null when it is not worth keeping.
-    /// Rows that the agent keeps are the same objects for each next request, however they were picked.
+    /// Returns the key under which identical queries share the JSON of an instance list, or null if it is not worth caching. Rows cached by
+    /// the agent are the same objects for later requests, however they were filtered.
     /// </summary>
     public static string? KeyOf(ServiceSpecificRequest request)
     {
         if (!request.UseCache)
         {
             if (!(request.Connect || request.Ingress || request.TagFilter || IsNarrowed(request))) return request.ServiceName;
-            // Those who wait are woken together.
+            // Blocking queries are woken together, so only they benefit from sharing here.
             if (request.MinQueryIndex == 0) return null;
         }
 
@@ -104,7 +102,7 @@ internal static class ReadAnswers
             ? request.ServiceName : string.Join('\n', request.ServiceName, request.Datacenter, request.Token, narrowing);
     }
 
-    /// <summary>Whether two instances consist of the same rows.</summary>
+    /// <summary>Returns whether two instances consist of the same row objects.</summary>
     public static bool SameRows(CheckServiceNode left, CheckServiceNode right)
     {
         if (ReferenceEquals(left, right)) return true;
@@ -118,7 +116,7 @@ internal static class ReadAnswers
         return true;
     }
 
-    /// <summary>Writes the metadata as the last members of an object.</summary>
+    /// <summary>Writes the query metadata as the last properties of a JSON object.</summary>
     public static void WriteMeta(Utf8JsonWriter writer, in QueryMeta meta, string consistencyLevel)
     {
         writer.WriteNumber("Index"u8, meta.Index);

@@ -5,8 +5,8 @@ using System.Text;
 namespace Consul.Fast.Daemon.Http;
 
 /// <summary>
-/// What is no request never reaches the program: the web server refuses it by itself, with a bare status. People who speak TLS to the
-/// port of HTTP, or send a head that is too large, get the reason in the words of Go's server.
+/// Rewrites Kestrel's responses to malformed requests, which never reach the application and get only a bare status. Clients that speak TLS
+/// to the HTTP port, or send oversized headers, get the same error text as from Go's server.
 /// </summary>
 internal sealed class RefusalWriter(PipeWriter output) : PipeWriter
 {
@@ -15,7 +15,7 @@ internal sealed class RefusalWriter(PipeWriter output) : PipeWriter
 
     private Memory<byte> _handed;
 
-    /// <summary>Set while the program answers: what it says stays as it is.</summary>
+    /// <summary>Set while the application is responding; its output is passed through unchanged.</summary>
     public bool IsAnswering { get; set; }
 
     public override bool CanGetUnflushedBytes => output.CanGetUnflushedBytes;
@@ -49,7 +49,9 @@ internal sealed class RefusalWriter(PipeWriter output) : PipeWriter
 
     public override ValueTask CompleteAsync(Exception? exception = null) => output.CompleteAsync(exception);
 
-    /// <summary>Number and name, when this is a whole answer without anything to say; else null.</summary>
+    /// <summary>
+    /// Returns the status code and reason phrase if this is a complete, bodyless 4xx response from Kestrel; otherwise null.
+    /// </summary>
     private static string? StatusOf(ReadOnlySpan<byte> head)
     {
         if (!head.StartsWith("HTTP/1.1 4"u8)) return null;

@@ -3,10 +3,10 @@ using System.Numerics;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Counts requests by how long they took. Thread safe; counting allocates nothing and hardly ever meets another thread.</summary>
+/// <summary>A request latency histogram. Thread safe; recording does not allocate and is rarely contended.</summary>
 internal sealed class RequestMeter
 {
-    /// <summary>Each doubling of the time has so many steps: a figure is right within an eighth.</summary>
+    /// <summary>The number of buckets per power of two, so that values are accurate to within an eighth.</summary>
     private const int StepsPerDoubling = 8;
 
     private const int Steps = 40 * StepsPerDoubling;
@@ -21,7 +21,7 @@ internal sealed class RequestMeter
         Interlocked.Increment(ref _lanes[Environment.CurrentManagedThreadId % Lanes][StepOf((ulong)nanoseconds)]);
     }
 
-    /// <summary>What was counted since the last call.</summary>
+    /// <summary>Returns the statistics since the last call and resets the counters.</summary>
     public Figures Take()
     {
         var counts = new int[Steps];
@@ -46,7 +46,7 @@ internal sealed class RequestMeter
         return Math.Min(((doubling - 3) * StepsPerDoubling) + step, Steps - 1);
     }
 
-    /// <summary>The time in milliseconds that this share of the requests stayed below; null without any.</summary>
+    /// <summary>Returns the latency at a quantile in milliseconds, or null if there were no requests.</summary>
     private static double? Below(int[] counts, int total, double share)
     {
         if (total == 0) return null;
@@ -57,8 +57,8 @@ internal sealed class RequestMeter
         return start / 1e6;
     }
 
-    /// <param name="Count">Requests.</param>
-    /// <param name="P50">Half of them took less, in milliseconds; null without any.</param>
-    /// <param name="P99">The same of 99 in a hundred.</param>
+    /// <param name="Count">The number of requests.</param>
+    /// <param name="P50">The median latency in milliseconds; null if there were no requests.</param>
+    /// <param name="P99">The 99th percentile latency in milliseconds; null if there were no requests.</param>
     internal readonly record struct Figures(int Count, double? P50, double? P99);
 }

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Http;
 
-/// <summary>Bounds the memory of all answers that are kept to be sent again. Thread safe.</summary>
+/// <summary>Bounds the total memory of all cached responses. Thread safe.</summary>
 /// <param name="limit">In bytes.</param>
 internal sealed class ResponseCacheBudget(long limit = ResponseCacheBudget.DefaultLimit)
 {
@@ -9,16 +9,16 @@ internal sealed class ResponseCacheBudget(long limit = ResponseCacheBudget.Defau
     private readonly List<Action> _forget = [];
     private long _written;
 
-    /// <summary>To be called by each cache at its start.</summary>
-    /// <param name="forget">Drops all that the cache keeps.</param>
+    /// <summary>Registers a cache. Each cache calls this when it is created.</summary>
+    /// <param name="forget">Clears the cache.</param>
     public void Join(Action forget)
     {
         lock (_forget) _forget.Add(forget);
     }
 
     /// <summary>
-    /// Notes an answer that was written to be kept. When that makes too many bytes all caches start anew, and what is in use comes back
-    /// with its next request; so nothing has to be counted when an answer is replaced, and old ones do not stay for ever.
+    /// Accounts for a newly cached response. When the total exceeds the limit, all caches are cleared, and later requests repopulate them.
+    /// Replaced responses therefore need no accounting, and unused ones do not stay forever.
     /// </summary>
     public void Note(long bytes)
     {

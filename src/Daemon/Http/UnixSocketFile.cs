@@ -10,7 +10,7 @@ internal static partial class UnixSocketFile
     private const uint Unchanged = uint.MaxValue;
 
     /// <summary>Sets permissions, owner and group as configured.</summary>
-    /// <exception cref="IOException">The system refuses, or a name is unknown.</exception>
+    /// <exception cref="IOException">The operating system rejects the change, or the user or group is unknown.</exception>
     public static void Apply(HttpListenAddress listener)
     {
         string path = listener.UnixPath!;

@@ -10,17 +10,17 @@ internal static class UrlPath
 
     private static readonly SearchValues<byte> UnescapedInPath = SearchValues.Create(Encoding.ASCII.GetBytes(Unreserved));
 
-    // Everything printable in ASCII but '%': such a path is its own decoded form.
+    // All printable ASCII except '%'. A path of only these characters needs no decoding.
     private static readonly SearchValues<char> Plain = SearchValues.Create(
         string.Concat(Enumerable.Range('!', '~' - '!' + 1).Select(static c => (char)c).Where(static c => c != '%')));
 
-    /// <summary>True when the path needs neither decoding nor cleaning nor a look at its characters.</summary>
+    /// <summary>Returns true if the path needs no decoding, cleaning or character validation.</summary>
     public static bool IsPlain(ReadOnlySpan<char> path) =>
         !path.IsEmpty && path[0] == '/' && !path.ContainsAnyExcept(Plain) && !path.Contains("//", StringComparison.Ordinal)
         && !path.Contains("/.", StringComparison.Ordinal);
 
     /// <summary>Percent-decodes into <paramref name="output"/>, which needs three bytes per character.</summary>
-    /// <returns>False for a broken escape or a raw control character.</returns>
+    /// <returns>False for an invalid escape or a raw control character.</returns>
     public static bool TryDecode(ReadOnlySpan<char> path, Span<byte> output, out int length)
     {
         length = 0;
@@ -53,7 +53,7 @@ internal static class UrlPath
     /// <summary>
     /// Removes empty, <c>.</c> and <c>..</c> segments in place and keeps a trailing slash.
     /// </summary>
-    /// <returns>The length of the cleaned path; it differs from the old one exactly when something was removed.</returns>
+    /// <returns>The length of the cleaned path, which differs from the original length if and only if something was removed.</returns>
     public static int Clean(Span<byte> path)
     {
         int written = 0;
@@ -90,14 +90,14 @@ internal static class UrlPath
     }
 
     /// <summary>
-    /// True when a decoded path holds something that does not print: controls, separators other than the space,
-    /// unassigned.
+    /// Returns true if a decoded path has a non-printable character: a control character, a separator other than space, or an unassigned
+    /// code point.
     /// </summary>
     public static bool HasUnprintable(ReadOnlySpan<byte> path)
     {
         while (!path.IsEmpty)
         {
-            // A byte that is not UTF-8 counts as the replacement character, which prints.
+            // Invalid UTF-8 decodes to the replacement character, which is printable.
             Rune.DecodeFromUtf8(path, out Rune rune, out int consumed);
             if (!IsPrintable(rune)) return true;
             path = path[consumed..];
@@ -106,7 +106,7 @@ internal static class UrlPath
         return false;
     }
 
-    /// <summary>The form of a decoded path in a <c>Location</c> header.</summary>
+    /// <summary>Escapes a decoded path for a <c>Location</c> header.</summary>
     public static string Escape(ReadOnlySpan<byte> path)
     {
         var escaped = new StringBuilder(path.Length);

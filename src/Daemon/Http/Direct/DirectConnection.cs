@@ -10,10 +10,10 @@ using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// A connection whose plain requests are answered straight on the socket. At the first one that is not plain the web server takes it
-/// over, with that request unread, and keeps it.
+/// A connection whose simple requests are served directly on the socket. At the first other request, the connection is permanently handed
+/// over to Kestrel, with that request unconsumed.
 /// </summary>
-/// <param name="transports">Makes the connection that the web server reads.</param>
+/// <param name="transports">Creates the connection that Kestrel reads.</param>
 internal sealed class DirectConnection(Socket socket, SocketConnectionContextFactory transports) : ConnectionContext
 {
     private ConnectionContext? _inner;
@@ -24,10 +24,10 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
 
     public Socket Socket => socket;
 
-    /// <summary>What the web server reads first.</summary>
+    /// <summary>Data already received, which Kestrel reads first.</summary>
     public ReadOnlyMemory<byte> Unread { get; set; }
 
-    /// <summary>Made when the web server takes over, or somebody else writes to the client.</summary>
+    /// <summary>Created on first use: when Kestrel takes over, or other code writes to the client.</summary>
     public override IDuplexPipe Transport
     {
         get => _transport ??= HandOver();
@@ -52,7 +52,9 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
 
     public override EndPoint? RemoteEndPoint { get; set; } = socket.RemoteEndPoint;
 
-    /// <summary>Counts for its client until it is disposed; false when the client has too many.</summary>
+    /// <summary>
+    /// Counts this connection against its client's limit until it is disposed. Returns false if the client has too many connections.
+    /// </summary>
     public bool TryEnter(HttpConnectionLimiter limiter)
     {
         // Clients on Unix sockets are not counted.
@@ -97,7 +99,7 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
         }
         catch (Exception gone) when (CloseReason.IsLoss(gone))
         {
-            // It has ended by itself.
+            // The connection is already closed.
         }
 
         socket.Dispose();

@@ -9,7 +9,7 @@ using Microsoft.Net.Http.Headers;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
-/// <summary>What handlers see of a request that is answered directly: the same as of one that went through the web server.</summary>
+/// <summary>The HTTP features of a directly served request, so that handlers see the same interface as with Kestrel.</summary>
 /// <remarks>Serves one session at a time.</remarks>
 internal sealed class DirectExchange
     : IFeatureCollection, IHostContextContainer<HttpExchange>, IHttpRequestFeature, IHttpResponseFeature, IHttpResponseBodyFeature,
@@ -24,7 +24,7 @@ internal sealed class DirectExchange
 
     public RequestHead Request { get; } = new();
 
-    /// <summary>Whether the answer has begun.</summary>
+    /// <summary>Whether the response has started.</summary>
     public bool HasStarted { get; private set; }
 
     public HttpExchange? HostContext { get; set; }
@@ -83,7 +83,7 @@ internal sealed class DirectExchange
 
     private IPEndPoint? Local => _session.Connection.LocalEndPoint as IPEndPoint;
 
-    /// <summary>Starts with the request whose head was read last.</summary>
+    /// <summary>Begins the request whose headers were parsed last.</summary>
     public void Begin(DirectSession session, ReadOnlyMemory<byte> body)
     {
         _session = session;
@@ -92,7 +92,7 @@ internal sealed class DirectExchange
         HasStarted = false;
     }
 
-    /// <summary>Forgets the request's body, whose bytes are about to make room.</summary>
+    /// <summary>Releases the request body, whose buffer is about to be reused.</summary>
     public void End()
     {
         _body = null;
@@ -109,7 +109,7 @@ internal sealed class DirectExchange
     {
         if (HasStarted) return Task.CompletedTask;
         HasStarted = true;
-        // The only value that handlers give it is the end of the connection.
+        // Handlers only ever set this header to "close".
         if (_answer.Remove(HeaderNames.Connection)) _session.Stop();
         _session.Output.Begin(_answer, closes: !_session.GoesOn);
         return Task.CompletedTask;
@@ -122,7 +122,7 @@ internal sealed class DirectExchange
 
     public void DisableBuffering()
     {
-        // Each flush sends at once.
+        // Nothing to do: every flush sends immediately.
     }
 
     public void OnStarting(Func<object, Task> callback, object state) => throw Fixed();

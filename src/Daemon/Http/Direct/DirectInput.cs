@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// What a client has sent and nobody has answered yet. Most requests fit into a small array that stays with the connection; a larger one
-/// is borrowed while it holds something. One user at a time.
+/// Buffers received data that has not been processed yet. Most requests fit in a small per-connection array; a larger array is rented only
+/// while it holds data. Not thread safe.
 /// </summary>
 internal sealed class DirectInput
 {
@@ -16,23 +16,23 @@ internal sealed class DirectInput
     private int _start;
     private int _end;
 
-    /// <summary>Whether the last request was too long for the small array; the next one will hardly be shorter.</summary>
+    /// <summary>Whether the last request was too long for the small array, in which case the next one probably is too.</summary>
     private bool _expectsLarge;
 
-    /// <summary>Bytes that nobody has answered yet.</summary>
+    /// <summary>The number of unprocessed bytes.</summary>
     public int Count => _end - _start;
 
     public ReadOnlyMemory<byte> Unread => Array.AsMemory(_start, Count);
 
     private byte[] Array => _large ?? _small;
 
-    /// <summary>Looks whether a request begins here.</summary>
+    /// <summary>Tries to parse request headers at the current position.</summary>
     public HeadKind ReadHead(RequestHead head) => head.Read(Array, _start, _end);
 
-    /// <summary>The body of the request that begins here.</summary>
+    /// <summary>Returns the body of the request at the current position.</summary>
     public ReadOnlyMemory<byte> Body(RequestHead head) => Array.AsMemory(_start + head.Length, head.BodyLength);
 
-    /// <summary>Ends a request of this length.</summary>
+    /// <summary>Consumes a request of the given length.</summary>
     public void Consume(int length)
     {
         _start += length;
@@ -40,14 +40,14 @@ internal sealed class DirectInput
         Rewind();
     }
 
-    /// <summary>Where what comes next belongs; <see cref="Add"/> follows at once.</summary>
+    /// <summary>Returns the span to receive into. The caller must call <see cref="Add"/> immediately afterwards.</summary>
     public Span<byte> GetRoom()
     {
         if (Count == 0 && _expectsLarge) Reserve(HeadMax - 1);
         return Array.AsSpan(_end);
     }
 
-    /// <summary>Takes what was received into the room.</summary>
+    /// <summary>Commits the bytes that were received into the span.</summary>
     public void Add(int count)
     {
         _end += count;
@@ -55,7 +55,8 @@ internal sealed class DirectInput
     }
 
     /// <summary>
-    /// Makes room for the rest of a head. False when it will not be a plain one: it is too long, or comes in parts as if somebody typed it.
+    /// Makes room for the rest of the headers. Returns false if the request cannot be served directly: its headers are too long, or arrive
+    /// in fragments as if typed by hand.
     /// </summary>
     public bool TryMakeRoomForHead()
     {
@@ -65,7 +66,9 @@ internal sealed class DirectInput
         return true;
     }
 
-    /// <summary>Makes room for this many bytes in all, and one more: a read that fills the array must be followed by another.</summary>
+    /// <summary>
+    /// Ensures capacity for this many bytes in total, plus one, because a read that fills the array must be followed by another read.
+    /// </summary>
     public void Reserve(int length)
     {
         if (_start + length < Array.Length) return;
@@ -78,7 +81,7 @@ internal sealed class DirectInput
         _start = 0;
     }
 
-    /// <summary>Gives back what is borrowed.</summary>
+    /// <summary>Discards the content and returns the rented array.</summary>
     public void Release()
     {
         _start = _end;
