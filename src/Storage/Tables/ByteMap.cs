@@ -5,14 +5,14 @@ using ByteMapInner = Consul.Fast.Storage.Tables.ByteMapNode<Consul.Fast.Storage.
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// An immutable ordered map with byte-string keys (a B+ tree). Versions share what they have in common, so keeping one
-/// costs nothing and any thread may read it. Changed through a <see cref="ByteMapEdit{TValue}"/>.
+/// An immutable ordered map with byte-string keys (a B+ tree). Versions share unchanged nodes, so retaining a version needs no copy and any
+/// thread may read it. Modified through a <see cref="ByteMapEdit{TValue}"/>.
 /// </summary>
 internal sealed class ByteMap<TValue>(ByteMapNode? root, int count)
 {
     public static readonly ByteMap<TValue> Empty = new(null, 0);
 
-    /// <summary>The same object as long as nothing has changed; null for the empty map.</summary>
+    /// <summary>The root node, which is the same object as long as the map is unchanged; null for an empty map.</summary>
     public ByteMapNode? Root { get; } = root;
 
     public int Count { get; } = count;
@@ -21,13 +21,13 @@ internal sealed class ByteMap<TValue>(ByteMapNode? root, int count)
 
     public TValue? Get(ReadOnlySpan<byte> key) => TryGet(Root, key, out TValue? value) ? value : default;
 
-    /// <summary>All entries in key order.</summary>
+    /// <summary>Enumerates all entries in key order.</summary>
     public ByteMapRange<TValue> All() => new(Root, default);
 
-    /// <summary>The entries whose key starts with <paramref name="prefix"/>, in key order.</summary>
+    /// <summary>Enumerates the entries whose key starts with <paramref name="prefix"/>, in key order.</summary>
     public ByteMapRange<TValue> WithPrefix(ReadOnlySpan<byte> prefix) => new(Root, prefix);
 
-    /// <summary>Those of them that do not come before <paramref name="start"/>, which is the prefix or a key with it.</summary>
+    /// <summary>Enumerates the entries with a prefix, starting at <paramref name="start"/>, which must begin with the prefix.</summary>
     public ByteMapRange<TValue> WithPrefix(ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> start) => new(Root, prefix, start);
 
     internal static bool TryGet(ByteMapNode? node, ReadOnlySpan<byte> key, [MaybeNullWhen(false)] out TValue value)
@@ -38,7 +38,7 @@ internal sealed class ByteMap<TValue>(ByteMapNode? root, int count)
             int position = node.Keys.Search(key, out bool found);
             if (found)
             {
-                // A node that is no inner one is a leaf of this map.
+                // The cast is safe: any node that is not an inner node is a leaf of this map.
                 value = Unsafe.As<ByteMapNode<TValue>>(node).Items[position];
                 return true;
             }

@@ -4,8 +4,8 @@ using ByteMapInner = Consul.Fast.Storage.Tables.ByteMapNode<Consul.Fast.Storage.
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// Changes to a <see cref="ByteMap{TValue}"/>: nodes made since the last <see cref="Freeze"/> are changed in place, all
-/// others are copied first, so older versions never change. One thread at a time.
+/// A copy-on-write editor for a <see cref="ByteMap{TValue}"/>: nodes created since the last <see cref="Freeze"/> are modified in place, and
+/// all others are copied first, so older versions never change. Not thread safe.
 /// </summary>
 internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
 {
@@ -19,7 +19,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     /// <summary>Null while the map is empty.</summary>
     public ByteMapNode? Root => _root;
 
-    /// <summary>The present content as an immutable version; the next change starts copying again.</summary>
+    /// <summary>Returns the current contents as an immutable version. Later changes copy nodes again.</summary>
     public ByteMap<TValue> Freeze()
     {
         if (ReferenceEquals(_frozen.Root, _root) && _frozen.Count == _count) return _frozen;
@@ -28,7 +28,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         return _frozen;
     }
 
-    /// <summary>Forgets every change since <paramref name="version"/> was frozen.</summary>
+    /// <summary>Discards all changes made since <paramref name="version"/> was frozen.</summary>
     public void Reset(ByteMap<TValue> version)
     {
         _frozen = version;
@@ -41,10 +41,10 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
 
     public TValue? Get(ReadOnlySpan<byte> key) => ByteMap<TValue>.TryGet(_root, key, out TValue? value) ? value : default;
 
-    /// <summary>The entries with a prefix; the edit must not be changed while they are walked.</summary>
+    /// <summary>Enumerates the entries with a prefix. The map must not be modified during enumeration.</summary>
     public ByteMapRange<TValue> WithPrefix(ReadOnlySpan<byte> prefix) => new(_root, prefix);
 
-    /// <summary>Adds or replaces. A replaced entry keeps its old key array.</summary>
+    /// <summary>Adds or replaces an entry. A replaced entry keeps its original key array.</summary>
     public void Set(byte[] key, TValue value)
     {
         if (_root is null)
@@ -74,8 +74,8 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         return true;
     }
 
-    /// <summary>Removes every key that starts with <paramref name="prefix"/>, whole subtrees at once.</summary>
-    /// <returns>How many there were.</returns>
+    /// <summary>Removes every key that starts with <paramref name="prefix"/>, dropping whole subtrees where possible.</summary>
+    /// <returns>The number of keys removed.</returns>
     public int RemovePrefix(ReadOnlySpan<byte> prefix)
     {
         if (_root is null || !new ByteMapRange<TValue>(_root, prefix).MoveNext()) return 0;
@@ -85,7 +85,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         return before - _count;
     }
 
-    /// <param name="split">What did not fit: a new neighbour to the right.</param>
+    /// <param name="split">The new right sibling if the node was split, otherwise null.</param>
     private ByteMapNode Set(ByteMapNode node, byte[] key, TValue value, out ByteMapNode? split)
     {
         if (node is not ByteMapInner shared) return SetInLeaf((ByteMapNode<TValue>)node, key, value, out split);
@@ -114,7 +114,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         return leaf;
     }
 
-    /// <returns>A new neighbour to the right if the node was full.</returns>
+    /// <returns>The new right sibling if the node was full, otherwise null.</returns>
     private static ByteMapNode<TItem>? Insert<TItem>(ByteMapNode<TItem> node, int position, byte[] key, TItem item)
     {
         if (node.Count < ByteMapNode.Capacity)
@@ -130,7 +130,9 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         return right;
     }
 
-    /// <summary>Keys that only grow leave full nodes behind; all others are cut in the middle.</summary>
+    /// <summary>
+    /// Returns the split position: at the end for appends, so ascending keys leave full nodes behind, and otherwise in the middle.
+    /// </summary>
     private static int CutFor(int position, int count) => position == count ? count : count / 2;
 
     private ByteMapNode? RemoveExisting(ByteMapNode node, ReadOnlySpan<byte> key)
@@ -158,7 +160,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
         if (first is null) inner.RemoveRun(position, 1);
         else inner.Items[position++] = first;
 
-        // A child lies in the range as a whole when its own lower bound and its successor's are inside.
+        // A child is entirely within the range if both its lower bound and its successor's are.
         int last = inner.Keys.EndOf(prefix, position) - 1;
         if (last >= position)
         {
@@ -230,7 +232,7 @@ internal sealed class ByteMapEdit<TValue>(ByteMap<TValue> map)
     }
 }
 
-/// <summary>Numbers of edits; never used twice, so a node can belong to one edit only.</summary>
+/// <summary>Allocates unique edit IDs, so a node can belong to only one edit.</summary>
 internal static class ByteMapOwner
 {
     private static long _last;

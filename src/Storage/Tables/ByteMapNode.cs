@@ -1,34 +1,34 @@
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// A node of a <see cref="ByteMap{TValue}"/>. It may be changed only through the edit whose number it carries; from the
-/// moment that edit is frozen it is immutable.
+/// A node of a <see cref="ByteMap{TValue}"/>. Only the edit that owns the node may modify it; once that edit is frozen, the node is
+/// immutable.
 /// </summary>
 internal abstract class ByteMapNode(long owner, NodeKeys keys)
 {
     /// <summary>
-    /// Entries per node. A write copies a path of nodes, which the collector then moves and marks, so more would make writes
-    /// slower; fewer would make the way to a key longer.
+    /// Entries per node. A write copies a path of nodes, which the GC then has to mark and move, so larger nodes would slow down writes;
+    /// smaller nodes would make the tree deeper.
     /// </summary>
     public const int Capacity = 16;
 
-    /// <summary>Below this a node is merged with a neighbour if both fit into one.</summary>
+    /// <summary>A node with fewer entries is merged with a sibling if both fit into one node.</summary>
     public const int MinCount = Capacity / 4;
 
     public long Owner { get; } = owner;
 
-    /// <summary>In a leaf the keys; in an inner node a lower bound of each child's keys. Changed through the node alone.</summary>
+    /// <summary>The keys of a leaf or, in an inner node, a lower bound for each child's keys. Modified only through the node.</summary>
     public NodeKeys Keys { get; private set; } = keys;
 
     public int Count => Keys.Count;
 
-    /// <summary>Replaces a key by one that keeps the order.</summary>
+    /// <summary>Replaces a key; the new key must preserve the sort order.</summary>
     public void SetKey(int position, byte[] key) => OwnKeys().Set(position, key);
 
     protected NodeKeys OwnKeys() => Keys = Keys.EditableBy(Owner);
 }
 
-/// <summary>A node with what belongs to its keys: values in a leaf, children in an inner node.</summary>
+/// <summary>A node and its items: values in a leaf, children in an inner node.</summary>
 internal sealed class ByteMapNode<TItem> : ByteMapNode
 {
     private NodePlaces<TItem> _items;
@@ -58,7 +58,7 @@ internal sealed class ByteMapNode<TItem> : ByteMapNode
         OwnKeys().RemoveRun(position, length);
     }
 
-    /// <summary>Moves the entries from <paramref name="position"/> on into a new right neighbour.</summary>
+    /// <summary>Moves the entries starting at <paramref name="position"/> into a new right sibling.</summary>
     public ByteMapNode<TItem> SplitAt(int position)
     {
         var right = new ByteMapNode<TItem>(Owner);
@@ -68,7 +68,7 @@ internal sealed class ByteMapNode<TItem> : ByteMapNode
         return right;
     }
 
-    /// <summary>Adds the entries of <paramref name="other"/> from <paramref name="start"/> on behind its own.</summary>
+    /// <summary>Appends the entries of <paramref name="other"/>, starting at <paramref name="start"/>.</summary>
     public void Append(ByteMapNode<TItem> other, int start = 0)
     {
         other.Items[start..other.Count].CopyTo(Items[Count..]);

@@ -4,26 +4,26 @@ using ByteMapInner = Consul.Fast.Storage.Tables.ByteMapNode<Consul.Fast.Storage.
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// Brings the ways to several keys into the processor's cache. In a large map each step of a lookup waits for memory; going down for
-/// all keys level by level, they wait together.
+/// Prefetches the paths to several keys into the CPU cache. In a large map every lookup step is a cache miss; descending level by level for
+/// all keys overlaps the misses.
 /// </summary>
 internal static class ByteMapPrefetch
 {
-    /// <summary>Keys at a time: about as many reads as a core can have under way.</summary>
+    /// <summary>Keys per batch: about the number of memory reads a core can have in flight.</summary>
     public const int Width = 16;
 
     private const int NodeLines = 3;
     private const int KeysLines = 6;
 
     /// <param name="keys">At most <see cref="Width"/>.</param>
-    /// <param name="near">Gets for each key its value, or that of a neighbour.</param>
+    /// <param name="near">Receives each key's value, or the value of a neighboring key.</param>
     public static void Ways<TValue>(ByteMapNode root, ReadOnlySpan<ReadOnlyMemory<byte>> keys, Span<TValue> near)
         where TValue : class
     {
         var places = default(Places);
         Span<ByteMapNode> nodes = places[..keys.Length];
         nodes.Fill(root);
-        // All leaves are at one depth.
+        // All leaves are at the same depth.
         while (nodes is [ByteMapInner, ..])
         {
             for (int i = 0; i < nodes.Length; i++)

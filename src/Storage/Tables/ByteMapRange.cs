@@ -5,12 +5,12 @@ using ByteMapInner = Consul.Fast.Storage.Tables.ByteMapNode<Consul.Fast.Storage.
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// Entries with a common prefix in key order, for <c>foreach</c>; allocates nothing. The map version it walks must not be
-/// edited meanwhile (a published one never is).
+/// An allocation-free enumerator over the entries with a common prefix, in key order. The map version must not be modified during
+/// enumeration; published versions never are.
 /// </summary>
 internal ref struct ByteMapRange<TValue>
 {
-    /// <summary>A full tree of that height would hold more keys than memory does.</summary>
+    /// <summary>A full tree of this height would not fit in memory.</summary>
     private const int MaxHeight = 16;
 
     private readonly ReadOnlySpan<byte> _prefix;
@@ -20,7 +20,7 @@ internal ref struct ByteMapRange<TValue>
     private ByteMapNode<TValue>? _leaf;
     private int _position;
 
-    // Behind the last key of the leaf that has the prefix.
+    // The position just past the leaf's last key that has the prefix.
     private int _end;
 
     public ByteMapRange(ByteMapNode? root, ReadOnlySpan<byte> prefix)
@@ -28,7 +28,7 @@ internal ref struct ByteMapRange<TValue>
     {
     }
 
-    /// <param name="start">Where to begin: <paramref name="prefix"/> or a key with it.</param>
+    /// <param name="start">The key to start at, which must begin with <paramref name="prefix"/>.</param>
     public ByteMapRange(ByteMapNode? root, ReadOnlySpan<byte> prefix, ReadOnlySpan<byte> start)
     {
         _prefix = prefix;

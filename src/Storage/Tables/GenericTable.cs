@@ -1,18 +1,18 @@
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// A table that few commands touch. One line declares it, beside the commands that change it; nothing else has to know.
+/// A rarely written table. It is declared in one line next to the commands that write it and needs no other registration.
 /// </summary>
 internal sealed class GenericTable<TRow>
 {
-    /// <summary>Its place among all such tables of this process.</summary>
+    /// <summary>The table's process-wide ordinal.</summary>
     public int Place { get; } = RareTablePlaces.Next();
 
-    /// <summary>The watch key of a row: its key, distinct from those of other tables.</summary>
+    /// <summary>Returns a row's watch key: the row key prefixed with the table's ordinal.</summary>
     public byte[] TopicOf(ReadOnlySpan<byte> key) => [(byte)Place, .. key];
 }
 
-/// <summary>Numbers the tables as they are first used.</summary>
+/// <summary>Assigns ordinals to tables in order of first use.</summary>
 internal static class RareTablePlaces
 {
     private static int _count;

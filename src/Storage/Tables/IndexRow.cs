@@ -2,11 +2,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tables;
 
-/// <summary>A row of the index table: the Raft index of the last change of what its name stands for.</summary>
-/// <param name="tableKey">The name in lower case: rows compare without case.</param>
+/// <summary>A row of the index table: the Raft index of the last change to the named table, service or service kind.</summary>
+/// <param name="tableKey">The lowercased name; row names are case-insensitive.</param>
 /// <param name="name">The name as last written.</param>
 /// <param name="value">The Raft index.</param>
-/// <param name="batch">Which batch wrote it, so that each batch reports a row as changed once.</param>
+/// <param name="batch">The batch that wrote the row, so that each batch reports the row as changed only once.</param>
 internal sealed class IndexRow(byte[] tableKey, string name, ulong value, ulong batch)
 {
     private IReadOnlyList<CheckServiceNode>? _health;
@@ -21,8 +21,8 @@ internal sealed class IndexRow(byte[] tableKey, string name, ulong value, ulong 
     public ulong Batch { get; } = batch;
 
     /// <summary>
-    /// The answer to a health query for the service this row is of. Each change of the service replaces its row, so what
-    /// hangs on the row is right as long as the row is there.
+    /// The cached health query result for this row's service. Every change to the service replaces its row, so the result is valid as long
+    /// as the row is current.
     /// </summary>
     public IReadOnlyList<CheckServiceNode>? Health
     {
@@ -30,7 +30,7 @@ internal sealed class IndexRow(byte[] tableKey, string name, ulong value, ulong 
         set => Volatile.Write(ref _health, value);
     }
 
-    /// <summary>The answer to a catalog query for the service, under the same rule.</summary>
+    /// <summary>The cached catalog query result for this row's service; valid as long as the row is current.</summary>
     public IReadOnlyList<ServiceInstance>? Instances
     {
         get => Volatile.Read(ref _instances);
@@ -54,7 +54,7 @@ internal static class IndexNames
     public const string MeshTopology = "mesh-topology";
     public const string CaRoots = "connect-ca-roots";
 
-    /// <summary>Keys of the built-in certificate authority.</summary>
+    /// <summary>The state of the built-in CA provider.</summary>
     public const string CaProvider = "connect-ca-builtin";
     public const string FederationStates = "federation-states";
     public const string SystemMetadata = "system-metadata";
@@ -63,7 +63,7 @@ internal static class IndexNames
     /// <summary>Followed by a service name.</summary>
     public const string ServicePrefix = "service.";
 
-    /// <summary>Followed by a service kind, <see cref="TypicalKind"/> for the empty one.</summary>
+    /// <summary>Followed by a service kind, or <see cref="TypicalKind"/> for the empty kind.</summary>
     public const string KindPrefix = "service_kind.";
 
     public const string TypicalKind = "typical";
@@ -75,6 +75,6 @@ internal static class IndexNames
     public const string AclAuthMethods = "acl-auth-methods";
     public const string TokenBootstrap = "acl-token-bootstrap";
 
-    /// <summary>A counter of certificates, not an index.</summary>
+    /// <summary>The certificate serial number counter; not a Raft index.</summary>
     public const string CaSerial = "connect-ca-builtin-serial";
 }

@@ -8,7 +8,7 @@ namespace Consul.Fast.Storage.Tables;
 /// </summary>
 internal ref struct KeyBuilder(Span<byte> initial)
 {
-    /// <summary>Stack bytes that hold nearly every key.</summary>
+    /// <summary>A stack buffer size that fits nearly every key.</summary>
     public const int StackSize = 256;
 
     private Span<byte> _buffer = initial;
@@ -28,7 +28,7 @@ internal ref struct KeyBuilder(Span<byte> initial)
         _length += bytes.Length;
     }
 
-    /// <summary>Text without regard to case.</summary>
+    /// <summary>Appends a string in lower case, for case-insensitive keys.</summary>
     public void AddLower(string text)
     {
         Span<byte> target = Reserve(text.Length);

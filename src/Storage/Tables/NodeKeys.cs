@@ -4,24 +4,24 @@ using System.Runtime.CompilerServices;
 namespace Consul.Fast.Storage.Tables;
 
 /// <summary>
-/// The ordered keys of a <see cref="ByteMapNode"/>. Copies of a node share them until one gains or loses a key, which most nodes on the
-/// path of a write do not.
+/// The sorted keys of a <see cref="ByteMapNode"/>. Copies of a node share this object until one of them adds or removes a key, which most
+/// nodes on a write path do not.
 /// </summary>
 /// <remarks>
-/// Each key is an object of its own, and reading one costs a cache miss. So what all keys begin with stands here, and a number for
-/// each: the eight bytes behind that. A search compares these, and looks at a key only where they are equal.
+/// Each key is a separate object, so reading one costs a cache miss. This class therefore stores the keys' common prefix inline, plus the
+/// next eight bytes of each key as an integer (its head). A search compares the heads and reads a key only when they are equal.
 /// </remarks>
-/// <param name="owner">The edit that may change them.</param>
+/// <param name="owner">The edit that may modify the keys.</param>
 internal sealed class NodeKeys(long owner)
 {
-    /// <summary>A longer common beginning is read from the first key.</summary>
+    /// <summary>The maximum length of the inline prefix; a longer common prefix is read from the first key.</summary>
     private const int StartMax = 32;
 
     private long _owner = owner;
     private int _shared;
     private Start _start;
 
-    /// <summary>Free places hold the greatest number.</summary>
+    /// <summary>The head of each key. Unused slots hold the maximum value.</summary>
     private NodePlaces<ulong> _heads;
     private NodePlaces<byte[]> _keys;
 
@@ -29,7 +29,7 @@ internal sealed class NodeKeys(long owner)
 
     public byte[] this[int position] => _keys[position];
 
-    /// <summary>The keys from <paramref name="position"/> on.</summary>
+    /// <summary>Returns the keys starting at <paramref name="position"/>.</summary>
     public ReadOnlySpan<byte[]> From(int position) => _keys[position..Count];
 
     public NodeKeys EditableBy(long owner)
@@ -40,7 +40,7 @@ internal sealed class NodeKeys(long owner)
         return copy;
     }
 
-    /// <summary>Position of the first key that is not less than <paramref name="key"/>.</summary>
+    /// <summary>Returns the position of the first key that is not less than <paramref name="key"/>.</summary>
     public int LowerBound(ReadOnlySpan<byte> key, out bool found)
     {
         ReadOnlySpan<byte> shared = _shared <= StartMax ? _start[.._shared] : _keys[0].AsSpan(0, _shared);
@@ -49,14 +49,16 @@ internal sealed class NodeKeys(long owner)
         return key.SequenceCompareTo(shared) < 0 ? 0 : Count;
     }
 
-    /// <summary>Position of the child that holds <paramref name="key"/> if anything does.</summary>
+    /// <summary>Returns the position of the child that would contain <paramref name="key"/>.</summary>
     public int ChildOf(ReadOnlySpan<byte> key)
     {
         int position = LowerBound(key, out bool found);
         return found || position == 0 ? position : position - 1;
     }
 
-    /// <summary>Position of a key that begins with what all keys share; for others only <paramref name="found"/> is right.</summary>
+    /// <summary>
+    /// Searches for a key. The position is valid only if the key has the common prefix; <paramref name="found"/> is always valid.
+    /// </summary>
     public int Search(ReadOnlySpan<byte> key, out bool found)
     {
         ReadOnlySpan<ulong> heads = _heads[..Count];
@@ -82,10 +84,10 @@ internal sealed class NodeKeys(long owner)
         return low;
     }
 
-    /// <summary>Position of the key that <see cref="Search"/> will most likely look at, found without looking at any.</summary>
+    /// <summary>Returns the position of the key that <see cref="Search"/> will most likely read, without reading any key.</summary>
     public int Near(ReadOnlySpan<byte> key) => Math.Min(CountBelow(HeadOf(key, _shared)), Count - 1);
 
-    /// <summary>Position behind the keys from <paramref name="position"/> on that start with <paramref name="prefix"/>.</summary>
+    /// <summary>Returns the end of the run of keys that begins at <paramref name="position"/> and has <paramref name="prefix"/>.</summary>
     public int EndOf(ReadOnlySpan<byte> prefix, int position)
     {
         if (position < Count && _keys[Count - 1].AsSpan().StartsWith(prefix)) return Count;
@@ -93,7 +95,7 @@ internal sealed class NodeKeys(long owner)
         return position;
     }
 
-    /// <summary>Replaces a key by one that keeps the order.</summary>
+    /// <summary>Replaces a key; the new key must preserve the sort order.</summary>
     public void Set(int position, byte[] key)
     {
         _keys[position] = key;
@@ -124,7 +126,9 @@ internal sealed class NodeKeys(long owner)
         ReadHeads();
     }
 
-    /// <summary>Without branches, so that the processor has nothing to guess: first among the quarters, then in one.</summary>
+    /// <summary>
+    /// Counts the smaller heads without branching, to avoid mispredictions: first selects a quarter, then counts within it.
+    /// </summary>
     private int CountBelow(ulong head)
     {
         int start = 4 * (Below(3) + Below(7) + Below(11));
@@ -142,7 +146,7 @@ internal sealed class NodeKeys(long owner)
         _heads[Count..].Fill(ulong.MaxValue);
     }
 
-    /// <summary>Eight bytes as a number in their order; zeros stand for those behind the end.</summary>
+    /// <summary>Reads eight bytes as a big-endian integer, padded with zeros past the end of the key.</summary>
     private static ulong HeadOf(ReadOnlySpan<byte> key, int start)
     {
         int length = key.Length - start;

@@ -3,14 +3,16 @@ using System.Runtime.Intrinsics.X86;
 
 namespace Consul.Fast.Storage.Tables;
 
-/// <summary>Asks the processor for memory that will be read soon, without waiting for it.</summary>
+/// <summary>Issues CPU prefetch hints for memory that will be read soon.</summary>
 internal static class ProcessorCache
 {
     private const int LineBytes = 64;
 
     public static bool CanPrefetch => Sse.IsSupported;
 
-    /// <summary>The first lines of an object. Only a hint: neither null nor an object that moves meanwhile does harm.</summary>
+    /// <summary>
+    /// Prefetches the first cache lines of an object. This is only a hint, so a null reference or an object moved by the GC is harmless.
+    /// </summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public static unsafe void Prefetch(object? instance, int lines)
     {

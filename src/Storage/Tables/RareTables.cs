@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Tables;
 
-/// <summary>One version of all tables that few commands touch: the same object as long as none of them has changed.</summary>
+/// <summary>One version of all rarely written tables. The instance is reused until one of the tables changes.</summary>
 internal sealed class RareTables(object?[] maps)
 {
     public static readonly RareTables Empty = new([]);
@@ -8,7 +8,7 @@ internal sealed class RareTables(object?[] maps)
     public ByteMap<TRow> Of<TRow>(GenericTable<TRow> table) =>
         table.Place < maps.Length && maps[table.Place] is ByteMap<TRow> map ? map : ByteMap<TRow>.Empty;
 
-    /// <summary>This version with another map in one place.</summary>
+    /// <summary>Returns a copy with one table's map replaced.</summary>
     internal RareTables With(int place, object map)
     {
         object?[] changed = new object?[Math.Max(maps.Length, place + 1)];
@@ -18,7 +18,7 @@ internal sealed class RareTables(object?[] maps)
     }
 }
 
-/// <summary>Changes to them. What no command has asked for costs nothing.</summary>
+/// <summary>An editor for the rarely written tables. Tables are opened lazily, so unused ones cost nothing.</summary>
 internal sealed class RareTablesEdit(RareTables tables)
 {
     private readonly List<Opened> _opened = [];
@@ -52,7 +52,7 @@ internal sealed class RareTablesEdit(RareTables tables)
     {
         public int Place => place;
 
-        /// <summary>The last version, or one with the new rows.</summary>
+        /// <summary>Returns <c>last</c> if this table is unchanged, otherwise a version with the new rows.</summary>
         public abstract RareTables Freeze(RareTables last);
 
         public abstract void Reset(RareTables version);

@@ -3,10 +3,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tables;
 
-/// <summary>How the key of each table is made of names and ids.</summary>
+/// <summary>Builds table keys from names and IDs.</summary>
 internal static class RowKey
 {
-    /// <summary>The key of a row that is identified by a name, without regard to case.</summary>
+    /// <summary>Returns the key for a case-insensitive name.</summary>
     public static byte[] OfName(string name)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -14,7 +14,7 @@ internal static class RowKey
         return key.ToArray();
     }
 
-    /// <summary>The common beginning of all rows under a name.</summary>
+    /// <summary>Returns the key prefix of all rows under a name.</summary>
     public static byte[] ScopeOf(string name)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -22,7 +22,7 @@ internal static class RowKey
         return key.ToArray();
     }
 
-    /// <summary>The key of a row that is identified by an id.</summary>
+    /// <summary>Returns the key for a UUID.</summary>
     public static byte[] OfUuid(string id)
     {
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -30,17 +30,17 @@ internal static class RowKey
         return key.ToArray();
     }
 
-    /// <summary>The key of a row that is identified by a text, case included.</summary>
+    /// <summary>Returns the key for a case-sensitive string.</summary>
     public static byte[] OfText(string text) => Encoding.UTF8.GetBytes(text);
 
-    /// <summary>Adds <c>name\0</c>, the common beginning of all rows under a node or service.</summary>
+    /// <summary>Appends <c>name\0</c>, the key prefix of all rows under a node or service.</summary>
     public static void AddScope(ref this KeyBuilder key, string name)
     {
         key.AddLower(name);
         key.AddSeparator();
     }
 
-    /// <summary>Adds an id in the form it is compared in; anything that is not one as it stands, which finds nothing.</summary>
+    /// <summary>Appends a normalized UUID. An invalid UUID is appended verbatim and matches no row.</summary>
     public static void AddUuid(ref this KeyBuilder key, string id)
     {
         Span<byte> digits = stackalloc byte[UuidText.MaxDigits];

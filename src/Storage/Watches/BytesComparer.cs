@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Watches;
 
-/// <summary>Byte strings as dictionary keys, also looked up by span.</summary>
+/// <summary>Compares byte arrays as dictionary keys, with alternate lookup by span.</summary>
 internal sealed class BytesComparer : IEqualityComparer<byte[]>, IAlternateEqualityComparer<ReadOnlySpan<byte>, byte[]>
 {
     public static readonly BytesComparer Instance = new();

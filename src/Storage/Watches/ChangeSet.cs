@@ -12,15 +12,15 @@ public sealed class ChangeSet
 
     public int Count => _changes.Count;
 
-    /// <param name="table">Where.</param>
-    /// <param name="key">The row's key; kept by reference until the set is cleared.</param>
+    /// <param name="table">The changed table.</param>
+    /// <param name="key">The row's key; held by reference until the set is cleared.</param>
     public void Add(WatchTable table, byte[] key) => _changes.Add(new Change(table, key, IsPrefix: false));
 
     public void AddRange(WatchTable table, byte[] prefix) => _changes.Add(new Change(table, prefix, IsPrefix: true));
 
     public void Clear() => _changes.Clear();
 
-    /// <summary>Forgets what was added after the set had <paramref name="count"/> changes: a command was rolled back.</summary>
+    /// <summary>Drops all but the first <paramref name="count"/> changes, after a command is rolled back.</summary>
     public void Truncate(int count) => _changes.RemoveRange(count, _changes.Count - count);
 }
 

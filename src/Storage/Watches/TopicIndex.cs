@@ -1,8 +1,8 @@
 namespace Consul.Fast.Storage.Watches;
 
 /// <summary>
-/// The topics of one table. A changed key finds its exact topic and, for each watched prefix length, the prefix topic of that
-/// length, so its cost does not grow with the number of waiters it does not concern.
+/// The watched topics of one table. A changed key is matched with one exact lookup plus one lookup per watched prefix length, so the cost
+/// does not grow with the number of unaffected waiters.
 /// </summary>
 internal sealed class TopicIndex
 {
@@ -23,7 +23,7 @@ internal sealed class TopicIndex
         list.Add(waiter.NextWait());
     }
 
-    /// <summary>Removes a topic without watches.</summary>
+    /// <summary>Removes a topic that has no waiters left.</summary>
     public void Drop(TopicList list)
     {
         byte[] key = list.Key;
@@ -37,7 +37,7 @@ internal sealed class TopicIndex
         if (--_prefixLengths[key.Length] == 0) _prefixLengths.Remove(key.Length);
     }
 
-    /// <summary>Adds the lists that a change concerns.</summary>
+    /// <summary>Adds the topic lists affected by a change.</summary>
     public void Match(in Change change, List<TopicList> matches)
     {
         if (change.IsPrefix) MatchRange(change.Key, matches);
@@ -57,7 +57,9 @@ internal sealed class TopicIndex
         matches.AddRange(_prefixes.Values);
     }
 
-    /// <summary>Topics inside a removed range; those whose prefix contains the range are found by length.</summary>
+    /// <summary>
+    /// Matches the topics inside a deleted range. Prefix topics that contain the range are matched by the per-length lookups.
+    /// </summary>
     private void MatchRange(byte[] range, List<TopicList> matches)
     {
         foreach ((byte[] key, TopicList list) in _exact)

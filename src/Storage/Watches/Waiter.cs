@@ -3,14 +3,16 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Storage.Watches;
 
-/// <summary>One sleep of a query: its completion, its deadline and its places in the topic lists, which the hub's lock guards.</summary>
+/// <summary>
+/// A parked blocking query: its completion, its deadline and its nodes in the topic lists, which are guarded by the hub's lock.
+/// </summary>
 internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeReason>, IThreadPoolWorkItem
 {
     private ManualResetValueTaskSourceCore<WakeReason> _completion;
 
     public TopicWait? LastWait { get; private set; }
 
-    /// <summary>Null while it sleeps.</summary>
+    /// <summary>Why the query was woken; null while it is parked.</summary>
     public WakeReason? Reason { get; set; }
 
     public CancellationTokenRegistration Cancellation { get; set; }
@@ -19,7 +21,7 @@ internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeRe
 
     public void End(WakeReason reason) => hub.End(this, reason);
 
-    /// <summary>The query goes on, on this thread.</summary>
+    /// <summary>Resumes the query on the current thread.</summary>
     public void Execute() => _completion.SetResult(Reason!.Value);
 
     public WakeReason GetResult(short token)
@@ -39,12 +41,12 @@ internal sealed class Waiter(WatchHub hub) : TimerEntry, IValueTaskSource<WakeRe
     protected override void OnTimer() => End(WakeReason.TimedOut);
 }
 
-/// <summary>A waiter's place in the list of one topic.</summary>
+/// <summary>A waiter's node in one topic's linked list.</summary>
 internal sealed class TopicWait(Waiter waiter, TopicWait? earlier)
 {
     public Waiter Waiter { get; } = waiter;
 
-    /// <summary>Its place in another list.</summary>
+    /// <summary>The same waiter's node in the previously subscribed topic.</summary>
     public TopicWait? Earlier { get; } = earlier;
 
     public TopicList? List { get; set; }
@@ -61,7 +63,7 @@ internal sealed class TopicWait(Waiter waiter, TopicWait? earlier)
     }
 }
 
-/// <summary>The waiters of one topic, the oldest first, in a list that any of them leaves in constant time.</summary>
+/// <summary>The waiters on one topic, oldest first, in a linked list with constant-time removal.</summary>
 internal sealed class TopicList(TopicIndex owner, byte[] key, bool isPrefix)
 {
     private TopicWait? _last;

@@ -3,8 +3,9 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Storage.Watches;
 
 /// <summary>
-/// Lets the queries that one change has woken go on, on the thread pool: they write whole answers, which the thread that applies the
-/// log must not. They do so in batches, so that answers on one connection leave together, and make way for other work.
+/// Resumes the queries woken by one change. Runs on the thread pool, because the queries write whole responses, which must not happen on
+/// the thread that applies the log. Queries resume in batches, so responses on one connection are sent together, and the run yields to
+/// other work between batches.
 /// </summary>
 internal sealed class WakeRun(List<Waiter> woken) : IThreadPoolWorkItem
 {
@@ -28,7 +29,7 @@ internal sealed class WakeRun(List<Waiter> woken) : IThreadPoolWorkItem
         }
     }
 
-    /// <returns>Whether more are left.</returns>
+    /// <returns>Whether more waiters remain.</returns>
     private bool RunBatch()
     {
         int size = Math.Clamp(woken.Count / Environment.ProcessorCount, 1, BatchMax);

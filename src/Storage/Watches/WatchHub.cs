@@ -3,8 +3,8 @@ using Consul.Fast.Net.Timers;
 namespace Consul.Fast.Storage.Watches;
 
 /// <summary>
-/// Where blocking queries sleep, and what wakes exactly those that a change concerns. Thread safe. A sleeping waiter is
-/// one small object: no thread, no timer, no buffer.
+/// Parks blocking queries and wakes exactly those affected by a change. Thread safe. A parked waiter is one small object, with no thread,
+/// timer or buffer of its own.
 /// </summary>
 public sealed class WatchHub(TimerWheel timers)
 {
@@ -16,13 +16,13 @@ public sealed class WatchHub(TimerWheel timers)
     private int _sleeping;
     private ulong _publishedVersion;
 
-    /// <summary>Number of queries asleep.</summary>
+    /// <summary>The number of parked queries.</summary>
     public int Sleeping => Volatile.Read(ref _sleeping);
 
     /// <summary>
-    /// Sleeps until something in <paramref name="watches"/> changes after state version <paramref name="seenVersion"/>.
-    /// A change between reading that state and this call wakes at once, so none is missed; the set may be reused as soon
-    /// as the call returns. The result must be awaited exactly once.
+    /// Waits until something in <paramref name="watches"/> changes after state version <paramref name="seenVersion"/>. Completes
+    /// immediately if a newer state has already been published, so no change is missed. The set may be reused as soon as the call returns.
+    /// The result must be awaited exactly once.
     /// </summary>
     public ValueTask<WakeReason> WaitAsync(WatchSet watches, ulong seenVersion, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -42,8 +42,7 @@ public sealed class WatchHub(TimerWheel timers)
     }
 
     /// <summary>
-    /// Wakes the waiters that a batch concerns. Called after the state of <paramref name="version"/> is visible to
-    /// readers, by the loop that applies the log.
+    /// Wakes the waiters affected by a batch. Called by the apply loop once the state of <paramref name="version"/> is visible to readers.
     /// </summary>
     public void Publish(ChangeSet changes, ulong version)
     {
@@ -63,7 +62,7 @@ public sealed class WatchHub(TimerWheel timers)
         Complete(woken);
     }
 
-    /// <summary>Wakes all waiters: a restored snapshot replaced the state by that of <paramref name="version"/>.</summary>
+    /// <summary>Wakes all waiters after a snapshot restore has replaced the state with <paramref name="version"/>.</summary>
     public void Abandon(ulong version)
     {
         List<Waiter>? woken;
@@ -76,7 +75,7 @@ public sealed class WatchHub(TimerWheel timers)
         Complete(woken);
     }
 
-    /// <summary>Ends every wait as if its time were over: the server stops.</summary>
+    /// <summary>Times out all waiters; called when the server shuts down.</summary>
     public void TimeOutAll()
     {
         List<Waiter>? woken;
@@ -84,7 +83,7 @@ public sealed class WatchHub(TimerWheel timers)
         Complete(woken);
     }
 
-    /// <summary>Wakes one waiter, unless it is awake.</summary>
+    /// <summary>Wakes one waiter, unless it has already been woken.</summary>
     internal void End(Waiter waiter, WakeReason reason)
     {
         lock (_gate)
@@ -132,18 +131,18 @@ public sealed class WatchHub(TimerWheel timers)
     }
 }
 
-/// <summary>Why a sleeping query goes on.</summary>
+/// <summary>Why a parked query was woken.</summary>
 public enum WakeReason
 {
-    /// <summary>Something it read may have changed: run again, compare the index.</summary>
+    /// <summary>Watched data may have changed: rerun the query and compare the index.</summary>
     Changed,
 
-    /// <summary>Its time is over: answer with what there is.</summary>
+    /// <summary>The wait time has elapsed: respond with the current result.</summary>
     TimedOut,
 
-    /// <summary>A restored snapshot replaced the whole state: answer with what there is.</summary>
+    /// <summary>A snapshot restore replaced the whole state: respond with the current result.</summary>
     Abandoned,
 
-    /// <summary>The caller has gone.</summary>
+    /// <summary>The caller canceled the request.</summary>
     Cancelled,
 }

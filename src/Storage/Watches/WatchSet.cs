@@ -2,9 +2,7 @@ using System.Buffers;
 
 namespace Consul.Fast.Storage.Watches;
 
-/// <summary>
-/// What one run of a query read, so that it can be woken by exactly the changes that concern it. One that is used again allocates nothing.
-/// </summary>
+/// <summary>Records what one run of a query read, so that only relevant changes wake the query. A reused set does not allocate.</summary>
 public sealed class WatchSet
 {
     private readonly List<Topic> _topics = [];
@@ -12,10 +10,10 @@ public sealed class WatchSet
 
     internal List<Topic> Topics => _topics;
 
-    /// <summary>One row of a table, by its (lower-cased where the table says so) key.</summary>
+    /// <summary>Watches one row by its key, which must be lowercased for case-insensitive tables.</summary>
     public void AddKey(WatchTable table, ReadOnlySpan<byte> key) => Add(table, key, isPrefix: false);
 
-    /// <summary>All rows whose key starts with a prefix; the empty prefix is the whole table.</summary>
+    /// <summary>Watches all rows whose key starts with a prefix; an empty prefix watches the whole table.</summary>
     public void AddPrefix(WatchTable table, ReadOnlySpan<byte> prefix) => Add(table, prefix, isPrefix: true);
 
     public void AddTable(WatchTable table) => AddPrefix(table, default);
@@ -46,7 +44,7 @@ public enum WatchTable : byte
     Services,
     Checks,
 
-    /// <summary>Checks by their state: the states that a changed check left and entered.</summary>
+    /// <summary>Checks by status; a changed check reports both its old and its new status.</summary>
     CheckStates,
     Sessions,
     Coordinates,
@@ -56,13 +54,13 @@ public enum WatchTable : byte
     /// </summary>
     Instances,
 
-    /// <summary>Instances that represent a service in the mesh: by that service's name, node and service id.</summary>
+    /// <summary>Connect-capable instances, by the name of the service they serve, node and service ID.</summary>
     ConnectServices,
 
     /// <summary>The checks of a service's instances, without those of the nodes; by the key of the service's index row.</summary>
     ServiceChecks,
 
-    /// <summary>Rows of the index table, by lower-cased name: the cheapest watch for a service (<c>service.web</c>).</summary>
+    /// <summary>Rows of the index table, by lowercased name: the cheapest watch for a service (<c>service.web</c>).</summary>
     Index,
 
     /// <summary>Rows of all other tables; by <see cref="Tables.GenericTable{TRow}.TopicOf"/>.</summary>

@@ -6,23 +6,25 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Reads of who calls whom.</summary>
+/// <summary>Service topology queries.</summary>
 public sealed partial class ClusterState
 {
-    /// <summary>Who calls a service, and whom it calls.</summary>
-    /// <param name="kind">Empty for an ordinary service, or that of ingress gateways.</param>
-    /// <param name="datacenter">The own one.</param>
-    /// <param name="defaultAllow">What becomes of calls that no intention speaks of.</param>
+    /// <summary>Returns a service's upstreams and downstreams.</summary>
+    /// <param name="kind">Empty for a typical service, or the ingress gateway kind.</param>
+    /// <param name="datacenter">The local datacenter.</param>
+    /// <param name="defaultAllow">Whether connections that match no intention are allowed.</param>
     public QueryResult<ServiceTopology> Topology(string service, string kind, string datacenter, bool defaultAllow, WatchSet? watches) =>
         new TopologyReader(this, datacenter, defaultAllow, watches).Read(service, kind);
 
-    /// <summary>The services that an ordinary service may call, or that may call it, whether or not they do.</summary>
-    /// <param name="defaultAllow">What becomes of calls that no intention speaks of.</param>
+    /// <summary>
+    /// Returns the services that intentions allow as upstreams or downstreams of a typical service, whether or not they are in use.
+    /// </summary>
+    /// <param name="defaultAllow">Whether connections that match no intention are allowed.</param>
     public QueryResult<IReadOnlyList<KeyValuePair<string, IntentionDecision>>> PossibleCalls(
         string service, bool isCaller, bool defaultAllow, WatchSet? watches)
     {
         QueryResult<IReadOnlyList<Intention>> intentions = IntentionsFor(service, isCaller, watches);
-        // The one for all calls of all services takes the place of the default.
+        // A wildcard-to-wildcard intention overrides the default.
         if (intentions.Value is [.., { SourceName: ConfigEntryKinds.Wildcard, DestinationName: ConfigEntryKinds.Wildcard } all])
             defaultAllow = all.Action != SourceIntention.Deny;
         WatchRow(watches, "", IndexNames.Services);
@@ -38,7 +40,9 @@ public sealed partial class ClusterState
         return new(Math.Max(intentions.Index, IndexOf(IndexNames.Services)), possible);
     }
 
-    /// <summary>The services that a service's proxies say they call, or those that call it; with the index of the whole table.</summary>
+    /// <summary>
+    /// Returns a service's upstreams or downstreams as declared in proxy registrations, with the index of the whole table.
+    /// </summary>
     internal QueryResult<IReadOnlyList<string>> RegisteredCalls(string service, bool isCaller, WatchSet? watches)
     {
         IReadOnlyList<string> found = isCaller
@@ -48,7 +52,7 @@ public sealed partial class ClusterState
         return new(IndexOf(IndexNames.MeshTopology), found);
     }
 
-    /// <summary>The services whose calls can end at a service, itself included.</summary>
+    /// <summary>Returns the services whose discovery chains can target a service, including the service itself.</summary>
     internal QueryResult<IReadOnlyList<string>> SourcesOf(string service, string datacenter, WatchSet? watches)
     {
         var entries = new ConfigEntrySource(this, watches);
@@ -66,7 +70,7 @@ public sealed partial class ClusterState
         return new(IndexOf(IndexNames.ConfigEntries), sources);
     }
 
-    /// <summary>The protocol of a service, or the one of all listeners of an ingress gateway.</summary>
+    /// <summary>Returns a service's protocol or, for an ingress gateway, the protocol common to all its listeners.</summary>
     internal QueryResult<string> MetricsProtocol(string service, string kind, WatchSet? watches)
     {
         ulong index = IndexOf(IndexNames.ConfigEntries);
@@ -77,7 +81,7 @@ public sealed partial class ClusterState
         return new(index, isHttp ? "http" : Protocols.Tcp);
     }
 
-    /// <summary>The names of what may call and be called, but for the servers themselves.</summary>
+    /// <summary>Returns the names of all potential upstreams and downstreams, excluding the <c>consul</c> service.</summary>
     private SortedSet<string> NamesInMesh(bool withIngress)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.ConfigEntries;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Changes of configuration entries.</summary>
+/// <summary>Applies config entry commands.</summary>
 internal static class ConfigEntryCommands
 {
     public static bool TryApply(StateEdit edit, ulong index, ReadOnlySpan<byte> body, out object? result)

@@ -5,22 +5,22 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Writes and deletes configuration entries, with what follows for gateways. What is refused changes nothing.</summary>
+/// <summary>Writes and deletes config entries and updates the derived gateway links. A rejected write changes nothing.</summary>
 internal static class ConfigEntryWriter
 {
-    /// <summary>By kind, name.</summary>
+    /// <summary>Entries by kind and name.</summary>
     public static readonly GenericTable<IConfigEntry> Table = new();
 
-    /// <summary>Keys of intentions' entries, by the ids of intentions in them that have one.</summary>
+    /// <summary>Maps legacy intention IDs to the keys of the entries that contain them.</summary>
     public static readonly GenericTable<byte[]> ByIntentionId = new();
 
     public static IConfigEntry? Find(StateEdit edit, string kind, string name) => edit.Get(Table, KeyOf(kind, name));
 
-    /// <summary>The entry in which an intention is that has an id.</summary>
+    /// <summary>Finds the entry that contains the intention with a legacy ID.</summary>
     public static ServiceIntentionsConfigEntry? FindByIntentionId(StateEdit edit, string id) =>
         edit.Get(ByIntentionId, RowKey.OfUuid(id)) is { } key ? edit.Get(Table, key) as ServiceIntentionsConfigEntry : null;
 
-    /// <returns>Null, or why it is refused.</returns>
+    /// <returns>The reason the write is rejected, or null.</returns>
     public static string? Set(StateEdit edit, ulong index, IConfigEntry entry)
     {
         IConfigEntry? stored = Find(edit, entry.EntryKind, entry.Name);
@@ -35,12 +35,12 @@ internal static class ConfigEntryWriter
         return ConfigEntryGraph.Check(new StoredConfigEntries(edit), entry.EntryKind, entry.Name, entry) ?? Insert(edit, index, entry);
     }
 
-    /// <summary>Puts back an entry of a snapshot as it is.</summary>
-    /// <returns>Null, or why that cannot be.</returns>
+    /// <summary>Restores an entry from a snapshot, unmodified.</summary>
+    /// <returns>The error, or null.</returns>
     public static string? Restore(StateEdit edit, IConfigEntry entry) => Insert(edit, entry.ModifyIndex, entry);
 
-    /// <summary>A missing one is no error.</summary>
-    /// <returns>Null, or why it has to stay.</returns>
+    /// <summary>Deletes an entry. A missing entry is not an error.</summary>
+    /// <returns>The reason the entry cannot be deleted, or null.</returns>
     public static string? Delete(StateEdit edit, ulong index, string kind, string name)
     {
         if (Find(edit, kind, name) is not { } stored) return null;
@@ -90,7 +90,7 @@ internal static class ConfigEntryWriter
     }
 }
 
-/// <summary>The entries as the command at hand finds them.</summary>
+/// <summary>The config entries as seen by the command being applied.</summary>
 internal sealed class StoredConfigEntries(StateEdit edit) : IConfigEntrySource
 {
     public IConfigEntry? Find(string kind, string name) => ConfigEntryWriter.Find(edit, kind, name);

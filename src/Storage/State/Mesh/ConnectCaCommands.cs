@@ -6,13 +6,13 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>The certificate authority of the mesh: its roots, its configuration, and the keys of the built-in provider.</summary>
+/// <summary>Applies Connect CA commands: roots, configuration and the built-in provider's state.</summary>
 internal static class ConnectCaCommands
 {
-    /// <summary>By id.</summary>
+    /// <summary>Roots by ID.</summary>
     public static readonly GenericTable<CARoot> Roots = new();
 
-    /// <summary>By id.</summary>
+    /// <summary>Provider states by ID.</summary>
     public static readonly GenericTable<CAConsulProviderState> ProviderStates = new();
 
     /// <summary>One record, under the empty key.</summary>
@@ -30,7 +30,7 @@ internal static class ConnectCaCommands
             CARequest.SetConfig when request.Configuration!.ModifyIndex == 0 => SetConfiguration(edit, index, request.Configuration),
             CARequest.SetConfig => SwapConfiguration(edit, index, request.Configuration!),
             CARequest.SetRoots => SetRoots(edit, index, request),
-            // What the roots have become stays when the configuration is refused.
+            // The roots update is not rolled back if the configuration is rejected.
             CARequest.SetRootsAndConfig => SetRoots(edit, index, request) is var set && set is true
                 ? SwapConfiguration(edit, index, request.Configuration!)
                 : set,
@@ -54,7 +54,7 @@ internal static class ConnectCaCommands
         edit.RaiseIndex(IndexNames.CaProvider, state.ModifyIndex);
     }
 
-    /// <summary>Old servers wrote a blank one where there was none.</summary>
+    /// <summary>Restores the CA configuration, ignoring the blank record that old servers wrote when there was none.</summary>
     public static void Restore(StateEdit edit, CAConfiguration configuration)
     {
         if (configuration.Provider.Length > 0) edit.Set(Configuration, [], configuration);
@@ -100,7 +100,7 @@ internal static class ConnectCaCommands
                select root with { CreateIndex = stored?.CreateIndex ?? index, ModifyIndex = index },
         ];
         edit.RemoveRange(Roots, []);
-        // An id may come twice: the later one counts.
+        // If an ID appears twice, the later root wins.
         foreach (CARoot root in written) edit.Set(Roots, RowKey.OfText(root.Id), root);
         edit.SetIndex(IndexNames.CaRoots, index);
         return ApplyResults.Of(true);
@@ -122,7 +122,9 @@ internal static class ConnectCaCommands
         return ApplyResults.Of(true);
     }
 
-    /// <summary>The serial number for the next certificate. Servers of old took the index of the keys for it.</summary>
+    /// <summary>
+    /// Allocates the next certificate serial number. Starts from the provider state's index, which old servers used as the serial number.
+    /// </summary>
     private static ulong IncrementSerial(StateEdit edit)
     {
         ulong next = (edit.FindIndex(IndexNames.CaSerial) ?? edit.IndexOf(IndexNames.CaProvider)) + 1;

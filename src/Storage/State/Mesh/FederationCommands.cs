@@ -30,7 +30,7 @@ internal static class FederationCommands
         return true;
     }
 
-    /// <summary>Snapshots hold the command.</summary>
+    /// <summary>Restores a federation state, which snapshots store in the form of a request.</summary>
     public static void Restore(StateEdit edit, FederationStateRequest record)
     {
         if (record.State is not { } state) return;
@@ -46,7 +46,7 @@ internal static class FederationCommands
         {
             CreateIndex = edit.Get(Table, key)?.CreateIndex ?? index,
             ModifyIndex = index,
-            // Written in this datacenter: copies bring the index of their origin.
+            // Zero means the write originated in this datacenter; replicated states carry the primary's index.
             PrimaryModifyIndex = state.PrimaryModifyIndex == 0 ? index : state.PrimaryModifyIndex,
         });
         edit.SetIndex(IndexNames.FederationStates, index);

@@ -6,8 +6,8 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Which services gateways lead to. Worked out from their configuration entries, and for wildcards from the catalog; not part of
-/// snapshots, but when its index moves is.
+/// Maintains the links between gateways and services, derived from gateway config entries and, for wildcards, from the catalog. The rows
+/// are not stored in snapshots, but the table's index is.
 /// </summary>
 internal static class GatewayServices
 {
@@ -17,10 +17,12 @@ internal static class GatewayServices
     /// <summary>The same rows by service, gateway, port.</summary>
     public static readonly GenericTable<GatewayService> ByService = new();
 
-    /// <summary>The servers themselves, which no gateway leads to.</summary>
+    /// <summary>The service name of the Consul servers, which wildcards never link to.</summary>
     public const string Consul = "consul";
 
-    /// <summary>Follows the entry of a gateway, before that is stored. Nothing happens when it lists the same as before.</summary>
+    /// <summary>
+    /// Updates the links for a gateway's config entry, before the entry is stored. Does nothing if its listeners or services are unchanged.
+    /// </summary>
     public static void SetGateway(StateEdit edit, ulong index, IConfigEntry? stored, IConfigEntry entry)
     {
         IEnumerable<GatewayService> services;
@@ -56,8 +58,8 @@ internal static class GatewayServices
     }
 
     /// <summary>
-    /// Links gateways with a wildcard to a newly registered service. Settings of their entry for that service by name are lost
-    /// then, as in Consul.
+    /// Links wildcard gateways to a newly registered service. As in Consul, this overwrites any settings that the gateway's entry has for
+    /// that service by name.
     /// </summary>
     public static void AddInstance(StateEdit edit, ulong index, NodeService service)
     {
@@ -66,7 +68,7 @@ internal static class GatewayServices
             Set(edit, index, wildcard with { Service = service.Service, FromWildcard = true });
     }
 
-    /// <summary>Removes a service without instances, unless a gateway's entry names it.</summary>
+    /// <summary>Removes the links to a service that has no instances left, except where a gateway's entry names it.</summary>
     public static void RemoveService(StateEdit edit, ulong index, string service)
     {
         if (edit.Rows(ByService).Count == 0) return;
@@ -105,7 +107,9 @@ internal static class GatewayServices
             Sni = service.Sni,
         };
 
-    /// <summary>Leads a gateway to every ordinary service it is not led to yet, and to those that will come.</summary>
+    /// <summary>
+    /// Links a gateway to every typical service it is not yet linked to, and stores the wildcard row for future services.
+    /// </summary>
     private static void AddAll(StateEdit edit, ulong index, GatewayService wildcard)
     {
         foreach (ByteMapEntry<NodeService> instance in edit.Services.WithPrefix([]))
@@ -154,7 +158,7 @@ internal static class GatewayServices
         return rows;
     }
 
-    /// <summary>No hosts and an empty list of them are the same here.</summary>
+    /// <summary>Compares two links, treating null and empty host lists as equal.</summary>
     private static bool Same(GatewayService left, GatewayService right) =>
         (left.Hosts ?? []).SequenceEqual(right.Hosts ?? [])
         && left == right with { Hosts = left.Hosts, CreateIndex = left.CreateIndex, ModifyIndex = left.ModifyIndex };

@@ -10,8 +10,8 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Changes of intentions: each changes one source in the configuration entry of its destination, once a leader has left the old
-/// form behind.
+/// Applies intention commands. Once a leader has migrated the legacy intentions, each command changes one source in its destination's
+/// config entry.
 /// </summary>
 internal static class IntentionCommands
 {
@@ -60,7 +60,7 @@ internal static class IntentionCommands
                 return LegacyIntentions.Apply(edit, index, request) is { } fault ? $"failed intention delete: {fault}" : null;
             case IntentionRequest.DeleteAll:
                 LegacyIntentions.Clear(edit, index);
-                // Secondary datacenters see from this row that they have copied all that the old table held.
+                // Secondary datacenters use this index to tell that they have replicated all migrated intentions.
                 edit.SetIndex(IndexNames.ConfigEntries, index);
                 SystemMetadataCommands.Set(edit, index, new SystemMetadataEntry(
                     SystemMetadataEntry.IntentionFormat, SystemMetadataEntry.IntentionsAreConfigEntries));
@@ -80,7 +80,7 @@ internal static class IntentionCommands
         _ => $"Invalid Intention mutation operation '{op}'",
     };
 
-    /// <summary>Adds an intention with an id.</summary>
+    /// <summary>Adds an intention with a legacy ID.</summary>
     private static string? Create(StateEdit edit, ulong index, IntentionMutation mutation)
     {
         ServiceIntentionsConfigEntry? stored = Find(edit, mutation.Destination.Name);
@@ -88,7 +88,7 @@ internal static class IntentionCommands
         return Store(edit, index, With(stored, mutation.Destination.Name, [.. stored?.Sources ?? [], mutation.Value!]), isLegacy: true);
     }
 
-    /// <summary>Replaces an intention that is known by its id, or removes it.</summary>
+    /// <summary>Replaces or removes an intention by its legacy ID.</summary>
     private static string? ChangeById(StateEdit edit, ulong index, IntentionMutation mutation, string verb)
     {
         if (UuidText.Check(mutation.Id) is { } malformed)
@@ -115,7 +115,7 @@ internal static class IntentionCommands
     private static SourceIntention? SourceOf(ServiceIntentionsConfigEntry? entry, IntentionMutation mutation) =>
         entry?.Sources?.FirstOrDefault(source => source.Name == mutation.Source.Name);
 
-    /// <param name="replacement">Null to remove it; with the last source goes the entry.</param>
+    /// <param name="replacement">Null to remove the source. Removing the last source deletes the entry.</param>
     private static string? Replace(
         StateEdit edit, ulong index, ServiceIntentionsConfigEntry entry, SourceIntention old, SourceIntention? replacement, bool isLegacy)
     {
@@ -140,7 +140,7 @@ internal static class IntentionCommands
     private static ServiceIntentionsConfigEntry With(ServiceIntentionsConfigEntry? stored, string destination, SourceIntention[] sources) =>
         (stored ?? new ServiceIntentionsConfigEntry { Name = destination }) with { Sources = sources };
 
-    /// <summary>Intentions that were written by name cannot be written by id.</summary>
+    /// <summary>Rejects writes by ID to an entry that has intentions written by name.</summary>
     private static string? RefuseIds(ServiceIntentionsConfigEntry stored) =>
         (stored.Sources ?? []).Any(static source => source.LegacyId.Length == 0)
             ? $"cannot use legacy intention API to edit intentions with a destination of {GoText.Quote(stored.Name)} "

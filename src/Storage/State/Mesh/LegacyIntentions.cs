@@ -7,13 +7,13 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Intentions from before they became configuration entries.</summary>
+/// <summary>The legacy intentions table, from before intentions became config entries.</summary>
 internal static class LegacyIntentions
 {
-    /// <summary>By id.</summary>
+    /// <summary>Intentions by ID.</summary>
     public static readonly GenericTable<Intention> Table = new();
 
-    /// <returns>Null, or why nothing has changed.</returns>
+    /// <returns>The reason the request is rejected, or null.</returns>
     public static string? Apply(StateEdit edit, ulong index, IntentionRequest request) => request switch
     {
         { Op: IntentionRequest.Create or IntentionRequest.Update, Intention: { } intention } => Set(edit, index, intention),
@@ -60,7 +60,7 @@ internal static class LegacyIntentions
         return null;
     }
 
-    /// <summary>The intention between the same services, if all names are given.</summary>
+    /// <summary>Finds an intention with the same source and destination. Returns null if any name is empty.</summary>
     private static Intention? FindSame(StateEdit edit, Intention intention)
     {
         string[] names = NamesOf(intention);
@@ -76,7 +76,7 @@ internal static class LegacyIntentions
     private static string[] NamesOf(Intention intention) =>
         [intention.SourceNamespace, intention.SourceName, intention.DestinationNamespace, intention.DestinationName];
 
-    /// <summary>The old form may have a wildcard for all namespaces.</summary>
+    /// <summary>Computes the precedence of a legacy intention, which may have wildcard namespaces.</summary>
     private static int Precedence(Intention intention)
     {
         bool isForAll = intention.DestinationNamespace == ConfigEntryKinds.Wildcard;

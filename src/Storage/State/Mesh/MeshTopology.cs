@@ -4,18 +4,18 @@ using Consul.Fast.Storage.Tables;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Which services call which, as the registrations of proxies and the entries of ingress gateways tell. Not part of snapshots, but
-/// when its index moves is.
+/// Maintains upstream and downstream pairs, derived from proxy registrations and ingress gateway config entries. The rows are not stored in
+/// snapshots, but the table's index is.
 /// </summary>
 internal static class MeshTopology
 {
-    /// <summary>By caller, the service called.</summary>
+    /// <summary>Pairs by downstream, then upstream.</summary>
     public static readonly GenericTable<ServicePair> Table = new();
 
     private const string PreparedQuery = "prepared_query";
 
-    /// <summary>Follows the registration of a proxy.</summary>
-    /// <param name="stored">The registration that it replaces.</param>
+    /// <summary>Updates the pairs for a proxy registration.</summary>
+    /// <param name="stored">The registration being replaced, if any.</param>
     public static void SetProxy(StateEdit edit, ulong index, string node, NodeService proxy, NodeService? stored)
     {
         if (proxy.Kind != ServiceKinds.ConnectProxy) return;
@@ -35,7 +35,7 @@ internal static class MeshTopology
 
         foreach (ProxyUpstream upstream in stored?.Proxy.Upstreams ?? [])
         {
-            // Whatever else refers to the pair, as in the reference.
+            // As in Consul, remove the pair even if other proxies still reference it.
             if (called.Add(upstream.DestinationName)) RemovePair(edit, index, upstream.DestinationName, caller);
         }
     }
@@ -53,7 +53,7 @@ internal static class MeshTopology
         }
     }
 
-    /// <summary>An ingress gateway calls the services it leads to.</summary>
+    /// <summary>Records an ingress gateway as a downstream of a linked service.</summary>
     public static void SetGateway(StateEdit edit, ulong index, GatewayService service) =>
         Set(edit, index, new ServicePair(service.Service, service.Gateway, [], service.CreateIndex, service.ModifyIndex));
 
@@ -95,6 +95,6 @@ internal static class MeshTopology
     }
 }
 
-/// <summary>A service and one that calls it.</summary>
-/// <param name="References">The proxies with that upstream; none for a gateway, where its entry has it.</param>
+/// <summary>An upstream service and one of its downstreams.</summary>
+/// <param name="References">The proxies that declare the upstream; empty for a gateway, whose config entry declares it.</param>
 internal sealed record ServicePair(string Called, string Caller, IReadOnlyList<string> References, ulong CreateIndex, ulong ModifyIndex);

@@ -5,25 +5,25 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Where calls of a service lead.</summary>
-/// <param name="Chain">Null when the entries do not fit together.</param>
-/// <param name="Fault">Why they do not.</param>
-/// <param name="HasEntries">Any entry has a part in it.</param>
+/// <summary>The result of compiling a service's discovery chain.</summary>
+/// <param name="Chain">The chain, or null if the config entries are inconsistent.</param>
+/// <param name="Fault">The compilation error, or null.</param>
+/// <param name="HasEntries">Whether any config entry contributed to the chain.</param>
 public sealed record ServiceChain(CompiledDiscoveryChain? Chain, string? Fault, bool HasEntries)
 {
-    /// <summary>What was looked up for it, as topics to watch.</summary>
+    /// <summary>The watch topics for the entries looked up during compilation.</summary>
     internal IReadOnlyList<byte[]> Topics { get; init; } = [];
 
-    /// <summary>Whether two chains lead to the same.</summary>
+    /// <summary>Returns whether two chains are equal.</summary>
     public static bool Same(CompiledDiscoveryChain left, CompiledDiscoveryChain right) => RecordEquality.Same(left, right);
 }
 
 /// <summary>
-/// The chains that were asked for since the last change of a configuration entry: proxies by the thousand ask for the same. Thread safe.
+/// Caches the chains compiled since the last config entry change, because thousands of proxies request the same chain. Thread safe.
 /// </summary>
 internal sealed class ChainMemory
 {
-    /// <summary>Callers choose what they ask for, so that there may be any number of them.</summary>
+    /// <summary>Bounds the cache, because clients control the queries and can send any number of distinct ones.</summary>
     private const int KeptMax = 8192;
 
     private readonly ConcurrentDictionary<DiscoveryChainQuery, ServiceChain> _chains = new();

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Works out who calls a service and whom it calls: those that proxies and gateways name, and where proxies take all calls, those that
+/// Computes a service's upstreams and downstreams: those declared by proxies and gateways and, for transparent proxies, those that
 /// intentions allow.
 /// </summary>
 internal sealed class TopologyReader(ClusterState state, string datacenter, bool defaultAllow, WatchSet? watches)
@@ -67,7 +67,7 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
         }
     }
 
-    /// <summary>The instances of services, and what stands for them in the mesh. Native ones are both.</summary>
+    /// <summary>Returns the services' instances and their proxies and gateways. Connect-native instances are listed only once.</summary>
     private List<CheckServiceNode> InstancesOf(IEnumerable<string> services)
     {
         var instances = new List<CheckServiceNode>();
@@ -81,7 +81,7 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
         return instances;
     }
 
-    /// <summary>A name without instances may be one that routes, splits or redirects calls.</summary>
+    /// <summary>Marks upstreams that have no instances but have a router, splitter or resolver entry.</summary>
     private void MarkRouted(Dictionary<string, string> called, IReadOnlyList<CheckServiceNode> upstreams)
     {
         HashSet<string> found = [.. upstreams.Select(static instance => instance.Service.Service)];
@@ -91,7 +91,7 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
         }
     }
 
-    /// <summary>Of those that merely may call, only the ones are shown whose proxies take all their calls.</summary>
+    /// <summary>Filters out downstreams that are only allowed by intentions, unless they use a transparent proxy.</summary>
     private static List<CheckServiceNode> KeepCalling(Dictionary<string, string> callers, List<CheckServiceNode> instances)
     {
         HashSet<string> transparent =
@@ -111,7 +111,7 @@ internal sealed class TopologyReader(ClusterState state, string datacenter, bool
             IntentionDecision.Find(intentions, isCaller ? null : other, isCaller ? other : null), defaultAllow))));
     }
 
-    /// <summary>Proxies go by the service that they stand for.</summary>
+    /// <summary>Returns an instance's service name or, for a proxy, the name of its destination service.</summary>
     private static string NameOf(CheckServiceNode instance) => instance.Service.Kind == ServiceKinds.ConnectProxy
         ? instance.Service.Proxy.DestinationServiceName : instance.Service.Service;
 }

@@ -15,14 +15,14 @@ public sealed partial class ClusterState
         return new QueryResult<Session?>(IndexOf(IndexNames.Sessions), Tables.Sessions.Get(key.Span));
     }
 
-    /// <summary>Ordered by id.</summary>
+    /// <summary>Returns all sessions, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<Session>> Sessions(WatchSet? watches)
     {
         watches?.AddTable(WatchTable.Sessions);
         return new QueryResult<IReadOnlyList<Session>>(IndexOf(IndexNames.Sessions), ToList(Tables.Sessions.All()));
     }
 
-    /// <summary>Ordered by id.</summary>
+    /// <summary>Returns a node's sessions, ordered by ID.</summary>
     public QueryResult<IReadOnlyList<Session>> NodeSessions(string node, WatchSet? watches)
     {
         watches?.AddTable(WatchTable.Sessions);

@@ -4,13 +4,13 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>Creation and end of sessions with everything that follows from it.</summary>
+/// <summary>Creates and invalidates sessions, including the effects on their locks and prepared queries.</summary>
 internal static class SessionWriter
 {
     public const string Release = "release";
     public const string Delete = "delete";
 
-    /// <summary>Longer lock-delays are cut to this when they are used.</summary>
+    /// <summary>Longer lock-delays are capped at this value when they are applied.</summary>
     public static readonly TimeSpan MaxLockDelay = TimeSpan.FromSeconds(60);
 
     public static Session? Find(StateEdit edit, string id)
@@ -20,7 +20,7 @@ internal static class SessionWriter
         return edit.Sessions.Get(key.Span);
     }
 
-    /// <returns>Null, or why there is no session.</returns>
+    /// <returns>The reason the session cannot be created, or null.</returns>
     public static string? Create(StateEdit edit, ulong index, Session session)
     {
         if (session.Id.Length == 0) return "Missing session ID";
@@ -39,14 +39,16 @@ internal static class SessionWriter
         return null;
     }
 
-    /// <summary>Puts back a session of a snapshot as it is.</summary>
+    /// <summary>Restores a session from a snapshot, unmodified.</summary>
     public static void Restore(StateEdit edit, Session session)
     {
         Insert(edit, session);
         edit.RaiseIndex(IndexNames.Sessions, session.ModifyIndex);
     }
 
-    /// <summary>Ends a session: its locks are released or their keys deleted, and the keys fall under its lock-delay here.</summary>
+    /// <summary>
+    /// Invalidates a session: releases its locks or deletes the locked keys, and starts the lock-delay for those keys on this server.
+    /// </summary>
     public static void Invalidate(StateEdit edit, ulong index, string id)
     {
         if (Find(edit, id) is not { } session) return;
@@ -64,7 +66,7 @@ internal static class SessionWriter
         QueryCommands.DeleteOfSession(edit, index, session.Id);
     }
 
-    /// <summary>Ends every session that depends on a check.</summary>
+    /// <summary>Invalidates every session that depends on a check.</summary>
     public static void InvalidateByCheck(StateEdit edit, ulong index, string node, string checkId)
     {
         var scope = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
@@ -80,7 +82,7 @@ internal static class SessionWriter
         InvalidateAll(edit, index, edit.SessionsByNode, scope.Span);
     }
 
-    /// <summary>Removes the row and nothing that hangs on it, as the transaction verb does.</summary>
+    /// <summary>Deletes only the session row, without cascading, as the transaction verb does.</summary>
     public static bool RemoveRow(StateEdit edit, ulong index, string id)
     {
         if (Find(edit, id) is not { } session) return false;
@@ -108,7 +110,7 @@ internal static class SessionWriter
 
     private static void Insert(StateEdit edit, Session session)
     {
-        // Ids are chosen unique; one that came twice would leave rows of the old session behind.
+        // IDs should be unique, but a duplicate must not leave the old session's rows behind.
         if (Find(edit, session.Id) is { } replaced) RemoveCheckRows(edit, replaced);
         var key = new KeyBuilder(stackalloc byte[KeyBuilder.StackSize]);
         key.AddUuid(session.Id);
@@ -158,7 +160,7 @@ internal static class SessionWriter
         key.AddUuid(session.Id);
     }
 
-    /// <summary>All references to checks, the older field first.</summary>
+    /// <summary>Returns all check IDs that a session references, starting with the legacy <c>Checks</c> field.</summary>
     private static IEnumerable<string> CheckIds(Session session)
     {
         foreach (string id in session.Checks ?? []) yield return id;

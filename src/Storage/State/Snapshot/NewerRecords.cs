@@ -7,8 +7,8 @@ using Consul.Fast.Storage.ConfigEntries;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// What newer servers put into snapshots: parts of features that are not here are left out and counted, all else that is not
-/// known keeps the snapshot from being restored.
+/// Handles snapshot records written by newer Consul versions. Records of unsupported features are skipped and counted; any other unknown
+/// record fails the restore.
 /// </summary>
 internal sealed class NewerRecords
 {
@@ -16,12 +16,12 @@ internal sealed class NewerRecords
 
     private readonly Dictionary<string, int> _skipped = [];
 
-    /// <summary>What was left out, a sentence for each kind.</summary>
+    /// <summary>Describes the skipped records, one sentence per kind.</summary>
     public IReadOnlyList<string> Skipped => [.. _skipped.Select(static kind =>
         kind.Key.Replace("{count}", kind.Value.ToString(CultureInfo.InvariantCulture), StringComparison.Ordinal))];
 
-    /// <summary>Leaves a record of a type that is not known out.</summary>
-    /// <returns>Null, or why that cannot be.</returns>
+    /// <summary>Skips a record of an unknown type, if that is safe.</summary>
+    /// <returns>The reason the record cannot be skipped, or null.</returns>
     public string? TrySkip(CommandType type)
     {
         switch ((int)type)
@@ -43,12 +43,12 @@ internal sealed class NewerRecords
         }
     }
 
-    /// <summary>Whether a record of a known type has unknown content, and is left out for it.</summary>
+    /// <summary>Returns whether a record of a known type must be skipped because its content is unsupported.</summary>
     public bool Skips(CommandType type, ReadOnlySpan<byte> encoded)
     {
         switch (type)
         {
-            // Here they would mix with local nodes of the same name.
+            // Imported instances would be merged with local nodes of the same name.
             case CommandType.Register when TryFind(encoded, "PeerName"u8, out MsgPackReader peer) && peer.ReadString().Length > 0:
                 Skip("skipped {count} instances imported from peers");
                 return true;
@@ -57,7 +57,7 @@ internal sealed class NewerRecords
             case CommandType.AclTokenSet or CommandType.AclRoleSet when TryFind(encoded, "TemplatedPolicies"u8, out MsgPackReader policies):
                 TellMissingRights(type, encoded, policies);
                 return false;
-            // A secret that only the other cluster used.
+            // Skip a secret that only the source cluster used.
             case CommandType.SystemMetadata when TryFind(encoded, "Key"u8, out MsgPackReader key):
                 return key.ReadString() == "server-management-token";
             default:
@@ -77,7 +77,7 @@ internal sealed class NewerRecords
         return true;
     }
 
-    /// <summary>The object stays, and allows less than it did.</summary>
+    /// <summary>Reports a token's or role's unsupported templated policies. The object is restored, but grants fewer permissions.</summary>
     private void TellMissingRights(CommandType type, ReadOnlySpan<byte> encoded, MsgPackReader policies)
     {
         bool isToken = type == CommandType.AclTokenSet;
@@ -95,7 +95,7 @@ internal sealed class NewerRecords
         return null;
     }
 
-    /// <summary>Finds the value of a field. Most records have no such field, which shows without reading them.</summary>
+    /// <summary>Finds the value of a field. A byte search first rules out most records without parsing them.</summary>
     private static bool TryFind(ReadOnlySpan<byte> encoded, ReadOnlySpan<byte> field, out MsgPackReader value)
     {
         value = new MsgPackReader(encoded);
@@ -109,7 +109,7 @@ internal sealed class NewerRecords
         return false;
     }
 
-    /// <summary>A text in the map that comes next.</summary>
+    /// <summary>Reads the next map and returns the value of one of its string fields.</summary>
     private static string TextOf(ref MsgPackReader reader, ReadOnlySpan<byte> field)
     {
         string text = "";

@@ -3,8 +3,8 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Storage.State;
 
 /// <summary>
-/// Cuts a state stream into its objects. Holds one object at a time: the buffer grows with the bytes that have really come,
-/// never on the word of a length in them.
+/// Splits a state stream into msgpack objects, holding one at a time. The buffer grows only with bytes actually received, never based on a
+/// declared length.
 /// </summary>
 internal sealed class RecordStream(Stream input)
 {
@@ -15,7 +15,7 @@ internal sealed class RecordStream(Stream input)
     private int _end;
     private bool _ended;
 
-    /// <summary>Bytes consumed so far, for messages about damage.</summary>
+    /// <summary>Bytes consumed so far, for error messages.</summary>
     public long Position { get; private set; }
 
     /// <summary>Reads the type byte of the next record; false at the end of the stream.</summary>
@@ -28,8 +28,8 @@ internal sealed class RecordStream(Stream input)
         return true;
     }
 
-    /// <summary>One whole msgpack object, valid until the next call.</summary>
-    /// <exception cref="InvalidDataException">The stream ends inside it, or it is no msgpack.</exception>
+    /// <summary>Reads one complete msgpack object, valid until the next call.</summary>
+    /// <exception cref="InvalidDataException">The stream ends inside the object or is not valid msgpack.</exception>
     public ReadOnlySpan<byte> ReadObject()
     {
         var measure = default(MsgPackMeasure);

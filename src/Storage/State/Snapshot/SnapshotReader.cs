@@ -19,10 +19,12 @@ internal sealed class SnapshotReader
     private SnapshotReader(ByteMap<DirEntry> earlier) => _earlier = earlier;
 
     /// <param name="earlier">
-    /// The state that the new one will replace. It has to stay until that is done, and most of a follower's or a backup's keys are the
-    /// same: those are shared instead of being held twice.
+    /// The state being replaced. It stays in memory until the restore completes, and on a follower or with a backup most keys are
+    /// unchanged, so those entries are shared instead of duplicated.
     /// </param>
-    /// <exception cref="InvalidDataException">The stream is damaged or of a newer kind; the message says where.</exception>
+    /// <exception cref="InvalidDataException">
+    /// The stream is damaged or has unsupported records; the message includes the position.
+    /// </exception>
     public static RestoredState Read(Stream state, StateTables? earlier = null)
     {
         var reader = new SnapshotReader(earlier?.Kv ?? ByteMap<DirEntry>.Empty);
@@ -52,7 +54,7 @@ internal sealed class SnapshotReader
         if (reader.Failed) throw new InvalidDataException("the header of the state stream is malformed");
     }
 
-    /// <returns>Null, or what is wrong.</returns>
+    /// <returns>The error, or null.</returns>
     private string? ReadRecord(CommandType type, ReadOnlySpan<byte> encoded)
     {
         if (_newer.Skips(type, encoded)) return null;
@@ -103,7 +105,7 @@ internal sealed class SnapshotReader
                 break;
         }
 
-        // Rows are not watched while they are restored.
+        // Discard the recorded changes, because nothing watches rows during a restore.
         _edit.NextBatch();
         return reader.Failed ? $"a record of type {(int)type} cannot be decoded" : fault;
     }
@@ -131,7 +133,7 @@ internal sealed class SnapshotReader
         }
     }
 
-    /// <returns>False for a type that does not belong to the mesh.</returns>
+    /// <returns>False if the type is not a mesh record.</returns>
     private bool ReadMeshRecord(CommandType type, ref MsgPackReader reader, ref string? fault)
     {
         switch (type)
@@ -186,7 +188,7 @@ internal sealed class SnapshotReader
         Coordinate[]? batch = MsgPackCollections.ReadList(ref reader, CoordinateCodec.Read);
         foreach (Coordinate coordinate in batch ?? [])
         {
-            // Old servers let anything pass.
+            // Old servers did not validate coordinates.
             if (coordinate.Point.IsValid) CoordinateCommands.Store(_edit, coordinate);
         }
 
@@ -217,7 +219,7 @@ internal sealed class SnapshotReader
         if (!reader.Failed) _edit.SetIndex(name, value);
     }
 
-    /// <summary>Older servers wrote the bootstrap of access control as a record of its own.</summary>
+    /// <summary>Reads the separate ACL bootstrap record that older servers wrote.</summary>
     private void ReadBootstrap(ref MsgPackReader reader)
     {
         ulong modifyIndex = 0;
@@ -232,7 +234,7 @@ internal sealed class SnapshotReader
     }
 }
 
-/// <summary>What a state stream contained.</summary>
-/// <param name="Skipped">What was left out, a sentence for each kind.</param>
+/// <summary>The contents of a state stream.</summary>
+/// <param name="Skipped">Describes the skipped records, one sentence per kind.</param>
 internal sealed record RestoredState(
     StateTables Tables, IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> Chunks, IReadOnlyList<string> Skipped);

@@ -6,16 +6,16 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>A table that a snapshot holds, and what its rows look like there.</summary>
-/// <param name="Type">Of its records.</param>
-/// <param name="Noun">What a row is to users, and what several are.</param>
-/// <param name="Name">Identifies a row; never a secret.</param>
-/// <param name="IsSecret">Its rows hold secrets, or data for their owner only.</param>
+/// <summary>Describes a table stored in snapshots and how its rows are encoded.</summary>
+/// <param name="Type">The record type.</param>
+/// <param name="Noun">The user-facing name of a row, singular and plural.</param>
+/// <param name="Name">Returns a row's display name, which is never a secret.</param>
+/// <param name="IsSecret">The rows contain secrets or private data.</param>
 internal sealed record SnapshotTable<T>(
     CommandType Type, (string One, string Many) Noun, Func<StateTables, ByteMap<T>> Rows, Func<byte[], T, string> Name,
     Action<MsgPackWriter, byte[], T> Write, bool IsSecret = false);
 
-/// <summary>Does something with each table.</summary>
+/// <summary>Visits each snapshot table.</summary>
 internal interface ISnapshotTableVisitor
 {
     void Visit<T>(SnapshotTable<T> table);
@@ -24,7 +24,7 @@ internal interface ISnapshotTableVisitor
 /// <summary>Every table of a snapshot, declared once for writing, counting and comparing them.</summary>
 internal static class SnapshotTables
 {
-    /// <summary>Nodes, services and checks, which share records in a snapshot.</summary>
+    /// <summary>Visits nodes, services and checks, which share one record type in snapshots.</summary>
     public static void VisitCatalog(ISnapshotTableVisitor visitor)
     {
         visitor.Visit(new SnapshotTable<Node>(
@@ -39,7 +39,7 @@ internal static class SnapshotTables
             static (writer, _, check) => HealthCheckCodec.Write(writer, check)));
     }
 
-    /// <summary>All others, in the order of their records.</summary>
+    /// <summary>Visits all non-catalog tables, in snapshot order.</summary>
     public static void VisitOthers(ISnapshotTableVisitor visitor)
     {
         visitor.Visit(new SnapshotTable<Coordinate>(
@@ -107,7 +107,7 @@ internal static class SnapshotTables
         visitor.Visit(new SnapshotTable<IConfigEntry>(
             CommandType.ConfigEntry, ("config entry", "config entries"), static t => t.Rare.Of(ConfigEntryWriter.Table),
             static (_, entry) => $"{entry.EntryKind}/{entry.Name}",
-            // In the form of the command that made it, without what played no part.
+            // Stored in the form of a request, with only the entry set.
             static (writer, _, entry) => ConfigEntryRequestCodec.Write(writer, new ConfigEntryRequest { Entry = entry })));
         visitor.Visit(new SnapshotTable<FederationState>(
             CommandType.FederationState, ("federation state", "federation states"), static t => t.Rare.Of(FederationCommands.Table),
@@ -117,7 +117,7 @@ internal static class SnapshotTables
 
     private static string Text(byte[] key) => System.Text.Encoding.UTF8.GetString(key);
 
-    /// <summary>The node that a key begins with.</summary>
+    /// <summary>Returns the node name that a key starts with.</summary>
     private static string NodeOf(byte[] key) => System.Text.Encoding.UTF8.GetString(key.AsSpan(0, key.AsSpan().IndexOf((byte)0)));
 
     private static ByteMap<T> OnlyRow<T>(T? row)
@@ -129,7 +129,7 @@ internal static class SnapshotTables
         return edit.Freeze();
     }
 
-    /// <summary>A batch of one.</summary>
+    /// <summary>Writes a coordinate as a batch of one.</summary>
     private static void WriteBatch(MsgPackWriter writer, Coordinate coordinate)
     {
         writer.WriteArrayHeader(1);

@@ -9,7 +9,7 @@ namespace Consul.Fast.Storage.State;
 /// <summary>Writes the state stream: a header, then one typed record after another, without count or trailer.</summary>
 internal sealed class SnapshotWriter(Stream output, CancellationToken cancellation)
 {
-    /// <summary>Records are gathered up to this size before the stream sees them.</summary>
+    /// <summary>Records are buffered up to this size before they are written to the stream.</summary>
     private const int FlushSize = 64 * 1024;
 
     private readonly ArrayBufferWriter<byte> _buffer = new(FlushSize + 4096);
@@ -42,7 +42,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
         && !name.StartsWith(IndexNames.ServicePrefix, StringComparison.OrdinalIgnoreCase)
         && !name.StartsWith(IndexNames.KindPrefix, StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>The node alone, then one registration for each of its services and checks.</summary>
+    /// <summary>Writes a registration for the node alone, then one for each of its services and checks.</summary>
     private void WriteNode(StateTables tables, Node node)
     {
         var alone = new RegisterRequest
@@ -90,7 +90,7 @@ internal sealed class SnapshotWriter(Stream output, CancellationToken cancellati
         _buffer.ResetWrittenCount();
     }
 
-    /// <summary>A record for each row, in key order.</summary>
+    /// <summary>Writes one record per row, in key order.</summary>
     private sealed class TableWriter(SnapshotWriter output, StateTables tables) : ISnapshotTableVisitor
     {
         public void Visit<T>(SnapshotTable<T> table)

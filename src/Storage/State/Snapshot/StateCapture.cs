@@ -2,7 +2,7 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Storage.State;
 
-/// <summary>One version of everything that a snapshot holds.</summary>
+/// <summary>A point-in-time view of everything that a snapshot contains.</summary>
 internal sealed class StateCapture(StateTables tables, IReadOnlyList<KeyValuePair<ulong, ChunkedOperation>> chunks) : IStateCapture
 {
     public StateTables Tables => tables;
