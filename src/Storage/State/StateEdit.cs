@@ -6,7 +6,7 @@ namespace Consul.Fast.Storage.State;
 
 /// <summary>
 /// The mutable tables that a batch of commands is applied to, and the watches to notify. A command that can fail after its first write
-/// takes a <see cref="Savepoint"/> and rolls back to it. Used only by the apply loop.
+/// takes a <see cref="Savepoint"/> and rolls back to it. Not thread safe.
 /// </summary>
 internal sealed partial class StateEdit(StateTables tables)
 {
