@@ -50,7 +50,7 @@ internal sealed class ScriptLauncher(int runningMax = ScriptLauncher.RunningMax)
         return order.Task;
     }
 
-    /// <summary>Stops launching commands and waits, with a timeout, for launches in progress.</summary>
+    /// <summary>Stops launching commands and waits, with a timeout, until those still starting have been killed.</summary>
     public void Dispose()
     {
         long end = Environment.TickCount64 + (long)EndWaitMax.TotalMilliseconds;
