@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Gossip;
 
-/// <summary>Log messages of a gossip node, in the words operators know; ids from 6500.</summary>
+/// <summary>Log messages of a gossip node, worded like those of Serf and memberlist. Event IDs start at 6500.</summary>
 internal static partial class Log
 {
     [LoggerMessage(6500, LogLevel.Information, "serf: EventMemberJoin: {Name} {Address}")]

@@ -2,8 +2,8 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Streaming;
 
-/// <summary>The bytes of a connection to a server, for the HTTP client.</summary>
-/// <param name="onRefused">Called once when the server ends the connection without a word.</param>
+/// <summary>Exposes a connection to a server as a stream for the HTTP client.</summary>
+/// <param name="onRefused">Called once if the server closes the connection without sending any data.</param>
 internal sealed class ServerStream(TcpConnection connection, Action onRefused, Action onClosed) : Stream
 {
     private int _hasAnswered;
@@ -28,7 +28,7 @@ internal sealed class ServerStream(TcpConnection connection, Action onRefused, A
         try
         {
             int read = await connection.Stream.ReadAsync(buffer, cancellationToken);
-            // A read without a buffer only waits.
+            // A zero-byte read only waits for data, so its result does not indicate EOF.
             if (read > 0) Volatile.Write(ref _hasAnswered, 1);
             else if (buffer.Length > 0) EndEarly();
             return read;
@@ -48,7 +48,7 @@ internal sealed class ServerStream(TcpConnection connection, Action onRefused, A
         }
         catch (IOException) when (!cancellationToken.IsCancellationRequested && _isClosed == 0)
         {
-            // The end of the connection may be seen here first.
+            // A write may be the first to detect that the connection was closed.
             EndEarly();
             throw;
         }
@@ -70,7 +70,7 @@ internal sealed class ServerStream(TcpConnection connection, Action onRefused, A
     {
         if (disposing && Interlocked.Exchange(ref _isClosed, 1) == 0)
         {
-            // Nothing waits for the farewell of a connection that nobody uses.
+            // Don't wait for an unused connection to finish closing.
             _ = connection.DisposeAsync().AsTask();
             onClosed();
         }

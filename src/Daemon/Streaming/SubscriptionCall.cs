@@ -4,14 +4,14 @@ using Consul.Fast.Daemon.Streaming.Wire;
 
 namespace Consul.Fast.Daemon.Streaming;
 
-/// <summary>A subscription as its client sees it: one message goes up, a stream of them comes down.</summary>
+/// <summary>The client side of the server-streaming gRPC call for a subscription.</summary>
 internal static class SubscriptionCall
 {
     private static readonly MediaTypeHeaderValue s_contentType = new("application/grpc");
     private static readonly TransferCodingWithQualityHeaderValue s_trailers = new("trailers");
 
-    /// <param name="host">Calls with the same one share connections.</param>
-    /// <param name="frame">The request, framed.</param>
+    /// <param name="host">The URL's host. Calls with the same host share connections.</param>
+    /// <param name="frame">The framed request message.</param>
     public static HttpRequestMessage Request(string host, byte[] frame)
     {
         var request = new HttpRequestMessage(HttpMethod.Post, $"http://{host}/subscribe.StateChangeSubscription/Subscribe")
@@ -25,7 +25,10 @@ internal static class SubscriptionCall
         return request;
     }
 
-    /// <summary>How a call ended whose last byte was read. A failure without events has its status among the headers.</summary>
+    /// <summary>
+    /// Returns the gRPC status of a fully read response. A call that fails before any event has its status in the headers instead of the
+    /// trailers.
+    /// </summary>
     public static GrpcStatus StatusOf(HttpResponseMessage response)
     {
         if (int.TryParse(Trailer(response, GrpcStatus.CodeTrailer), out int number))

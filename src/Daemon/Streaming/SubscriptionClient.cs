@@ -1,10 +1,12 @@
 namespace Consul.Fast.Daemon.Streaming;
 
-/// <summary>HTTP/2 as a client speaks it for subscriptions: many streams that may be silent for months, on few connections.</summary>
+/// <summary>
+/// Creates the HTTP/2 client for subscriptions, which multiplexes many streams, possibly idle for months, over a few connections.
+/// </summary>
 internal static class SubscriptionClient
 {
-    /// <param name="pingDelay">Silence after which the server is asked whether it is there.</param>
-    /// <param name="pingTimeout">How long it may think about that.</param>
+    /// <param name="pingDelay">The idle time after which a keepalive ping is sent.</param>
+    /// <param name="pingTimeout">How long to wait for the ping to be acknowledged.</param>
     /// <param name="connect">Opens a connection to a server.</param>
     public static HttpMessageInvoker Create(
         TimeSpan pingDelay, TimeSpan pingTimeout, Func<SocketsHttpConnectionContext, CancellationToken, ValueTask<Stream>> connect) =>

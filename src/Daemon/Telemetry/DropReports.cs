@@ -3,9 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry;
 
-/// <summary>
-/// Makes what the sinks dropped a metric, and one log line for each of them that has recovered. Used by one caller at a time.
-/// </summary>
+/// <summary>Reports the sinks' dropped lines as a metric, and logs one line for each sink that recovers. Not thread safe.</summary>
 internal sealed class DropReports
 {
     private readonly Entry[] _entries;
@@ -16,11 +14,13 @@ internal sealed class DropReports
         _logger = logger;
         _entries = [.. sinks.Select(sink => new Entry(
             sink, metrics.Series(MetricKind.Counter, "telemetry.dropped", new MetricLabel("sink", sink.Name))))];
-        // Known from the start, so that an alert has something to look at.
+        // Emit zero up front, so that alerts have a series to evaluate.
         foreach (Entry entry in _entries) entry.Counter.Record(0);
     }
 
-    /// <summary>Called every now and then. A sink that dropped nothing since the last call and takes lines has recovered.</summary>
+    /// <summary>
+    /// Reports new drops; called periodically. A sink has recovered if it accepts lines and has dropped none since the last call.
+    /// </summary>
     public void Report()
     {
         foreach (Entry entry in _entries)

@@ -1,17 +1,16 @@
 namespace Consul.Fast.Daemon.Telemetry;
 
 /// <summary>
-/// Takes log lines or metrics out of the process. When it has no room for more it drops them, rather than hold up the agent.
-/// Thread safe.
+/// Exports log lines or metrics from the process. When its buffer is full, it drops them instead of blocking the agent. Thread safe.
 /// </summary>
 internal interface ITelemetrySink
 {
-    /// <summary>By which operators know it, such as <c>syslog</c>.</summary>
+    /// <summary>The name shown to operators, such as <c>syslog</c>.</summary>
     string Name { get; }
 
-    /// <summary>Lines that were dropped since the start.</summary>
+    /// <summary>The number of lines dropped since startup.</summary>
     long Dropped { get; }
 
-    /// <summary>Data is sent again.</summary>
+    /// <summary>Whether the sink is currently delivering data.</summary>
     bool IsFlowing { get; }
 }

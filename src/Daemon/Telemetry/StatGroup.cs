@@ -1,4 +1,4 @@
 namespace Consul.Fast.Daemon.Telemetry;
 
-/// <summary>Named figures of one part of the agent, all as texts.</summary>
+/// <summary>The statistics of one agent component, as string key-value pairs.</summary>
 internal sealed record StatGroup(string Name, IReadOnlyList<KeyValuePair<string, string>> Values);

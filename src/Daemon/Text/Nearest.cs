@@ -1,9 +1,9 @@
 namespace Consul.Fast.Daemon.Text;
 
-/// <summary>Finds the known word next to a mistyped one.</summary>
+/// <summary>Suggests the closest known word for a mistyped word.</summary>
 internal static class Nearest
 {
-    /// <summary>The known word that <paramref name="typed"/> is a slip of; null when none is near enough to be named.</summary>
+    /// <summary>Returns the known word closest to <paramref name="typed"/>, or null if none is close enough to suggest.</summary>
     public static string? To(string typed, IEnumerable<string> known)
     {
         string wanted = Plain(typed);
@@ -12,7 +12,7 @@ internal static class Nearest
         foreach (string word in known)
         {
             string plain = Plain(word);
-            // An abbreviation is no typing error, but is understood as well.
+            // An abbreviation is not a typo, but it matches too.
             int distance = wanted.Length > 3 && plain.StartsWith(wanted, StringComparison.Ordinal) ? limit : Distance(wanted, plain, limit);
             if (distance < best.Distance) best = (word, distance);
         }
@@ -20,11 +20,14 @@ internal static class Nearest
         return best.Word;
     }
 
-    /// <summary>Without what separates words, and without case.</summary>
+    /// <summary>Removes separators and converts to lower case.</summary>
     private static string Plain(string word) =>
         string.Concat(word.Where(char.IsLetterOrDigit)).ToLowerInvariant();
 
-    /// <summary>Letters added, left out, replaced or swapped with their neighbour; anything above the limit is the limit and one.</summary>
+    /// <summary>
+    /// Returns the edit distance, counting insertions, deletions, substitutions and adjacent transpositions. The result is capped at the
+    /// limit plus one.
+    /// </summary>
     private static int Distance(string one, string other, int limit)
     {
         if (Math.Abs(one.Length - other.Length) > limit) return limit + 1;

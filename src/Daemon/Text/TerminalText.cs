@@ -22,7 +22,7 @@ internal static class TerminalText
     /// <summary>Escapes a name, a table cell or a log line. The result is a single line.</summary>
     public static string Escape(string text) => Escape(text, s_controls);
 
-    /// <summary>Escapes a text of several lines. LF, CRLF and tabs are preserved.</summary>
+    /// <summary>Escapes multi-line text. LF, CRLF and tabs are preserved.</summary>
     /// <param name="c0Only">Escapes only C0 controls, which leaves JSON text unchanged.</param>
     public static string EscapeLines(string text, bool c0Only) => Escape(text, c0Only ? s_c0InLines : s_controlsInLines);
 

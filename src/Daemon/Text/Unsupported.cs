@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Text;
 
-/// <summary>The words for parts of later versions of Consul that are not here, the same in files, requests and commands.</summary>
+/// <summary>Error messages for unsupported features of later Consul versions, shared by configuration files, the API and the CLI.</summary>
 internal static class Unsupported
 {
     public const string Peering = "cluster peering is not supported";

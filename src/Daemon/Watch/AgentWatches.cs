@@ -8,10 +8,10 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Watch;
 
 /// <summary>
-/// The watches of the agent's configuration. A reload starts all anew, but never a second handler for the same watch; a running one
-/// may finish. When the agent ends, its handlers end with it. One call at a time.
+/// Runs the watches in the agent's configuration. A reload restarts all watches, but lets a running handler finish first, so a watch never
+/// has two handlers running at once. Handlers are terminated when the agent stops. Not thread safe.
 /// </summary>
-/// <param name="scripts">Shared with the checks; outlives the watches.</param>
+/// <param name="scripts">Launches scripts. Shared with the health checks, and outlives the watches.</param>
 internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory loggers, TimeProvider time) : IDisposable
 {
     private readonly ILogger _logger = loggers.CreateLogger("agent");
@@ -20,7 +20,7 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
     private readonly ProbeClient _web = new(new ProxySettings(Environment.GetEnvironmentVariable));
     private List<Running> _running = [];
 
-    /// <summary>What the configuration says.</summary>
+    /// <summary>Parses the watch definitions in the configuration.</summary>
     /// <exception cref="ConfigException">One of the watches cannot be run.</exception>
     public static IReadOnlyList<WatchDefinition> Read(AgentConfig config)
     {
@@ -39,8 +39,8 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         }
     }
 
-    /// <summary>Stops the watches so far and starts these.</summary>
-    /// <param name="config">Where <paramref name="definitions"/> are from.</param>
+    /// <summary>Stops the current watches and starts the given watches.</summary>
+    /// <param name="config">The configuration that <paramref name="definitions"/> were read from.</param>
     public void Start(AgentConfig config, IReadOnlyList<WatchDefinition> definitions)
     {
         List<Running> before = _running;
@@ -93,7 +93,7 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         }
         catch (OperationCanceledException) when (_end.IsCancellationRequested)
         {
-            // The agent ends.
+            // The agent is stopping.
         }
 #pragma warning disable CA1031 // One watch that breaks must not end the agent.
         catch (Exception fault)
@@ -118,6 +118,6 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         return result => script.HandleAsync(result, end);
     }
 
-    /// <summary>A watch that runs, or one that was stopped and whose handler is still at work.</summary>
+    /// <summary>A running watch, or a stopped watch whose handler has not finished.</summary>
     private sealed record Running(FreeMap Source, CancellationTokenSource Stop, Task Run);
 }

@@ -5,10 +5,10 @@ using Consul.Fast.Daemon.Cli.Children;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>Runs the command of <c>consul watch</c>: it writes to this process's output, and gets its signals.</summary>
+/// <summary>Runs the child command of <c>consul watch</c>, which inherits this process's output and receives its signals.</summary>
 internal sealed class CommandHandler(IReadOnlyList<string> args, Interrupts interrupts, TextWriter errors)
 {
-    /// <summary>Null after success and after an interrupt, otherwise what went wrong.</summary>
+    /// <summary>Runs the command. Returns null if it succeeded or was interrupted, otherwise an error message.</summary>
     public async Task<string?> HandleAsync(WatchResult result)
     {
         using ProcessInput? input = ProcessInput.Open(out string error);

@@ -4,10 +4,10 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>Sends new data to a URL.</summary>
+/// <summary>A watch handler that sends each result to a URL.</summary>
 internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILogger logger)
 {
-    /// <summary>Of the answer, its end.</summary>
+    /// <summary>The number of trailing response bytes captured for the log.</summary>
     private const int OutputBytes = 4096;
 
     public async Task HandleAsync(WatchResult result, CancellationToken end)
@@ -21,7 +21,7 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
 
         var request = new ProbeRequest(config.Method, url)
         {
-            // Of two user agents the first one counts.
+            // A configured User-Agent takes precedence, because the first one wins.
             Headers =
             [
                 new("Content-Type", "application/json"), new("X-Consul-Index", result.Index.ToString(CultureInfo.InvariantCulture)),
@@ -52,7 +52,7 @@ internal sealed class HttpHandler(HttpHandlerConfig config, ProbeClient web, ILo
         }
         catch (Exception fault) when (fault is IOException or OperationCanceledException or InvalidDataException)
         {
-            // The status has come; what came of the rest is shown.
+            // The status has been received, so log the partial body.
         }
 
         if (exchange.Response.Code is >= 200 and < 300) logger.HttpWatchOutput(config.Path, output.ToCapturedText());

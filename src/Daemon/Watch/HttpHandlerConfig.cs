@@ -3,19 +3,19 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>Where an HTTP handler is, and how it is called.</summary>
+/// <summary>The <c>http_handler_config</c> of a watch.</summary>
 internal sealed record HttpHandlerConfig(
     string Path, string Method, TimeSpan Timeout, IReadOnlyList<KeyValuePair<string, string>> Header, bool TlsSkipVerify)
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>Raises <see cref="WatchException"/>.</summary>
+    /// <summary>Parses the handler configuration. Throws <see cref="WatchException"/> if it is invalid.</summary>
     public static HttpHandlerConfig Read(object? value)
     {
-        // A block of HCL is a list of one.
+        // An HCL block decodes as a single-element list.
         if (value is IReadOnlyList<object?> { Count: 1 } list) value = list[0];
         if (value is not FreeMap map) throw new WatchException("Expecting http_handler_config to be a map");
-        // Unlike all other parameters these are found in any case.
+        // Unlike all other watch parameters, these keys are case-insensitive.
         var fields = new WatchParameters(map.Pairs.Select(static pair => KeyValuePair.Create(pair.Key.ToLowerInvariant(), pair.Value)));
         string path = fields.Text("path");
         if (path.Length == 0) throw new WatchException("Requires 'path' to be set");

@@ -5,15 +5,17 @@ using Consul.Fast.Daemon.Json;
 namespace Consul.Fast.Daemon.Watch;
 
 /// <summary>A field of an object.</summary>
-/// <param name="OmitEmpty">Not written when it is missing or its value is the zero value.</param>
+/// <param name="OmitEmpty">Whether to omit the field if it is missing or has the zero value.</param>
 internal readonly record struct JsonField(string Name, JsonShape Shape, bool OmitEmpty = false);
 
 /// <summary>
-/// A type of Consul's client library. Handlers get an answer in the form that this library gives it: with all fields, in its order,
-/// and with nothing that it does not know.
+/// Describes a type in Consul's Go API client. Handlers receive results as that client would serialize them: with all of its fields, in its
+/// order, and without unknown fields.
 /// </summary>
-/// <param name="Write">Writes a value, which may be undefined. Raises <see cref="UnexpectedShapeException"/> for another type.</param>
-/// <param name="IsEmpty">Whether it is the zero value.</param>
+/// <param name="Write">
+/// Writes a value, which may be undefined. Throws <see cref="UnexpectedShapeException"/> if it has the wrong type.
+/// </param>
+/// <param name="IsEmpty">Returns whether a value is the zero value.</param>
 internal sealed record JsonShape(Action<Utf8JsonWriter, JsonElement> Write, Func<JsonElement, bool> IsEmpty)
 {
     public static readonly JsonShape Text = new(
@@ -25,17 +27,17 @@ internal sealed record JsonShape(Action<Utf8JsonWriter, JsonElement> Write, Func
     public static readonly JsonShape Flag = new(
         static (writer, value) => writer.WriteBooleanValue(value.Flag()), static value => !value.Flag());
 
-    /// <summary><c>1m30s</c>.</summary>
+    /// <summary>A duration string, such as <c>1m30s</c>.</summary>
     public static readonly JsonShape Duration = new(
         static (writer, value) => writer.WriteStringValue(IsMissing(value) ? "0s" : value.Text()), IsMissing);
 
-    /// <summary>Base 64.</summary>
+    /// <summary>A base64 string.</summary>
     public static readonly JsonShape Bytes = Pointer(Text);
 
-    /// <summary>An object with any values.</summary>
+    /// <summary>An object with arbitrary values.</summary>
     public static readonly JsonShape Free = Pointer(new JsonShape(WriteFree, static value => !value.Members().Any()));
 
-    /// <summary>An object with these fields; others are dropped.</summary>
+    /// <summary>Returns an object shape with the given fields. Other fields are dropped.</summary>
     public static JsonShape Struct(params JsonField[] fields) => new(
         (writer, value) =>
         {
@@ -52,7 +54,7 @@ internal sealed record JsonShape(Action<Utf8JsonWriter, JsonElement> Write, Func
         },
         static _ => false);
 
-    /// <summary>Null when it is missing.</summary>
+    /// <summary>Returns a nullable shape, which writes null for a missing value.</summary>
     public static JsonShape Pointer(JsonShape target) => new(
         (writer, value) =>
         {
@@ -61,7 +63,7 @@ internal sealed record JsonShape(Action<Utf8JsonWriter, JsonElement> Write, Func
         },
         value => IsMissing(value) || target.IsEmpty(value));
 
-    /// <param name="select">Takes the items out of the list; null for all.</param>
+    /// <param name="select">Selects the items to write, or null to write all items.</param>
     public static JsonShape List(JsonShape item, Func<JsonElement, IEnumerable<JsonElement>>? select = null) => Pointer(new JsonShape(
         (writer, value) =>
         {
@@ -71,7 +73,7 @@ internal sealed record JsonShape(Action<Utf8JsonWriter, JsonElement> Write, Func
         },
         static value => !value.Items().Any()));
 
-    /// <summary>The first item of a list, or null.</summary>
+    /// <summary>Returns a shape that writes the first item of a list, or null if the list is empty.</summary>
     public static JsonShape First(JsonShape item) => new(
         (writer, value) => Pointer(item).Write(writer, value.Items().FirstOrDefault()), static value => !value.Items().Any());
 
@@ -91,7 +93,7 @@ internal sealed record JsonShape(Action<Utf8JsonWriter, JsonElement> Write, Func
 
     private static void WriteFree(Utf8JsonWriter writer, JsonElement value)
     {
-        // Throws unless it is an object.
+        // Throws if the value is not an object.
         _ = value.Members();
         JsonFreeMap.Write(writer, JsonFreeMap.Read(value));
     }

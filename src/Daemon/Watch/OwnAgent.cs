@@ -5,10 +5,10 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>How an agent reaches its own HTTP API: by HTTPS if it can, else by HTTP, else by a Unix socket.</summary>
+/// <summary>Determines how an agent connects to its own HTTP API: HTTPS if possible, then HTTP, then a Unix socket.</summary>
 internal static class OwnAgent
 {
-    /// <summary>Null when it has no API.</summary>
+    /// <summary>Returns the client settings, or null if the agent has no HTTP API.</summary>
     public static ClientSettings? Settings(AgentConfig config)
     {
         if ((config.HasHttpsCertificate || config.Addresses.Http.Count == 0) && Find(config.Addresses.Https) is { } https)
@@ -31,7 +31,7 @@ internal static class OwnAgent
 
     private static ClientSettings At(string address) => new() { Address = address, UseProxy = false };
 
-    /// <summary>The first address of its own; the loopback address when there are only those that mean any.</summary>
+    /// <summary>Returns the first specific listen address, or the loopback address if there are only wildcard addresses.</summary>
     private static IPEndPoint? Find(IReadOnlyList<ListenAddress> listeners)
     {
         IPEndPoint[] all = [.. listeners.Select(static address => address.EndPoint).OfType<IPEndPoint>()];

@@ -5,16 +5,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>Runs a command of the agent's configuration with new data on its standard input.</summary>
-/// <param name="name">The command as it was written, for the log.</param>
+/// <summary>A watch handler that runs a configured command with each result on its standard input.</summary>
+/// <param name="name">The command as configured, for the log.</param>
 internal sealed class ScriptHandler(IReadOnlyList<string> args, object name, ScriptLauncher scripts, ILogger logger)
 {
     public const string IndexVariable = "CONSUL_INDEX";
 
-    /// <summary>Of the output, its end.</summary>
+    /// <summary>The number of trailing output bytes captured for the log.</summary>
     private const int OutputBytes = 4096;
 
-    /// <param name="end">Ends the command with all that it has started.</param>
+    /// <param name="end">Kills the command and all of its child processes.</param>
     public async Task HandleAsync(WatchResult result, CancellationToken end)
     {
         var command = new ScriptCommand(args)

@@ -8,7 +8,7 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary><c>consul watch</c>: prints data once, or runs a command with it now and after each change.</summary>
+/// <summary><c>consul watch</c>: prints the data once, or runs a command with the initial data and after each change.</summary>
 internal sealed class WatchCommand : ClientCommand
 {
     private readonly Flag<string> _type;
@@ -55,7 +55,7 @@ internal sealed class WatchCommand : ClientCommand
           A type is required. Which other parameters there are depends on it.
         """;
 
-    /// <summary>The words of the command are its own.</summary>
+    /// <summary>All remaining arguments belong to the child command.</summary>
     protected override int FreeArguments => int.MaxValue;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -84,7 +84,7 @@ internal sealed class WatchCommand : ClientCommand
         if (plan.Query.Fault is { } unusable) return context.Fail(unusable);
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        // Fail at once when the agent is not reachable; asking for the leader needs no permission.
+        // Fail fast if the agent is unreachable. Querying the leader needs no permission.
         Reply leader = await client.GetAsync("/v1/status/leader");
         if (leader.Error is { } error) return context.Fail($"Error querying Consul agent: {error}");
         return await RunAsync(plan, client, arguments, context);

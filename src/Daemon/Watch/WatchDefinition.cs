@@ -2,23 +2,23 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>A watch of the agent's configuration: a plan and its one handler.</summary>
-/// <param name="Source">As written.</param>
-/// <param name="Script">A text for the shell, which is the old way; else null.</param>
-/// <param name="Args">A command; else null.</param>
-/// <param name="Http">A URL to call; else null.</param>
+/// <summary>A watch in the agent's configuration: a plan and exactly one handler.</summary>
+/// <param name="Source">The watch as written in the configuration.</param>
+/// <param name="Script">The deprecated <c>handler</c> shell command, or null.</param>
+/// <param name="Args">The command and its arguments, or null.</param>
+/// <param name="Http">The HTTP handler's configuration, or null.</param>
 internal sealed record WatchDefinition(
     FreeMap Source, WatchPlan Plan, string? Script, IReadOnlyList<string>? Args, HttpHandlerConfig? Http)
 {
     private const string HttpConfig = "http_handler_config";
 
-    /// <summary>Raises <see cref="WatchException"/>.</summary>
+    /// <summary>Parses a watch. Throws <see cref="WatchException"/> if it is invalid.</summary>
     public static WatchDefinition Read(FreeMap source)
     {
         var parameters = new WatchParameters(source.Pairs);
         object? handlerType = parameters.Take("handler_type") ?? "script";
         if (handlerType is not ("script" or "http")) throw new WatchException($"Handler type '{handlerType}' not recognized");
-        // Certificates are secrets of a service: no watch gives them to a command.
+        // Connect certificates are a service's secrets, so no watch may pass them to a handler.
         if (parameters.Peek("type") is string type && type.StartsWith("connect_", StringComparison.Ordinal))
         {
             throw new WatchException($"Watch type {type} is not allowed in agent config");

@@ -1,4 +1,4 @@
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>A watch cannot be run as it is described; the message is for the user.</summary>
+/// <summary>Thrown for an invalid watch definition. The message is shown to the user.</summary>
 internal sealed class WatchException(string message) : Exception(message);

@@ -4,8 +4,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Watch;
 
 /// <summary>
-/// The parameters of a watch as its author wrote them. Each is taken out when it is read: what is left in the end is unknown.
-/// Raises <see cref="WatchException"/> for a value of another type.
+/// The raw parameters of a watch. Reading a parameter removes it, so any that remain at the end are unknown. Throws
+/// <see cref="WatchException"/> for a value of the wrong type.
 /// </summary>
 internal sealed class WatchParameters(IEnumerable<KeyValuePair<string, object?>> pairs)
 {
@@ -13,17 +13,17 @@ internal sealed class WatchParameters(IEnumerable<KeyValuePair<string, object?>>
 
     public IReadOnlyCollection<string> Left => _left.Keys;
 
-    /// <summary>Null when it is not there.</summary>
+    /// <summary>Removes and returns a parameter, or returns null if it is missing.</summary>
     public object? Take(string name) => _left.Remove(name, out object? value) ? value : null;
 
     public object? Peek(string name) => _left.GetValueOrDefault(name);
 
-    /// <summary>Empty when it is not there.</summary>
+    /// <summary>Removes and returns a string parameter, or returns an empty string if it is missing.</summary>
     public string Text(string name) => Take(name, "", "a string");
 
     public bool Flag(string name) => Take(name, false, "a boolean");
 
-    /// <summary>A list of texts, or a single one.</summary>
+    /// <summary>Removes and returns a parameter that is a list of strings or a single string.</summary>
     public IReadOnlyList<string> Texts(string name)
     {
         object? value = Peek(name);
@@ -37,7 +37,7 @@ internal sealed class WatchParameters(IEnumerable<KeyValuePair<string, object?>>
         return TextsOf(Take(name)) ?? [];
     }
 
-    /// <summary>Null for what is neither a text nor a list of texts.</summary>
+    /// <summary>Converts a string or a list of strings to a list. Returns null for any other value.</summary>
     public static IReadOnlyList<string>? TextsOf(object? value) => value switch
     {
         string text => [text],

@@ -1,14 +1,14 @@
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>A watch that can be run: its query, datacenter and token.</summary>
-/// <param name="Datacenter">Empty for that of the agent.</param>
+/// <summary>A runnable watch: its query, datacenter and token.</summary>
+/// <param name="Datacenter">The datacenter to query, or empty for the agent's datacenter.</param>
 internal sealed record WatchPlan(string Type, string Datacenter, string Token, WatchQuery Query)
 {
-    /// <summary>Takes the parameters. Raises <see cref="WatchException"/>.</summary>
-    /// <param name="others">Those that are not for the plan.</param>
+    /// <summary>Consumes the parameters and builds a plan. Throws <see cref="WatchException"/> if they are invalid.</summary>
+    /// <param name="others">Parameters that the caller handles, which are not reported as invalid.</param>
     public static WatchPlan Read(WatchParameters parameters, params string[] others)
     {
-        // First, so that no error shows it.
+        // Consume the token first, so that it never appears in an error message.
         string token = parameters.Text("token");
         string datacenter = parameters.Text("datacenter");
         string type = parameters.Text("type");

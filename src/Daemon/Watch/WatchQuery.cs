@@ -4,9 +4,9 @@ using Consul.Fast.Daemon.Pools;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>The query of a type of watch.</summary>
-/// <param name="Path">Escaped.</param>
-/// <param name="Shape">The form of the answer, given the index of the last one.</param>
+/// <summary>The HTTP query for one watch type.</summary>
+/// <param name="Path">The escaped URL path.</param>
+/// <param name="Shape">Returns the shape of the result, given the index of the previous result.</param>
 internal sealed record WatchQuery(string Path, Func<ulong, JsonShape> Shape)
 {
     private const string AnyState = "any";
@@ -15,16 +15,18 @@ internal sealed record WatchQuery(string Path, Func<ulong, JsonShape> Shape)
 
     public bool Stale { get; init; }
 
-    /// <summary>A missing object is an answer, not an error.</summary>
+    /// <summary>Whether a 404 response is a valid result rather than an error.</summary>
     public bool MayBeMissing { get; init; }
 
-    /// <summary>It belongs to the agent alone and has no index: changes show in the hash of its content.</summary>
+    /// <summary>Whether the data is agent-local and has no index, so that changes are detected by content hash.</summary>
     public bool ByHash { get; init; }
 
-    /// <summary>Why it cannot be asked; null when it can.</summary>
+    /// <summary>Why the query cannot be run, or null if it can.</summary>
     public string? Fault { get; init; }
 
-    /// <summary>Takes the parameters of a type. Raises <see cref="WatchException"/>.</summary>
+    /// <summary>
+    /// Consumes the parameters of a watch type and builds its query. Throws <see cref="WatchException"/> if they are invalid.
+    /// </summary>
     public static WatchQuery Of(string type, WatchParameters parameters)
     {
         WatchQuery query = Unfiltered(type, parameters);
@@ -104,7 +106,7 @@ internal sealed record WatchQuery(string Path, Func<ulong, JsonShape> Shape)
         Parameters = name.Length > 0 ? [new("name", name)] : [],
     };
 
-    /// <summary>The events behind the last one seen; all when that is gone.</summary>
+    /// <summary>Returns the events after the last one seen, or all events if that event is no longer in the list.</summary>
     private static JsonElement[] After(JsonElement events, ulong last)
     {
         JsonElement[] all = [.. events.Items()];

@@ -5,30 +5,32 @@ using Consul.Fast.Daemon.Json;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>New data for a handler.</summary>
-/// <param name="Index">0 for data without one.</param>
-/// <param name="Json">On one line, which it ends.</param>
+/// <summary>A new result for a handler.</summary>
+/// <param name="Index">The result's index, or 0 if it has none.</param>
+/// <param name="Json">The result as one line of JSON, with a trailing newline.</param>
 internal readonly record struct WatchResult(ulong Index, ReadOnlyMemory<byte> Json);
 
-/// <summary>Runs a plan: asks the agent by blocking queries, and gives each new answer to the handler, one after the other.</summary>
-/// <param name="handle">Completes when the handler has ended; there is no query meanwhile.</param>
-/// <param name="failed">Gets the error of a failed query, and the time until the next try.</param>
+/// <summary>Runs a watch plan: sends blocking queries to the agent, and passes each new result to the handler in order.</summary>
+/// <param name="handle">Runs the handler. No query is sent until it completes.</param>
+/// <param name="failed">Called with the error of a failed query and the delay before the retry.</param>
 internal sealed class WatchRunner(
     WatchPlan plan, ConsulClient client, Func<WatchResult, Task> handle, Action<string, TimeSpan> failed, TimeProvider time)
 {
     private static readonly TimeSpan RetryFirst = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RetryMax = TimeSpan.FromSeconds(180);
 
-    /// <summary>An agent that does not wait for changes is not asked more often.</summary>
+    /// <summary>The minimum interval between queries if the agent returns without blocking.</summary>
     private static readonly TimeSpan AskAgainMin = TimeSpan.FromMilliseconds(500);
 
     private static readonly JsonWriterOptions s_json = JsonLayout.Compact;
 
-    /// <summary>Null before the first answer, and after an error: then the next answer counts as new.</summary>
+    /// <summary>
+    /// The index and hash of the last result. Null before the first result and after an error, so that the next result is treated as new.
+    /// </summary>
     private (ulong Index, string Hash)? _seen;
     private ReadOnlyMemory<byte> _last;
 
-    /// <summary>Ends when <paramref name="stop"/> is cancelled, with the handler that runs then.</summary>
+    /// <summary>Runs until <paramref name="stop"/> is cancelled and any running handler has finished.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         int failures = 0;
@@ -38,7 +40,7 @@ internal sealed class WatchRunner(
             {
                 long asked = time.GetTimestamp();
                 Reply reply = await AskAsync(stop).ConfigureAwait(false);
-                // Answers come on the thread that looks after all connections.
+                // Yield, because responses complete on the I/O thread that serves all connections.
                 await Task.Yield();
                 stop.ThrowIfCancellationRequested();
                 if (Read(reply, out ReadOnlyMemory<byte> json) is { } error)
@@ -60,7 +62,7 @@ internal sealed class WatchRunner(
                     continue;
                 }
 
-                // Much has the same index: what moved it may be something else.
+                // Many objects share an index, so it may have advanced for an unrelated change.
                 if (before is not null && json.Span.SequenceEqual(_last.Span)) continue;
                 _last = json;
                 await handle(new WatchResult(_seen.Value.Index, json)).ConfigureAwait(false);
@@ -82,7 +84,7 @@ internal sealed class WatchRunner(
         return client.GetAsync(plan.Query.Path, query, stop);
     }
 
-    /// <summary>The text of the fault, or null.</summary>
+    /// <summary>Converts the response to the handler's JSON. Returns an error message, or null on success.</summary>
     private string? Read(Reply reply, out ReadOnlyMemory<byte> json)
     {
         json = "null\n"u8.ToArray();

@@ -2,10 +2,10 @@ using static Consul.Fast.Daemon.Watch.JsonShape;
 
 namespace Consul.Fast.Daemon.Watch;
 
-/// <summary>What the types of watches give to their handlers.</summary>
+/// <summary>The JSON shapes that each watch type passes to its handler.</summary>
 internal static class WatchShapes
 {
-    /// <summary>Here, or it would be the namespace.</summary>
+    /// <summary>An alias, because <c>Text</c> would otherwise resolve to the namespace.</summary>
     private static readonly JsonShape Text = JsonShape.Text;
 
     public static readonly JsonShape KeyValue = Struct(

@@ -7,7 +7,7 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Gossip.Core;
 
-/// <summary>What the parts of one core share.</summary>
+/// <summary>The state and dependencies shared by the components of one gossip core.</summary>
 internal sealed class CoreContext(GossipCoreSettings settings, IGossipCodec codec, IPoolPolicy policy, IGossipOutput output)
 {
     public GossipCoreSettings Settings { get; } = settings;
@@ -30,10 +30,10 @@ internal sealed class CoreContext(GossipCoreSettings settings, IGossipCodec code
 
     public BroadcastPool Broadcasts { get; } = new();
 
-    /// <summary>For encoding small messages; clear it before use.</summary>
+    /// <summary>A scratch buffer for encoding small messages. Clear it before use.</summary>
     public ArrayBufferWriter<byte> Scratch { get; } = new(256);
 
-    /// <summary>Time of the input being processed; never goes back.</summary>
+    /// <summary>The monotonic time of the input being processed.</summary>
     public TimeSpan Now { get; set; }
 
     public byte[] Name => Settings.Name;

@@ -1,23 +1,30 @@
 namespace Consul.Fast.Gossip.Core;
 
 /// <summary>
-/// The protocol's scaling rules. All nodes of a pool must reckon alike, so each is pinned by a table of the specification.
+/// The protocol's scaling formulas. All nodes in a pool must compute the same values, so each formula is pinned by a table in the
+/// specification.
 /// </summary>
 internal static class Formulas
 {
     private const int PushPullScaleThreshold = 32;
 
-    /// <summary><c>multiplier x ceil(log10(n + 1))</c>: how often a broadcast is sent.</summary>
+    /// <summary>Returns how many times a broadcast is sent: <c>multiplier x ceil(log10(n + 1))</c>.</summary>
     public static int RetransmitLimit(int multiplier, int n) => multiplier * CeilingLog10(n + 1);
 
-    /// <summary>Shortest suspicion: <c>multiplier x max(1, log10 n) x interval</c>, the factor cut to three decimals.</summary>
+    /// <summary>
+    /// Returns the minimum suspicion timeout: <c>multiplier x max(1, log10 n) x interval</c>, with the scale factor truncated to three
+    /// decimals.
+    /// </summary>
     public static TimeSpan SuspicionMin(int multiplier, int n, TimeSpan interval)
     {
         double scale = Math.Max(1, Math.Log10(Math.Max(1, n)));
         return multiplier * (long)(scale * 1000) * interval / 1000;
     }
 
-    /// <summary>Suspicion after <paramref name="confirmed"/> of <paramref name="expected"/> confirmations, from its start.</summary>
+    /// <summary>
+    /// Returns the total suspicion timeout after <paramref name="confirmed"/> of <paramref name="expected"/> confirmations, measured from
+    /// the start of the suspicion.
+    /// </summary>
     public static TimeSpan SuspicionTotal(int confirmed, int expected, TimeSpan min, TimeSpan max)
     {
         double fraction = Math.Log(confirmed + 1.0) / Math.Log(expected + 1.0);
@@ -26,10 +33,10 @@ internal static class Formulas
         return total < min ? min : total;
     }
 
-    /// <summary>True for a pool in which state exchanges are too dear to be made as often as in a small one.</summary>
+    /// <summary>Returns whether a pool is large enough that push/pull is too expensive to run at the base interval.</summary>
     public static bool IsLarge(int n) => n > PushPullScaleThreshold;
 
-    /// <summary>Pause between state exchanges in a pool of n.</summary>
+    /// <summary>Returns the push/pull interval for a pool of n nodes.</summary>
     public static TimeSpan PushPullInterval(TimeSpan interval, int n)
     {
         if (!IsLarge(n)) return interval;
@@ -37,7 +44,7 @@ internal static class Formulas
         return interval * factor;
     }
 
-    /// <summary>Default time-out of a query in a pool with this many nodes alive.</summary>
+    /// <summary>Returns the default query timeout for a pool with the given number of alive nodes.</summary>
     public static TimeSpan QueryTimeout(TimeSpan gossipInterval, int multiplier, int alive) =>
         gossipInterval * multiplier * CeilingLog10(alive + 1);
 

@@ -3,11 +3,11 @@ using Consul.Fast.Gossip.Core.Serf;
 
 namespace Consul.Fast.Gossip.Core;
 
-// Local commands. Those with a token end with an output that carries it: Completed, or KeysCollected.
+// Local commands. A command that takes a token finishes with a Completed or KeysCollected output that carries the token.
 internal sealed partial class GossipCore
 {
-    /// <summary>Joins the pools at these addresses, one after the other. The array is kept until the end.</summary>
-    /// <param name="ignoreOld">Events fired before the join are not delivered.</param>
+    /// <summary>Joins the nodes at these addresses, one at a time. The array is retained until the join completes.</summary>
+    /// <param name="ignoreOld">Whether to skip events fired before the join.</param>
     public void Join(TimeSpan now, JoinTarget[] targets, bool ignoreOld, long token)
     {
         Enter(now);
@@ -15,8 +15,8 @@ internal sealed partial class GossipCore
         Finish();
     }
 
-    /// <summary>Leaves for good. The core answers probes until it is dropped.</summary>
-    /// <returns>False when a departure was begun before: no completion follows.</returns>
+    /// <summary>Leaves the pool permanently. The core keeps acking probes until it is discarded.</summary>
+    /// <returns>False if a leave was already started, in which case no completion follows.</returns>
     public bool TryLeave(TimeSpan now, long token)
     {
         Enter(now);
@@ -25,8 +25,8 @@ internal sealed partial class GossipCore
         return begun;
     }
 
-    /// <summary>Makes the pool treat a failed member as one that left.</summary>
-    /// <param name="prune">Remove it from the list of members at once.</param>
+    /// <summary>Marks a failed member as left throughout the pool.</summary>
+    /// <param name="prune">Whether to remove the member from the member list immediately.</param>
     public void ForceLeave(TimeSpan now, ReadOnlyMemory<byte> node, bool prune, long token)
     {
         Enter(now);
@@ -34,8 +34,8 @@ internal sealed partial class GossipCore
         Finish();
     }
 
-    /// <summary>Announces other tags, in their encoded form.</summary>
-    /// <returns>False when they are too large: no completion follows.</returns>
+    /// <summary>Broadcasts new tags, given in encoded form.</summary>
+    /// <returns>False if the tags are too large, in which case no completion follows.</returns>
     public bool TryUpdateMeta(TimeSpan now, ReadOnlyMemory<byte> meta, long token)
     {
         Enter(now);
@@ -44,8 +44,8 @@ internal sealed partial class GossipCore
         return begun;
     }
 
-    /// <summary>Fires a user event; it is delivered here, too.</summary>
-    /// <param name="ltime">Its Lamport time, 0 when it was not fired.</param>
+    /// <summary>Fires a user event, which is also delivered locally.</summary>
+    /// <param name="ltime">The event's Lamport time, or 0 if it was not fired.</param>
     public FireResult FireEvent(TimeSpan now, ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> payload, bool canCoalesce, out ulong ltime)
     {
         Enter(now);
@@ -54,8 +54,8 @@ internal sealed partial class GossipCore
         return result;
     }
 
-    /// <summary>Asks all members that match the filters, this node included.</summary>
-    /// <returns>False when the query is too large.</returns>
+    /// <summary>Sends a query to all members that match the filters, including this node.</summary>
+    /// <returns>False if the query is too large.</returns>
     public bool TryQuery(TimeSpan now, in SerfQueryRequest request, out QueryId id)
     {
         Enter(now);
@@ -64,7 +64,9 @@ internal sealed partial class GossipCore
         return begun;
     }
 
-    /// <summary>Answers a query that was given out as <see cref="IGossipOutput.Query"/>; once, and before its deadline.</summary>
+    /// <summary>
+    /// Responds to a query delivered through <see cref="IGossipOutput.Query"/>. Only one response is allowed, before the query's deadline.
+    /// </summary>
     public RespondResult Respond(TimeSpan now, QueryId id, ReadOnlyMemory<byte> payload)
     {
         Enter(now);
@@ -72,7 +74,7 @@ internal sealed partial class GossipCore
     }
 
     /// <summary>Runs a key operation on all members, this node included.</summary>
-    /// <returns>False when the query is too large: nothing follows.</returns>
+    /// <returns>False if the query is too large, in which case no result follows.</returns>
     public bool TryQueryKeys(TimeSpan now, KeyOperation operation, ReadOnlyMemory<byte> key, byte relayFactor, long token)
     {
         Enter(now);
@@ -81,7 +83,7 @@ internal sealed partial class GossipCore
         return begun;
     }
 
-    /// <summary>Answers a key query that was given out as <see cref="IGossipOutput.KeyQuery"/>.</summary>
+    /// <summary>Responds to a key query delivered through <see cref="IGossipOutput.KeyQuery"/>.</summary>
     public RespondResult RespondKey(TimeSpan now, QueryId id, in SerfKeyResponse response)
     {
         Enter(now);

@@ -5,7 +5,7 @@ namespace Consul.Fast.Gossip.Core;
 
 internal sealed partial class GossipCore
 {
-    /// <param name="from">Where the datagram came from.</param>
+    /// <param name="from">The packet's source address.</param>
     public void OnPing(TimeSpan now, in Ping message, GossipAddress from)
     {
         Enter(now);
@@ -13,10 +13,13 @@ internal sealed partial class GossipCore
         Finish();
     }
 
-    /// <summary>True when a ping that came by stream is for this node; the driver acknowledges it there, without payload.</summary>
+    /// <summary>
+    /// Returns whether a ping received over a stream is addressed to this node. If so, the driver acks it on that stream, without a
+    /// payload.
+    /// </summary>
     public bool IsMeant(in Ping message) => _swim.IsMeant(message.Node);
 
-    /// <param name="from">Where the datagram came from.</param>
+    /// <param name="from">The packet's source address.</param>
     public void OnIndirectPing(TimeSpan now, in IndirectPing message, GossipAddress from)
     {
         Enter(now);
@@ -24,7 +27,7 @@ internal sealed partial class GossipCore
         Finish();
     }
 
-    /// <param name="receivedAt">When the datagram came in, which may be a little before now.</param>
+    /// <param name="receivedAt">When the packet arrived, which may be slightly earlier than the current time.</param>
     public void OnAckResp(TimeSpan now, in AckResp message, TimeSpan receivedAt)
     {
         Enter(now);
@@ -45,7 +48,7 @@ internal sealed partial class GossipCore
         Finish();
     }
 
-    /// <param name="from">Where the datagram came from; outside the allowed networks it is dropped.</param>
+    /// <param name="from">The packet's source address. The message is dropped if the address is outside the allowed networks.</param>
     public void OnAlive(TimeSpan now, in Alive message, GossipAddress from)
     {
         Enter(now);
@@ -67,7 +70,7 @@ internal sealed partial class GossipCore
         Finish();
     }
 
-    /// <param name="raw">Type byte and structure as received; the same for the other Serf messages below.</param>
+    /// <param name="raw">The type byte and body as received. The other Serf message inputs take the same parameter.</param>
     public void OnLeaveIntent(TimeSpan now, in LeaveIntent message, ReadOnlyMemory<byte> raw)
     {
         Enter(now);
@@ -106,16 +109,19 @@ internal sealed partial class GossipCore
     }
 
     /// <summary>
-    /// The state to send on a stream, ours or a peer's. It lies in the buffer and in the core: encode it before the next input.
+    /// Returns the local state to send in a push/pull started by either side. The result references the buffer and the core's memory, so
+    /// encode it before the next input.
     /// </summary>
-    /// <param name="isJoin">Of our own exchange, the flag it was opened with; of a peer's, the flag it sent.</param>
+    /// <param name="isJoin">The join flag of the push/pull, as set by the side that started it.</param>
     public PushPullState LocalState(PushPullBuffer buffer, bool isJoin)
     {
         int nodes = _swim.CopyNodes(ref buffer.Nodes);
         return new PushPullState(isJoin, buffer.Nodes.AsMemory(0, nodes), HasUserState: true, _serf.CopyState(buffer));
     }
 
-    /// <summary>A peer opened an exchange and sent its state; ours must already have been taken for the reply.</summary>
+    /// <summary>
+    /// Merges the state of a peer that started a push/pull. The local state for the reply must already have been captured.
+    /// </summary>
     public MergeResult OnPushPullRequest(TimeSpan now, in PushPullState state)
     {
         Enter(now);
@@ -124,8 +130,8 @@ internal sealed partial class GossipCore
         return result;
     }
 
-    /// <summary>The peer of a stream we opened replied with its state.</summary>
-    /// <param name="token">Token of the stream request.</param>
+    /// <summary>Merges the peer's reply to a push/pull that this node started.</summary>
+    /// <param name="token">The token of the stream request.</param>
     public MergeResult OnPushPullReply(TimeSpan now, long token, in PushPullState state)
     {
         Enter(now);
@@ -135,7 +141,9 @@ internal sealed partial class GossipCore
         return result;
     }
 
-    /// <summary>The stream could not be opened, broke, timed out, or the peer answered with an error.</summary>
+    /// <summary>
+    /// Reports that a push/pull failed: the stream could not be opened, broke or timed out, or the peer replied with an error.
+    /// </summary>
     public void OnPushPullFailed(TimeSpan now, long token)
     {
         Enter(now);
@@ -143,15 +151,15 @@ internal sealed partial class GossipCore
         Finish();
     }
 
-    /// <summary>A ping that we sent by stream was acknowledged with the same number. No answer needs no input.</summary>
+    /// <summary>Reports that a ping sent over a stream was acked with the same sequence number. A missing ack needs no input.</summary>
     public void OnStreamPingAnswered(TimeSpan now, uint seqNo)
     {
         Enter(now);
         _swim.OnStreamPingAnswered(seqNo);
     }
 
-    /// <summary>The datagram of a probe could not be sent.</summary>
-    /// <param name="isLocalFault">The fault is this node's, not the target's: no memory, no socket.</param>
+    /// <summary>Reports that a probe's packet could not be sent.</summary>
+    /// <param name="isLocalFault">Whether the failure is local, such as no memory or no socket, rather than caused by the target.</param>
     public void OnPingNotSent(TimeSpan now, uint seqNo, bool isLocalFault)
     {
         Enter(now);

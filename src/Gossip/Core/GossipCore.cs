@@ -8,19 +8,19 @@ using Consul.Fast.Gossip.Core.Swim;
 namespace Consul.Fast.Gossip.Core;
 
 /// <summary>
-/// One member of a gossip pool as a pure state machine: inputs are the methods that take the present monotonic time, effects
-/// are pushed into an <see cref="IGossipOutput"/> while an input runs. Not thread safe; deterministic for a seed.
+/// One member of a gossip pool as a pure state machine. Its inputs are the methods that take the current monotonic time, and its effects
+/// are pushed to an <see cref="IGossipOutput"/> while an input runs. Not thread safe. Deterministic for a given seed.
 /// </summary>
 /// <remarks>
-/// <para>The driver, one loop:</para>
+/// <para>The driver runs a single loop that:</para>
 /// <list type="number">
 /// <item>calls <see cref="Start"/> once;</item>
-/// <item>decodes each datagram and stream message and calls the input of its type, acks first; user messages by their Serf
-/// type, with the raw bytes beside the decoded ones, because messages are passed on byte for byte;</item>
-/// <item>calls <see cref="Tick"/> when <see cref="NextDeadline"/> has come; calling it early or late is harmless;</item>
-/// <item>carries out what was pushed, in the order of <see cref="Urgency"/> when there is more than can be sent.</item>
+/// <item>decodes each datagram and stream message and calls the input for its type, acks first. User messages are dispatched by
+/// their Serf type and passed with their raw bytes, because they are rebroadcast unchanged;</item>
+/// <item>calls <see cref="Tick"/> when <see cref="NextDeadline"/> is reached. Calling it early or late is harmless;</item>
+/// <item>performs the pushed effects, in <see cref="Urgency"/> order if not all packets can be sent immediately.</item>
 /// </list>
-/// <para>Memory passed to an input is borrowed for the call.</para>
+/// <para>Memory passed to an input is borrowed for the duration of the call.</para>
 /// </remarks>
 internal sealed partial class GossipCore
 {
@@ -40,10 +40,12 @@ internal sealed partial class GossipCore
         _serf.Swim = _swim;
     }
 
-    /// <summary>When <see cref="Tick"/> has something to do; null before the start.</summary>
+    /// <summary>The time at which <see cref="Tick"/> next has work to do, or null before the core is started.</summary>
     public TimeSpan? NextDeadline => _context.Timers.Next;
 
-    /// <summary>Bytes the driver adds to a datagram: label, and encryption when outgoing packets are encrypted.</summary>
+    /// <summary>
+    /// The bytes that the driver adds to each packet: the label, and the encryption overhead if outgoing packets are encrypted.
+    /// </summary>
     public int PacketOverhead
     {
         get => _outbox.PacketOverhead;
@@ -52,15 +54,15 @@ internal sealed partial class GossipCore
 
     public PoolState State => _serf.State;
 
-    /// <summary>The health score of Lifeguard; 0 is healthy.</summary>
+    /// <summary>The Lifeguard health score, where 0 is healthy.</summary>
     public int HealthScore => _swim.HealthScore;
 
     public uint Incarnation => _swim.Incarnation;
 
-    /// <summary>Last Lamport times seen, for the snapshot.</summary>
+    /// <summary>The last Lamport times seen, for the snapshot.</summary>
     public LamportTimes Clocks => _serf.Clocks;
 
-    /// <summary>Members of any status.</summary>
+    /// <summary>The number of members in any status.</summary>
     public int MemberCount => _outbox.MemberCount;
 
     public int FailedCount => _serf.FailedCount;
@@ -72,25 +74,25 @@ internal sealed partial class GossipCore
     public (int Membership, int Intents, int Queries, int Events) QueueLengths =>
         (_outbox.Membership.Count, _outbox.Intents.Count, _outbox.Queries.Count, _outbox.Events.Count);
 
-    /// <summary>Own place in the network.</summary>
+    /// <summary>The local node's network coordinate.</summary>
     public ref readonly VivaldiCoordinate OwnCoordinate => ref _serf.Vivaldi.Own;
 
     public int CoordinateResets => _serf.Vivaldi.Resets;
 
-    /// <summary>The node table, for reading.</summary>
+    /// <summary>The member table. Callers must not modify it.</summary>
     public MemberTable Members => _context.Members;
 
-    /// <summary>Slots below this number may hold members.</summary>
+    /// <summary>The exclusive upper bound of the slots that may hold members.</summary>
     public int MemberSlots => _context.Members.End;
 
-    /// <summary>Slot of a member; negative when there is none of this name.</summary>
+    /// <summary>Returns a member's slot, or a negative value if no member has this name.</summary>
     public int FindMember(ReadOnlySpan<byte> name)
     {
         int slot = _context.Members.Find(name);
         return slot != MemberSlot.None && _context.Members[slot].Status != StatusByte.None ? slot : MemberSlot.None;
     }
 
-    /// <summary>Last known coordinate of a member; false when it was never measured.</summary>
+    /// <summary>Gets a member's last known coordinate. Returns false if the member was never measured.</summary>
     public bool TryGetCoordinate(int slot, out VivaldiCoordinate coordinate) => _serf.TryGetCoordinate(slot, out coordinate);
 
     public void Start(TimeSpan now)
@@ -102,8 +104,8 @@ internal sealed partial class GossipCore
     }
 
     /// <summary>
-    /// Starts as a member of a pool that is already complete: <paramref name="view"/>, which is emptied, holds all members, this
-    /// node in slot 0. For large simulations, where joining thousands one by one takes too long.
+    /// Starts as a member of an already converged pool. <paramref name="view"/> holds all members, with this node in slot 0, and is
+    /// emptied. Intended for large simulations, where joining thousands of nodes one by one takes too long.
     /// </summary>
     public void StartFrom(TimeSpan now, MemberTable view)
     {
@@ -172,7 +174,7 @@ internal sealed partial class GossipCore
         if (now > _context.Now) _context.Now = now;
     }
 
-    /// <summary>Notifies the senders of finished broadcasts; what they do next may finish others.</summary>
+    /// <summary>Notifies the senders of finished broadcasts. Handling a notice may finish further broadcasts.</summary>
     private void Finish()
     {
         while (_outbox.TryTakeNotice(out Notice notice)) _serf.OnNotice(notice);

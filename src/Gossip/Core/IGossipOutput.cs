@@ -4,14 +4,15 @@ using Consul.Fast.Gossip.Core.Serf;
 namespace Consul.Fast.Gossip.Core;
 
 /// <summary>
-/// Takes what the core wants done, at the moment it decides it: packets are encoded as they are pushed, so nothing is copied
-/// and nothing allocated on the way. Called on the loop that owns the core, from inside its inputs; an implementation never
-/// calls the core back, and copies what it keeps, for every memory ends with the call (in a packet: with
-/// <see cref="EndPacket"/>).
+/// Receives the core's effects as they occur. Packets are encoded as they are pushed, with no copying or allocation. Called from within the
+/// core's inputs, on the loop that owns the core. An implementation must not call back into the core, and must copy any memory that it
+/// retains: memory is valid only during the call, or until <see cref="EndPacket"/> for a packet.
 /// </summary>
 internal interface IGossipOutput
 {
-    /// <summary>Begins a packet; one or more messages follow, then <see cref="EndPacket"/>. Several make a compound.</summary>
+    /// <summary>
+    /// Begins a packet. One or more messages follow, then <see cref="EndPacket"/>. Multiple messages form a compound message.
+    /// </summary>
     void BeginPacket(in PacketHead head);
 
     void Add(in Ping message);
@@ -28,98 +29,99 @@ internal interface IGossipOutput
 
     void Add(in Dead message);
 
-    /// <param name="message">Serf type byte and structure; type byte 8 goes before it.</param>
+    /// <param name="message">The Serf type byte and body. It is sent prefixed with the user message type byte, 8.</param>
     void AddUser(ReadOnlyMemory<byte> message);
 
     void EndPacket();
 
     /// <summary>
-    /// Opens a stream. The driver answers each push/pull once, by <see cref="GossipCore.OnPushPullReply"/> or
-    /// <see cref="GossipCore.OnPushPullFailed"/>, and a ping by <see cref="GossipCore.OnStreamPingAnswered"/> if it was.
+    /// Opens a stream. The driver completes each push/pull exactly once, with <see cref="GossipCore.OnPushPullReply"/> or
+    /// <see cref="GossipCore.OnPushPullFailed"/>. For a ping, it calls <see cref="GossipCore.OnStreamPingAnswered"/> only if the ping was
+    /// acked.
     /// </summary>
     void OpenStream(in StreamRequest request);
 
     void Member(in MemberNotice notice);
 
-    /// <summary>An intent changed the status of a member, which is no change of the member list: alive from leaving, or back.</summary>
+    /// <summary>Reports that an intent moved a member between alive and leaving, which does not produce a member event.</summary>
     void StatusChanged(in MemberView member)
     {
-        // Only lists of members show it.
+        // The change is visible only in member lists.
     }
 
-    /// <summary>The state of another node was not taken over. Comes before the end of the join that it belongs to.</summary>
-    /// <param name="reason">In memberlist's words.</param>
+    /// <summary>Reports that another node's state was not merged. Called before the corresponding join completes.</summary>
+    /// <param name="reason">The reason, worded as in memberlist.</param>
     void MergeRefused(string reason)
     {
-        // The warning names the kind.
+        // The accompanying warning already reports the kind of rejection.
     }
 
     void UserEvent(in SerfUserEvent message);
 
-    /// <summary>A query that this node may answer with <see cref="GossipCore.Respond"/>.</summary>
+    /// <summary>Delivers a query, which this node may respond to with <see cref="GossipCore.Respond"/>.</summary>
     void Query(in IncomingQuery query);
 
-    /// <summary>A key operation to carry out and then answer with <see cref="GossipCore.RespondKey"/>.</summary>
+    /// <summary>Delivers a key operation to perform and then respond to with <see cref="GossipCore.RespondKey"/>.</summary>
     void KeyQuery(in IncomingKeyQuery query);
 
-    /// <summary>An acknowledgement of an own query.</summary>
+    /// <summary>Delivers an ack for a query that this node sent.</summary>
     void QueryAck(QueryId id, ReadOnlyMemory<byte> from);
 
-    /// <summary>An answer to an own query.</summary>
+    /// <summary>Delivers a response to a query that this node sent.</summary>
     void QueryAnswer(QueryId id, ReadOnlyMemory<byte> from, ReadOnlyMemory<byte> payload);
 
-    /// <summary>An own query is over.</summary>
+    /// <summary>Reports that a query that this node sent has finished.</summary>
     void QueryDone(QueryId id);
 
-    /// <summary>A key operation of ours is over.</summary>
+    /// <summary>Delivers the result of a key operation that this node started.</summary>
     void KeysCollected(long token, KeyCollection result);
 
-    /// <summary>A local command is over.</summary>
+    /// <summary>Reports that a local command has completed.</summary>
     void Completed(in Completion completion);
 
-    /// <summary>A remark for the log.</summary>
+    /// <summary>Reports a warning to be logged.</summary>
     void Warn(in Warning warning);
 
-    /// <summary>Another node holds our name in the pool: this node must stop.</summary>
+    /// <summary>Reports that this node lost a name conflict and must shut down.</summary>
     void NameConflictLost();
 }
 
-/// <summary>Order in which packets leave when they cannot all leave at once; lower is sooner.</summary>
+/// <summary>The send priority of a packet when not all packets can be sent immediately. Lower values are sent first.</summary>
 internal enum Urgency : byte
 {
-    /// <summary>An answer to a probe: a late one makes a live node suspect.</summary>
+    /// <summary>A response to a probe. A late response causes a live node to be suspected.</summary>
     Answer,
 
     /// <summary>Carries a refutation by this node.</summary>
     Refutation,
     Probe,
 
-    /// <summary>A query response, own or relayed.</summary>
+    /// <summary>A query response, local or relayed.</summary>
     Response,
     Gossip,
 }
 
-/// <param name="Target">Where the packet goes.</param>
-/// <param name="Node">Name of the node there; empty when unknown.</param>
-/// <param name="Urgency">Place in the queue of an overloaded driver.</param>
-/// <param name="HasChecksum">The target understands the checksum header, and packets of this kind carry one.</param>
+/// <param name="Target">The destination address.</param>
+/// <param name="Node">The destination node's name, or empty if unknown.</param>
+/// <param name="Urgency">The packet's priority if the driver is overloaded.</param>
+/// <param name="HasChecksum">Whether to add the checksum header. Set if the target supports it and this kind of packet uses it.</param>
 internal readonly record struct PacketHead(GossipAddress Target, ReadOnlyMemory<byte> Node, Urgency Urgency, bool HasChecksum);
 
 internal enum StreamKind : byte
 {
-    /// <summary>Send the local state, read the remote one.</summary>
+    /// <summary>Sends the local state and reads the remote state.</summary>
     PushPull,
 
-    /// <summary>Send the ping, read its acknowledgement.</summary>
+    /// <summary>Sends a ping and reads its ack.</summary>
     Ping,
 }
 
-/// <param name="Token">Names the stream in the input that ends it.</param>
-/// <param name="Node">Name of the node there; empty when unknown.</param>
-/// <param name="IsJoin">Join flag of a push/pull.</param>
-/// <param name="Ping">What a ping sends.</param>
-/// <param name="Deadline">When a ping is no longer of use; push/pulls keep to the stream time-out.</param>
-/// <param name="Command">Token of the join it belongs to; 0 for none.</param>
+/// <param name="Token">Identifies the stream in the input that completes it.</param>
+/// <param name="Node">The remote node's name, or empty if unknown.</param>
+/// <param name="IsJoin">The join flag of a push/pull.</param>
+/// <param name="Ping">The message to send on a ping stream.</param>
+/// <param name="Deadline">The deadline for a ping. Push/pulls use the stream timeout instead.</param>
+/// <param name="Command">The token of the join that the stream belongs to, or 0 for none.</param>
 internal readonly record struct StreamRequest(
     long Token,
     StreamKind Kind,
@@ -139,11 +141,11 @@ internal enum MemberChange : byte
     Reap,
 }
 
-/// <summary>A change of the member list.</summary>
-/// <param name="Slot">Handle of the member, valid until it is reaped.</param>
+/// <summary>A change to the member list.</summary>
+/// <param name="Slot">The member's handle, valid until the member is reaped.</param>
 internal readonly record struct MemberNotice(MemberChange Change, int Slot, MemberView Member);
 
-/// <summary>One member as the pool sees it. Memories belong to the core and are never changed.</summary>
+/// <summary>The pool's view of one member. The memory is owned by the core and is never modified.</summary>
 internal readonly record struct MemberView(
     ReadOnlyMemory<byte> Name,
     GossipAddress Address,
@@ -152,10 +154,10 @@ internal readonly record struct MemberView(
     Membership.MemberStatus Status,
     ulong StatusLTime);
 
-/// <summary>Names a query: two askers may pick the same Lamport time.</summary>
+/// <summary>Identifies a query. The Lamport time alone is not enough, because two nodes may use the same time.</summary>
 internal readonly record struct QueryId(ulong LTime, uint Id);
 
-/// <param name="Deadline">Answers after it are refused.</param>
+/// <param name="Deadline">The time after which responses are rejected.</param>
 internal readonly record struct IncomingQuery(
     QueryId Id,
     ReadOnlyMemory<byte> Name,
@@ -175,23 +177,23 @@ internal readonly record struct IncomingKeyQuery(QueryId Id, KeyOperation Operat
 
 internal enum CommandKind : byte
 {
-    /// <summary>Count: nodes reached of those tried.</summary>
+    /// <summary>A join. The completion's count is the number of nodes reached.</summary>
     Join,
     Leave,
     ForceLeave,
     Update,
 }
 
-/// <param name="Succeeded">False: no node was reached, or the broadcast was not sent in time.</param>
-/// <param name="Count">Of a join, the number of nodes reached.</param>
+/// <param name="Succeeded">False if no node was reached or the broadcast was not sent in time.</param>
+/// <param name="Count">For a join, the number of nodes reached.</param>
 internal readonly record struct Completion(CommandKind Command, long Token, bool Succeeded, int Count);
 
 internal enum WarningKind : byte
 {
-    /// <summary>A member answers on streams but not to datagrams.</summary>
+    /// <summary>A member responds over TCP but not over UDP.</summary>
     DatagramsLost,
 
-    /// <summary>Two nodes claim one name; Address is the newcomer's.</summary>
+    /// <summary>Two nodes claim the same name. The warning's address is the newcomer's.</summary>
     NameConflict,
 
     /// <summary>This node refuted a suspicion.</summary>
@@ -200,31 +202,31 @@ internal enum WarningKind : byte
     /// <summary>A probe failed; the member is now suspect.</summary>
     ProbeFailed,
 
-    /// <summary>A suspicion ran out.</summary>
+    /// <summary>A suspicion timed out.</summary>
     DeclaredFailed,
 
-    /// <summary>An alive message was refused by the pool's policy.</summary>
+    /// <summary>The pool's policy rejected an alive message.</summary>
     Refused,
 
-    /// <summary>An address outside the allowed networks.</summary>
+    /// <summary>An address is outside the allowed networks.</summary>
     AddressRefused,
 
-    /// <summary>The versions in a list of nodes cannot work together.</summary>
+    /// <summary>The protocol versions in a node list are incompatible.</summary>
     IncompatibleVersions,
 
-    /// <summary>The pool's policy refused to merge with another.</summary>
+    /// <summary>The pool's policy rejected a merge with another pool.</summary>
     MergeRefused,
 
-    /// <summary>A response to no running query.</summary>
+    /// <summary>A response does not match any running query.</summary>
     StrayResponse,
 
-    /// <summary>A queue was too long; its least useful broadcasts are gone.</summary>
+    /// <summary>A queue was too long, and its lowest-priority broadcasts were dropped.</summary>
     QueuePruned,
 
-    /// <summary>A relayed response would be larger than allowed.</summary>
+    /// <summary>A relayed response would exceed the size limit.</summary>
     RelayTooLarge,
 }
 
-/// <param name="Node">The node that it is about; may be empty.</param>
-/// <param name="State">Of a name conflict: of the member that is known.</param>
+/// <param name="Node">The node that the warning concerns. May be empty.</param>
+/// <param name="State">For a name conflict, the state of the existing member.</param>
 internal readonly record struct Warning(WarningKind Kind, ReadOnlyMemory<byte> Node, GossipAddress Address, NodeState State = default);

@@ -1,6 +1,8 @@
 namespace Consul.Fast.Gossip.Core;
 
-/// <summary>What a timer is for. Of timers due at the same time the lower kind goes first: a verdict comes before the next probe.</summary>
+/// <summary>
+/// The purpose of a timer. Timers with the same deadline fire in this order, so a probe concludes before the next probe starts.
+/// </summary>
 internal enum TimerKind
 {
     ProbeStage,
@@ -19,8 +21,8 @@ internal enum TimerKind
 }
 
 /// <summary>
-/// Deadlines in a binary heap whose entries can be moved and removed, so that answered and extended time-outs leave nothing
-/// behind. Arrays only; an id is free again once the timer fired or was removed.
+/// A binary heap of deadlines that supports rescheduling and removal, so that cancelled and extended timeouts leave no stale entries.
+/// Backed only by arrays. An ID may be reused once its timer has fired or been removed.
 /// </summary>
 internal sealed class TimerHeap
 {
@@ -52,7 +54,7 @@ internal sealed class TimerHeap
         else SiftDown(_timers[id].Place, id);
     }
 
-    /// <summary>Removes the timer and forgets the id; nothing happens for <see cref="None"/>.</summary>
+    /// <summary>Removes the timer and resets the ID. Does nothing if the ID is <see cref="None"/>.</summary>
     public void Remove(ref int id)
     {
         if (id == None) return;
@@ -60,7 +62,7 @@ internal sealed class TimerHeap
         id = None;
     }
 
-    /// <summary>Takes out the first timer that is due.</summary>
+    /// <summary>Removes and returns the earliest timer, if it is due.</summary>
     public bool TryTake(TimeSpan now, out TimerKind kind, out int argument)
     {
         if (Count == 0 || _timers[_heap[0]].Deadline > now)
@@ -150,7 +152,7 @@ internal sealed class TimerHeap
         public TimerKind Kind;
         public int Argument;
 
-        /// <summary>Place in the heap; for a free one, the next free id.</summary>
+        /// <summary>The position in the heap or, for a free entry, the next free ID.</summary>
         public int Place;
     }
 }

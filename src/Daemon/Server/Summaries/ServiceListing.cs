@@ -7,11 +7,11 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Server.Summaries;
 
 /// <summary>
-/// Writes the list of all services, and sums up again only those whose instances are not the same objects as last time: to look into
-/// each of ten thousand costs several times what the rest of an answer does. Thread safe.
+/// Writes the list of all services, recomputing only the summaries of services whose instances are not the same objects as in the previous
+/// call. Inspecting each of ten thousand instances would cost several times as much as the rest of the response. Thread safe.
 /// </summary>
-/// <param name="sum">Gives one item for each service, ordered by name.</param>
-/// <param name="nameOf">The service of an item.</param>
+/// <param name="sum">Returns one item per service, ordered by name.</param>
+/// <param name="nameOf">Returns an item's service name.</param>
 /// <param name="write">Writes an item.</param>
 internal sealed class ServiceListing<T>(
     Func<IReadOnlyList<CheckServiceNode>, IReadOnlyList<GatewayService>, IEnumerable<T>> sum,
@@ -20,9 +20,9 @@ internal sealed class ServiceListing<T>(
 {
     private volatile Listing? _last;
 
-    /// <param name="output">Gets JSON without indentation.</param>
-    /// <param name="instances">Ordered by node, then service id.</param>
-    /// <param name="links">What gateways lead to.</param>
+    /// <param name="output">Receives compact JSON.</param>
+    /// <param name="instances">The instances, ordered by node and then by service ID.</param>
+    /// <param name="links">The links between gateways and services.</param>
     public void Write(Stream output, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
         Listing listing = _last = _last is { } last
@@ -40,20 +40,22 @@ internal sealed class ServiceListing<T>(
 
     private Listing Update(Listing last, IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
-        // Both ends of a link depend on each other.
+        // Always recompute both ends of a gateway link, because their summaries depend on each other.
         HashSet<string> changed = [.. last.Links.Concat(links).SelectMany(static link => new[] { link.Gateway, link.Service })];
         Row[] rows = Align(last.Rows, instances, changed);
         HashSet<int> hashes = [.. changed.Select(HashOf)];
         var concerned = new List<CheckServiceNode>();
         foreach (Row row in rows)
             if (hashes.Contains(row.Service) || hashes.Contains(row.Destination)) concerned.Add(row.Instance);
-        // Of other services that these instances count for, only a part is here.
+        // Keep only the changed services: other services that these instances contribute to were summed from partial data.
         List<Line> fresh = LinesOf(sum(concerned, links).Where(item => changed.Contains(nameOf(item))));
         List<Line> kept = last.Lines.FindAll(line => !hashes.Contains(line.Hash) || !changed.Contains(line.Name));
         return new Listing(rows, links, Merge(kept, fresh));
     }
 
-    /// <summary>Walks both lists, and notes the services of what is in one of them only.</summary>
+    /// <summary>
+    /// Walks the old and new instance lists in step, and marks a service as changed if one of its instances is in only one list.
+    /// </summary>
     private static Row[] Align(Row[] before, IReadOnlyList<CheckServiceNode> instances, HashSet<string> changed)
     {
         var rows = new Row[instances.Count];
@@ -71,7 +73,7 @@ internal sealed class ServiceListing<T>(
         return rows;
     }
 
-    /// <summary>Where the catalog's order is another, more is summed up than has to be.</summary>
+    /// <summary>Compares instances in catalog order. A mismatch with the catalog's actual order only causes extra recomputation.</summary>
     private static bool Precedes(CheckServiceNode left, CheckServiceNode right)
     {
         if (ReferenceEquals(left, right)) return false;
@@ -126,7 +128,9 @@ internal sealed class ServiceListing<T>(
         return lines;
     }
 
-    /// <summary>An instance with the hashes of the names that it counts for, by which it is found without looking into it.</summary>
+    /// <summary>
+    /// An instance with the hashes of the service names that it contributes to, so that it can be matched without dereferencing it.
+    /// </summary>
     private readonly record struct Row(CheckServiceNode Instance, int Service, int Destination);
 
     private sealed record Line(string Name, int Hash, byte[] Json) : IComparable<Line>

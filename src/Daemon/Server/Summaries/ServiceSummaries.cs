@@ -4,23 +4,23 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Summaries;
 
-/// <summary>Sums instances up, service by service.</summary>
+/// <summary>Aggregates instances into per-service summaries.</summary>
 internal static class ServiceSummaries
 {
     private const string ExternalSource = "external-source";
     private const string TransparentMode = "transparent";
 
-    /// <summary>Of last time, in order: hardly any change brings other services.</summary>
+    /// <summary>The sorted service names from the previous call, cached because the set of services rarely changes.</summary>
     private static volatile string[] s_names = [];
 
-    /// <param name="instances">Ordered by node.</param>
-    /// <param name="links">What gateways lead to.</param>
-    /// <returns>Ordered by name; each is made when it is asked for.</returns>
+    /// <param name="instances">The instances, ordered by node.</param>
+    /// <param name="links">The links between gateways and services.</param>
+    /// <returns>The summaries, ordered by name and computed lazily.</returns>
     public static IEnumerable<ServiceSummary> Of(IReadOnlyList<CheckServiceNode> instances, IReadOnlyList<GatewayService> links)
     {
         Dictionary<string, Service> services = Group(instances, namesNodes: true);
         ILookup<string, string> linked = links.ToLookup(static link => link.Gateway, static link => link.Service);
-        // A gateway without instances leads nowhere.
+        // Ignore the links of gateways that have no instances.
         HashSet<string> reached = [.. links.Where(link => services.ContainsKey(link.Gateway)).Select(static link => link.Service)];
         foreach (Service service in Sort(services))
         {
@@ -30,9 +30,9 @@ internal static class ServiceSummaries
         }
     }
 
-    /// <summary>Without those that only stand for others.</summary>
-    /// <param name="instances">In any order.</param>
-    /// <returns>Ordered by name.</returns>
+    /// <summary>Summarizes regular services and ingress gateways, omitting proxies and other gateways.</summary>
+    /// <param name="instances">The instances, in any order.</param>
+    /// <returns>The summaries, ordered by name.</returns>
     public static IReadOnlyList<ServiceSummary> Alone(IEnumerable<CheckServiceNode> instances) =>
     [
         .. Group([.. instances.OrderBy(static one => one.Node.Name, StringComparer.Ordinal)], namesNodes: true).Values
@@ -40,7 +40,7 @@ internal static class ServiceSummaries
             .OrderBy(static service => service.Name, StringComparer.Ordinal),
     ];
 
-    /// <summary>The same with less of each.</summary>
+    /// <summary>Returns a brief summary of each service, ordered by name.</summary>
     public static IEnumerable<ServiceBrief> InBrief(IReadOnlyList<CheckServiceNode> instances) =>
         Sort(Group(instances, namesNodes: false)).Select(static service => service.SumInBrief());
 
@@ -50,7 +50,7 @@ internal static class ServiceSummaries
         foreach (CheckServiceNode instance in instances)
         {
             Find(services, instance.Service.Service).Add(instance, namesNodes);
-            // What a proxy suffers from, its service suffers from.
+            // A proxy's checks also count toward its destination service.
             if (instance.Service.Kind == ServiceKinds.ConnectProxy)
                 Find(services, instance.Service.Proxy.DestinationServiceName).AddProxy(instance);
         }
@@ -144,14 +144,16 @@ internal static class ServiceSummaries
 
         public ServiceBrief SumInBrief() => new(_kind, name, SortedTags(), _instances, _passing, _warning, _critical);
 
-        /// <summary>Most instances of a service have the same: then theirs are taken as they are.</summary>
+        /// <summary>
+        /// Merges an instance's tags. Most instances of a service have the same tags, in which case the list is reused without copying.
+        /// </summary>
         private void AddTags(IReadOnlyList<string> tags)
         {
             if (_tags is null) _tags = tags;
             else if (!ReferenceEquals(_tags, tags) && tags.Any(tag => !_tags.Contains(tag))) _tags = [.. _tags.Union(tags)];
         }
 
-        /// <summary>Each once.</summary>
+        /// <summary>Returns the tags, sorted and deduplicated.</summary>
         private IReadOnlyList<string>? SortedTags()
         {
             for (int i = 1; i < _tags?.Count; i++)
@@ -169,7 +171,9 @@ internal static class ServiceSummaries
             return last + 1 == sorted.Length ? sorted : sorted[..(last + 1)];
         }
 
-        /// <summary>Checks of a node count once, however many instances are on it; these come one after the other.</summary>
+        /// <summary>
+        /// Counts an instance's checks. Node checks are counted once per node, which relies on a node's instances being adjacent.
+        /// </summary>
         private void Count(CheckServiceNode instance)
         {
             bool isNewNode = _counted?.Name != instance.Node.Name;

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Streaming.Wire;
 
-/// <summary>Events in protobuf.</summary>
+/// <summary>Encodes and decodes subscription events as protobuf.</summary>
 internal static class EventCodec
 {
     private const int Index = 1;
@@ -36,7 +36,7 @@ internal static class EventCodec
         }
     }
 
-    /// <returns>Null when the bytes are malformed.</returns>
+    /// <returns>The event, or null if the message is malformed.</returns>
     public static SubscriptionEvent? Read(ReadOnlySpan<byte> message)
     {
         var reader = new ProtobufReader(message);
@@ -72,7 +72,7 @@ internal static class EventCodec
                     value = value with { Kind = EventKind.Batch, Events = ReadBatch(ref reader) };
                     break;
                 case Batch:
-                    // None has another in it; what follows the other would have no bound on its depth.
+                    // Batches are never nested. Accepting a nested batch would allow unbounded recursion.
                     reader.Fail();
                     break;
                 case ServiceHealth:
@@ -108,7 +108,7 @@ internal static class EventCodec
         return events;
     }
 
-    /// <summary>An update without an instance says nothing, and is malformed.</summary>
+    /// <summary>Decodes a service health update. An update without an instance is malformed.</summary>
     private static SubscriptionEvent ReadHealth(ref ProtobufReader reader, SubscriptionEvent value)
     {
         bool isGone = false;

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Streaming.Wire;
 
-/// <summary>What stands at the beginning of a stream's bytes.</summary>
+/// <summary>The result of parsing the frame at the start of a buffer.</summary>
 internal enum GrpcFrameStatus
 {
     /// <summary>More bytes are needed.</summary>
@@ -13,19 +13,19 @@ internal enum GrpcFrameStatus
 
     Message,
 
-    /// <summary>Nobody agreed on a compression.</summary>
+    /// <summary>The message is compressed, although no compression was negotiated.</summary>
     Compressed,
 
-    /// <summary>The message is longer than the reader takes.</summary>
+    /// <summary>The message exceeds the size limit.</summary>
     TooLong,
 }
 
-/// <summary>Messages on a gRPC stream: a byte that tells a compressed one, four bytes of length, the message.</summary>
+/// <summary>gRPC message framing: a one-byte compression flag, a four-byte length, and the message.</summary>
 internal static class GrpcFrame
 {
     public const int HeaderBytes = 5;
 
-    /// <summary>The message with its header, ready to send.</summary>
+    /// <summary>Encodes a message and prepends the frame header.</summary>
     public static byte[] Encode<T>(ProtobufWriter writer, T message, ProtobufParts.PartWriter<T> write)
     {
         writer.Clear();
@@ -35,7 +35,7 @@ internal static class GrpcFrame
         return writer.Written.ToArray();
     }
 
-    /// <summary>The same for a message that is encoded already.</summary>
+    /// <summary>Prepends the frame header to a message that is already encoded.</summary>
     public static byte[] Of(ReadOnlySpan<byte> message)
     {
         byte[] frame = new byte[HeaderBytes + message.Length];
@@ -44,15 +44,18 @@ internal static class GrpcFrame
         return frame;
     }
 
-    /// <summary>Tells what the bytes begin with; the message stands behind the header.</summary>
-    /// <param name="maxBytes">The longest message taken. What is longer shows before its bytes have come.</param>
-    /// <param name="length">Of the message, once that is known.</param>
+    /// <summary>Inspects the frame at the start of the buffer without consuming it. The message follows the header.</summary>
+    /// <param name="maxBytes">The maximum message size. An oversized message is detected from its header alone.</param>
+    /// <param name="length">The message length, set once the header is complete.</param>
     public static GrpcFrameStatus Look(ReadOnlySpan<byte> bytes, int maxBytes, out uint length) =>
         Look(bytes, bytes.Length, maxBytes, out length);
 
-    /// <summary>Takes the next message off <paramref name="input"/>, which stays as it is when there is none.</summary>
-    /// <param name="maxBytes">The longest message taken. What is longer shows before its bytes have come.</param>
-    /// <param name="length">Of the message that stands there, once that is known.</param>
+    /// <summary>
+    /// Consumes the next message from <paramref name="input"/>, which is left unchanged if it does not start with a complete, valid
+    /// message.
+    /// </summary>
+    /// <param name="maxBytes">The maximum message size. An oversized message is detected from its header alone.</param>
+    /// <param name="length">The message length, set once the header is complete.</param>
     public static GrpcFrameStatus TryRead(
         ref ReadOnlySequence<byte> input, int maxBytes, out ReadOnlySequence<byte> message, out uint length)
     {

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Streaming.Wire;
 
-/// <summary>The codes of gRPC that occur here; the numbers are the wire's.</summary>
+/// <summary>The gRPC status codes in use, with their wire values.</summary>
 internal enum GrpcCode
 {
     Ok = 0,
@@ -17,13 +17,15 @@ internal enum GrpcCode
     Unavailable = 14,
 }
 
-/// <summary>How a call ended: two trailers of HTTP/2.</summary>
+/// <summary>The final status of a gRPC call, sent as two HTTP/2 trailers.</summary>
 internal readonly record struct GrpcStatus(GrpcCode Code, string Message)
 {
     public const string CodeTrailer = "grpc-status";
     public const string MessageTrailer = "grpc-message";
 
-    /// <summary>The text as a trailer can carry it: what is not printable ASCII, and the percent sign, in percent form.</summary>
+    /// <summary>
+    /// Percent-encodes a status message for its trailer. Escapes the percent sign and every byte that is not printable ASCII.
+    /// </summary>
     public static string Escape(string message)
     {
         var result = new StringBuilder(message.Length);
@@ -36,7 +38,7 @@ internal readonly record struct GrpcStatus(GrpcCode Code, string Message)
         return result.ToString();
     }
 
-    /// <summary>The opposite; a percent sign that begins nothing stands for itself.</summary>
+    /// <summary>Decodes a percent-encoded status message. A percent sign that does not start a valid escape is left as is.</summary>
     public static string Unescape(string text)
     {
         if (!text.Contains('%', StringComparison.Ordinal)) return text;
@@ -57,7 +59,7 @@ internal readonly record struct GrpcStatus(GrpcCode Code, string Message)
         return Encoding.UTF8.GetString(bytes, 0, length);
     }
 
-    /// <summary>As other programs print the error of a call.</summary>
+    /// <summary>Formats the status the way grpc-go formats an RPC error.</summary>
     public override string ToString() => $"rpc error: code = {Code} desc = {Message}";
 
     private static int HexValue(byte digit) => digit <= '9' ? digit - '0' : (digit | 0x20) - 'a' + 10;

@@ -2,17 +2,17 @@ using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Daemon.Streaming.Wire;
 
-/// <summary>The one message that a subscriber sends.</summary>
-/// <param name="Key">The name of the service. Newer agents send it inside a subject; reading takes it from either place.</param>
-/// <param name="Index">Of the last update that the subscriber has; 0 for none.</param>
-/// <param name="Datacenter">Empty for that of the server asked.</param>
+/// <summary>The request that starts a subscription.</summary>
+/// <param name="Key">The service name. Newer agents send it inside a subject; the decoder accepts either field.</param>
+/// <param name="Index">The index of the last update that the subscriber received, or 0 for none.</param>
+/// <param name="Datacenter">The target datacenter, or empty for the receiving server's datacenter.</param>
 internal sealed record SubscribeRequest(
     SubscriptionTopic Topic, string Key, string Token = "", ulong Index = 0, string Datacenter = "", string Namespace = "")
 {
-    /// <summary>All services of the topic, which only newer agents ask for.</summary>
+    /// <summary>Whether the subscription covers all services of the topic. Only newer agents request this.</summary>
     public bool IsWildcard { get; init; }
 
-    /// <summary>The cluster, joined by peering, whose service is meant; only newer agents know such.</summary>
+    /// <summary>The name of the cluster peer that owns the service. Only newer agents set this.</summary>
     public string PeerName { get; init; } = "";
 
     public static void Write(ProtobufWriter writer, SubscribeRequest request)
@@ -25,7 +25,7 @@ internal sealed record SubscribeRequest(
         writer.WriteText(6, request.Namespace);
     }
 
-    /// <returns>Null when the bytes are malformed.</returns>
+    /// <returns>The request, or null if the message is malformed.</returns>
     public static SubscribeRequest? Read(ReadOnlySpan<byte> message)
     {
         var reader = new ProtobufReader(message);

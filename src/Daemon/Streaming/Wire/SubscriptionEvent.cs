@@ -2,36 +2,36 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Streaming.Wire;
 
-/// <summary>What an event says.</summary>
+/// <summary>The type of a subscription event.</summary>
 internal enum EventKind
 {
-    /// <summary>Something that only newer servers know; nothing is to be done.</summary>
+    /// <summary>An event type from a newer server, which is ignored.</summary>
     Unknown,
 
-    /// <summary>All instances have been told; the event's index is that of the view.</summary>
+    /// <summary>All instances have been sent. The event's index is the index of the materialized view.</summary>
     EndOfSnapshot,
 
-    /// <summary>What the subscriber has does not count any more; all instances follow.</summary>
+    /// <summary>The subscriber must discard its view. A new snapshot follows.</summary>
     NewSnapshotToFollow,
 
-    /// <summary>Several events of one index, to be applied as a whole.</summary>
+    /// <summary>Several events with the same index, which must be applied atomically.</summary>
     Batch,
 
-    /// <summary>An instance is there, new or changed.</summary>
+    /// <summary>An instance was registered or updated.</summary>
     Register,
 
-    /// <summary>An instance is gone. Its node has nothing but a name.</summary>
+    /// <summary>An instance was deregistered. Only the name of its node is set.</summary>
     Deregister,
 }
 
-/// <summary>What a server sends to a subscriber.</summary>
-/// <param name="Index">Of the change in the Raft log.</param>
+/// <summary>An event that a server sends to a subscriber.</summary>
+/// <param name="Index">The Raft index of the change.</param>
 internal sealed record SubscriptionEvent(ulong Index, EventKind Kind)
 {
-    /// <summary>Of a registration or deregistration.</summary>
+    /// <summary>The instance of a register or deregister event.</summary>
     public CheckServiceNode? Instance { get; init; }
 
-    /// <summary>Of a batch.</summary>
+    /// <summary>The events in a batch.</summary>
     public IReadOnlyList<SubscriptionEvent> Events { get; init; } = [];
 
     public static SubscriptionEvent EndOfSnapshot(ulong index) => new(index, EventKind.EndOfSnapshot);

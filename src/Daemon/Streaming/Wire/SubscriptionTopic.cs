@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Streaming.Wire;
 
-/// <summary>What a subscription is about. The numbers are the wire's; others may come and are refused.</summary>
+/// <summary>The subscription topics, with their wire values. Other values may be received and are rejected.</summary>
 internal enum SubscriptionTopic
 {
     Unknown = 0,
@@ -8,6 +8,6 @@ internal enum SubscriptionTopic
     /// <summary>The instances of a service.</summary>
     ServiceHealth = 1,
 
-    /// <summary>What speaks for a service over the mesh: proxies, gateways, instances that know the protocol.</summary>
+    /// <summary>The Connect-capable instances of a service: proxies, gateways and Connect-native instances.</summary>
     ServiceHealthConnect = 2,
 }

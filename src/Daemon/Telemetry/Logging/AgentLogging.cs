@@ -7,12 +7,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
 /// <summary>
-/// The logging of the process: makes loggers, formats their lines and hands them to the outputs and to the readers of the
-/// log stream. Thread safe. A call below every level costs one read.
+/// The process's logger factory. Formats log lines and passes them to the outputs and the log stream subscribers. Thread safe. A log call
+/// at a disabled level costs one field read.
 /// </summary>
 internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
 {
-    /// <summary>What the outputs have for their last lines, together.</summary>
+    /// <summary>The total time that the outputs get to flush at shutdown.</summary>
     private static readonly TimeSpan EndLimit = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
@@ -32,7 +32,7 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
         _pumps = [.. outputs.Select(output => new LogPump(output, (name, fault) => TelemetryLog.LogSinkFailed(logger, name, fault)))];
     }
 
-    /// <summary>The level of the outputs; changing it takes effect at once.</summary>
+    /// <summary>The log level of the outputs. A change takes effect immediately.</summary>
     public LogLevel Level
     {
         get => _level;
@@ -49,7 +49,7 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
     /// <summary>The outputs, each with its own queue.</summary>
     public IReadOnlyList<ITelemetrySink> Sinks => _pumps;
 
-    /// <summary>Builds the logging that a configuration asks for.</summary>
+    /// <summary>Creates the logger factory and outputs from the configuration.</summary>
     /// <exception cref="ConfigException">The level or the facility is unknown, or the file cannot be written.</exception>
     public static AgentLogging Create(LoggingConfig config, Stream standardOutput, TimeProvider? time = null)
     {
@@ -81,15 +81,15 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
         return new AgentLogging(level, config.Json, outputs, time);
     }
 
-    /// <summary>Lets held back lines out; until then they wait in memory.</summary>
-    /// <param name="heading">What the first output, the terminal, shows before them.</param>
+    /// <summary>Starts writing to the outputs. Until then, lines are buffered in memory.</summary>
+    /// <param name="heading">Text written before the buffered lines to the first output, the terminal.</param>
     public void Start(string heading = "")
     {
         LogLine? first = heading.Length > 0 ? new LogLine(default, LogLevel.None, Encoding.UTF8.GetBytes(heading)) : null;
         for (int i = 0; i < _pumps.Length; i++) _pumps[i].Start(i == 0 ? first : null);
     }
 
-    /// <summary>Adds a reader of the log stream; dispose it to stop.</summary>
+    /// <summary>Subscribes to the log stream. Dispose the subscription to stop.</summary>
     public LogSubscription Subscribe(LogLevel level, bool json)
     {
         var subscription = new LogSubscription(level, json, Unsubscribe);
@@ -107,7 +107,7 @@ internal sealed class AgentLogging : ILoggerFactory, IAsyncDisposable
     /// <summary>Not supported: the outputs are fixed when the process starts.</summary>
     public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException("outputs are chosen by the configuration");
 
-    /// <summary>Writes all lines that wait, then closes the outputs. One that hangs is given up after a moment.</summary>
+    /// <summary>Flushes the queued lines and closes the outputs. An output that hangs is abandoned after a short timeout.</summary>
     public void Dispose()
     {
         foreach (LogPump pump in _pumps) pump.End();

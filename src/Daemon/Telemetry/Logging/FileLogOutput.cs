@@ -5,15 +5,15 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
 /// <summary>
-/// Writes to a file named after the time of its creation and starts a new one when it is too old or too large. At the start and
-/// with each new file the oldest are removed, down to the configured number.
+/// Writes to a log file named after its creation time, and rotates it by age or size. At startup and on each rotation, the oldest files
+/// beyond the configured count are deleted.
 /// </summary>
 internal sealed class FileLogOutput : ILogOutput
 {
     private const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead;
     private const int WriteMax = 64 * 1024;
 
-    // Numbers of the system's errors.
+    // The errno values ENOSPC and EDQUOT.
     private const int NoSpace = 28;
     private const int NoQuota = 122;
     private static readonly TimeSpan DefaultRotateDuration = TimeSpan.FromHours(24);
@@ -29,8 +29,8 @@ internal sealed class FileLogOutput : ILogOutput
     private long _written;
     private string? _pruneFault;
 
-    /// <exception cref="IOException">The file cannot be created, for another reason than a full disk.</exception>
-    /// <exception cref="UnauthorizedAccessException">The file may not be created.</exception>
+    /// <exception cref="IOException">The file cannot be created, for any reason other than a full disk.</exception>
+    /// <exception cref="UnauthorizedAccessException">Permission to create the file is denied.</exception>
     public FileLogOutput(LoggingConfig config, TimeProvider time)
     {
         _names = new LogFileNames(config.File);
@@ -44,13 +44,13 @@ internal sealed class FileLogOutput : ILogOutput
         }
         catch (IOException e) when (e.HResult is NoSpace or NoQuota)
         {
-            // That passes: the first line tries again.
+            // A full disk is transient. The first write retries.
         }
     }
 
     public string Name => "file";
 
-    /// <summary>A disk that was full has room again some time.</summary>
+    /// <summary>Failed writes are retried, because a full disk may get free space again.</summary>
     public TimeSpan RetryPause => TimeSpan.FromSeconds(1);
 
     public int Write(ReadOnlySpan<LogLine> lines, out string? fault)
@@ -62,7 +62,7 @@ internal sealed class FileLogOutput : ILogOutput
             {
                 if (_file is null || IsFull(0) || _time.GetElapsedTime(_created) >= _rotateDuration) Reopen();
                 int taken = Join(lines[done..]);
-                // What a full disk took half of is written over.
+                // Overwrite any partial write left by a full disk.
                 _file!.Position = _written;
                 _file.Write(_joined.WrittenSpan);
                 _written += _joined.WrittenCount;
@@ -82,7 +82,7 @@ internal sealed class FileLogOutput : ILogOutput
 
     public void Dispose() => _file?.Dispose();
 
-    /// <summary>Joins lines until the file is full; at least one.</summary>
+    /// <summary>Concatenates lines until the file would be full, and returns their count, which is at least one.</summary>
     private int Join(ReadOnlySpan<LogLine> lines)
     {
         _joined.ResetWrittenCount();
@@ -94,7 +94,9 @@ internal sealed class FileLogOutput : ILogOutput
 
     private bool IsFull(int more) => _rotateBytes > 0 && _written + more >= _rotateBytes;
 
-    /// <summary>A folder that was there at the start and is gone is made again, because the error could not be logged.</summary>
+    /// <summary>
+    /// Opens a new file. Recreates the directory if it was deleted after startup, because that error could not be logged.
+    /// </summary>
     private void Reopen()
     {
         Directory.CreateDirectory(_names.Folder);
@@ -119,7 +121,7 @@ internal sealed class FileLogOutput : ILogOutput
         _written = 0;
     }
 
-    /// <summary>Old files that cannot be removed are no reason to stop writing.</summary>
+    /// <summary>Deletes old log files. A failure is reported but does not stop logging.</summary>
     private void Prune()
     {
         if (_maxFiles == 0) return;

@@ -2,20 +2,20 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>A place log lines are written to, by one thread of its own, which it may block.</summary>
+/// <summary>A destination for log lines. It is called from one dedicated thread, which it may block.</summary>
 internal interface ILogOutput : IDisposable
 {
-    /// <summary>By which log lines and metrics call it.</summary>
+    /// <summary>The name used in log messages and metrics.</summary>
     string Name { get; }
 
-    /// <summary>How long to wait before lines that failed are tried again; zero when that is pointless and they are dropped.</summary>
+    /// <summary>The delay before failed lines are retried. Zero if retrying is pointless, in which case the lines are dropped.</summary>
     TimeSpan RetryPause { get; }
 
-    /// <summary>Writes lines in their order, and gives how many of them are done with: all, unless there is a fault.</summary>
-    /// <param name="fault">What went wrong, or null. Something can go wrong beside the lines.</param>
+    /// <summary>Writes the lines in order, and returns the number written. All lines are written unless an error occurs.</summary>
+    /// <param name="fault">The error, or null. It may be set even if all lines were written.</param>
     int Write(ReadOnlySpan<LogLine> lines, out string? fault);
 }
 
-/// <summary>A formatted line on its way to the outputs, which share it.</summary>
-/// <param name="Text">With its newline.</param>
+/// <summary>A formatted log line, shared by all outputs.</summary>
+/// <param name="Text">The line, including its trailing newline.</param>
 internal readonly record struct LogLine(DateTimeOffset Time, LogLevel Level, byte[] Text);

@@ -3,18 +3,18 @@ using System.Globalization;
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
 /// <summary>
-/// The names of log files: the configured one with the time of creation before its extension, in nanoseconds since 1970. They sort
-/// by age, and no other file in the directory has such a name.
+/// Generates log file names: the configured name with the creation time, in Unix nanoseconds, before the extension. The names sort by age,
+/// and do not match any other file in the directory.
 /// </summary>
 internal sealed class LogFileNames
 {
-    /// <summary>Nineteen digits since 2001; a clock that was never set gets leading zeros.</summary>
+    /// <summary>Timestamps have had 19 digits since 2001. Earlier times, from a clock that was never set, are zero-padded.</summary>
     private const int TimeDigits = 19;
 
     private readonly string _start;
     private readonly string _extension;
 
-    /// <param name="path">As configured; a slash at its end means <c>consul.log</c> in that directory.</param>
+    /// <param name="path">The configured path. A trailing slash means <c>consul.log</c> in that directory.</param>
     public LogFileNames(string path)
     {
         string file = path.EndsWith('/') ? path + "consul.log" : path;
@@ -25,7 +25,7 @@ internal sealed class LogFileNames
 
     public string Folder { get; }
 
-    /// <summary>A new path, which sorts behind those that are there even when the clock was set back.</summary>
+    /// <summary>Returns a new path that sorts after the existing files, even if the clock was set back.</summary>
     public string New(DateTimeOffset created)
     {
         long time = (created.UtcTicks - DateTime.UnixEpoch.Ticks) * 100;
@@ -33,12 +33,12 @@ internal sealed class LogFileNames
         return Path.Combine(Folder, $"{_start}{time.ToString($"D{TimeDigits}", CultureInfo.InvariantCulture)}{_extension}");
     }
 
-    /// <summary>The log files that are there, oldest first.</summary>
+    /// <summary>Returns the existing log files, oldest first.</summary>
     public string[] Existing() => Directory.Exists(Folder)
         ? [.. Directory.EnumerateFiles(Folder).Where(path => TryReadTime(Path.GetFileName(path), out _)).Order(StringComparer.Ordinal)]
         : [];
 
-    /// <summary>False when the name is not one of ours.</summary>
+    /// <summary>Parses the timestamp in a file name. Returns false if the name does not match the log file pattern.</summary>
     private bool TryReadTime(string name, out long time)
     {
         time = 0;

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>Consul's two forms of a log line. Results end with a newline.</summary>
+/// <summary>Formats log lines in Consul's text and JSON formats. Each result ends with a newline.</summary>
 internal static class LogFormat
 {
     private static readonly JsonWriterOptions JsonOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };

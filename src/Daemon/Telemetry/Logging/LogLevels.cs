@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>Consul's names of log levels.</summary>
+/// <summary>Consul's log level names.</summary>
 internal static class LogLevels
 {
     /// <summary>Reads <c>trace</c>, <c>debug</c>, <c>info</c>, <c>warn</c>, <c>err</c> or <c>error</c>, in any case.</summary>
@@ -20,6 +20,6 @@ internal static class LogLevels
         return level != LogLevel.None;
     }
 
-    /// <summary>The refusal of an unknown name.</summary>
+    /// <summary>Returns the error message for an unknown level name.</summary>
     public static string Invalid(string text) => $"Invalid log level: {text}. Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]";
 }

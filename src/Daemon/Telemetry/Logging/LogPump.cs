@@ -1,14 +1,14 @@
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
 /// <summary>
-/// Brings log lines to one output on a thread of its own, so that a terminal, a disk or a daemon that hangs holds up neither the
-/// agent nor the other outputs. Lines wait until <see cref="Start"/>; those that find no room are dropped and counted. Thread safe.
+/// Delivers log lines to one output on a dedicated thread, so that a hung terminal, disk or daemon blocks neither the agent nor the other
+/// outputs. Lines are queued until <see cref="Start"/>. When the queue is full, lines are dropped and counted. Thread safe.
 /// </summary>
 internal sealed class LogPump : ITelemetrySink
 {
     internal const int LinesMax = 16 * 1024;
 
-    /// <summary>Lines are short; this bounds the memory when they are not.</summary>
+    /// <summary>Bounds the queue's memory if lines are unusually long.</summary>
     private const int BytesMax = 16 * 1024 * 1024;
     private const int BatchMax = 128;
     private const int StackBytes = 256 * 1024;
@@ -25,7 +25,7 @@ internal sealed class LogPump : ITelemetrySink
     private volatile bool _isFailing;
     private long _dropped;
 
-    /// <param name="failed">Gets the name of the output and the fault when it begins to fail.</param>
+    /// <param name="failed">Called with the output's name and the error when the output starts failing.</param>
     public LogPump(ILogOutput output, Action<string, string> failed)
     {
         _output = output;
@@ -60,8 +60,8 @@ internal sealed class LogPump : ITelemetrySink
         }
     }
 
-    /// <summary>Lets the lines out; a second call does nothing.</summary>
-    /// <param name="heading">Goes before all of them.</param>
+    /// <summary>Starts delivering lines. Further calls do nothing.</summary>
+    /// <param name="heading">A line to write before all queued lines.</param>
     public void Start(LogLine? heading = null)
     {
         lock (_gate)
@@ -72,7 +72,7 @@ internal sealed class LogPump : ITelemetrySink
         }
     }
 
-    /// <summary>Takes no more lines; those that wait are written as long as the output does not fail.</summary>
+    /// <summary>Stops accepting lines. Queued lines are still written unless the output fails.</summary>
     public void End()
     {
         lock (_gate)
@@ -89,7 +89,7 @@ internal sealed class LogPump : ITelemetrySink
         Start();
     }
 
-    /// <summary>True when everything is written and the output closed; false when that took too long.</summary>
+    /// <summary>Waits until all lines are written and the output is closed. Returns false on timeout.</summary>
     public bool Join(TimeSpan limit) => _thread?.Join(limit) ?? true;
 
     private void Run(LogLine? heading)
@@ -105,7 +105,7 @@ internal sealed class LogPump : ITelemetrySink
         _output.Dispose();
     }
 
-    /// <summary>Waits for lines; none are left when this pump has ended.</summary>
+    /// <summary>Waits for lines and dequeues a batch. Returns its size, or 0 once the pump has ended and the queue is empty.</summary>
     private int Take()
     {
         lock (_gate)
@@ -143,7 +143,7 @@ internal sealed class LogPump : ITelemetrySink
         }
     }
 
-    /// <summary>False when this pump ends meanwhile.</summary>
+    /// <summary>Waits before a retry. Returns false if the pump ends during the wait.</summary>
     private bool Pause(TimeSpan pause)
     {
         long until = Environment.TickCount64 + (long)pause.TotalMilliseconds;

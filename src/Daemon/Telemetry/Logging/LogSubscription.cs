@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>A reader of the log stream with its own level and form. Lines it is too slow for are dropped and counted.</summary>
+/// <summary>A log stream subscriber with its own level and format. If it falls behind, lines are dropped and counted.</summary>
 internal sealed class LogSubscription : IDisposable
 {
     private const int Capacity = 512;
@@ -25,7 +25,7 @@ internal sealed class LogSubscription : IDisposable
 
     public bool Json { get; }
 
-    /// <summary>Whole lines with their newline.</summary>
+    /// <summary>Complete lines, each with a trailing newline.</summary>
     public ChannelReader<byte[]> Lines => _lines.Reader;
 
     public long Dropped => Interlocked.Read(ref _dropped);

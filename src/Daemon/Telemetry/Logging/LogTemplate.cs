@@ -4,8 +4,8 @@ using System.Text;
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
 /// <summary>
-/// A message template taken apart: the sentence, and the <c>key={Name}</c> pairs behind its colon. Templates are
-/// constants, so each is taken apart once.
+/// A parsed message template: the message, and the <c>key={Name}</c> pairs after its colon. Templates are constants, so each is parsed once
+/// and cached.
 /// </summary>
 internal sealed class LogTemplate
 {
@@ -17,14 +17,14 @@ internal sealed class LogTemplate
         Pairs = pairs;
     }
 
-    /// <summary>The text before the pairs, perhaps with placeholders of its own.</summary>
+    /// <summary>The text before the pairs, which may contain placeholders too.</summary>
     public string Sentence { get; }
 
     public (string Key, string Placeholder)[] Pairs { get; }
 
     public static LogTemplate For(string format) => Known.GetOrAdd(format, static text => Parse(text));
 
-    /// <summary>The sentence with its placeholders replaced.</summary>
+    /// <summary>Returns the message with its placeholders replaced.</summary>
     public string RenderSentence(IReadOnlyList<KeyValuePair<string, object?>> values)
     {
         if (!Sentence.Contains('{', StringComparison.Ordinal)) return Sentence;
@@ -66,7 +66,7 @@ internal sealed class LogTemplate
         return new LogTemplate(format, []);
     }
 
-    /// <summary>Takes <c> key={Name}</c> off the end.</summary>
+    /// <summary>Splits a trailing <c> key={Name}</c> pair off the text.</summary>
     private static bool TryTakePair(ReadOnlySpan<char> text, out ReadOnlySpan<char> before, out string key, out string placeholder)
     {
         before = text;

@@ -21,7 +21,9 @@ internal static class LogValue
         _ => Secrets.Redact(value.ToString() ?? ""),
     };
 
-    /// <summary>The value behind <c>key=</c>: quoted, not escaped, when it holds blanks; so are the items of lists.</summary>
+    /// <summary>
+    /// Formats the value of a <c>key=value</c> pair. A value or list item that contains whitespace is quoted but not escaped.
+    /// </summary>
     public static string FormatForText(object? value)
     {
         if (value is IEnumerable list and not string) return $"[{string.Join(", ", list.Cast<object?>().Select(FormatForText))}]";

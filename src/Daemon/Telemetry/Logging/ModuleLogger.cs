@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>The logger of one module; its name is the module's.</summary>
+/// <summary>The logger for one module, named after that module.</summary>
 internal sealed class ModuleLogger(AgentLogging logging, string module) : ILogger
 {
     public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>Standard error for a running agent: writing never waits for the reader.</summary>
+/// <summary>A queued standard error writer for a running agent. Writes never block on the reader.</summary>
 internal sealed class QueuedTextWriter : TextWriter
 {
     private static readonly TimeSpan EndLimit = TimeSpan.FromMilliseconds(500);
@@ -26,7 +26,7 @@ internal sealed class QueuedTextWriter : TextWriter
     public override void Write(string? value)
     {
         if (string.IsNullOrEmpty(value)) return;
-        // Few agents ever write here; until then there is no thread.
+        // Start the thread lazily, because few agents ever write to standard error.
         _pump.Start();
         _pump.Write(new LogLine(default, LogLevel.None, Encoding.UTF8.GetBytes(value)));
     }
@@ -61,7 +61,7 @@ internal sealed class QueuedTextWriter : TextWriter
             }
         }
 
-        /// <summary>The writer belongs to the process.</summary>
+        /// <summary>Does nothing, because the process owns the writer.</summary>
         public void Dispose()
         {
         }

@@ -3,7 +3,7 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>Writes to a stream such as standard output, where a line that failed half-way cannot be repeated.</summary>
+/// <summary>Writes to a stream such as standard output, where a partially written line cannot be retried.</summary>
 internal sealed class StreamLogOutput(Stream stream, string name = "stdout") : ILogOutput
 {
     private readonly ArrayBufferWriter<byte> _joined = new();
@@ -30,7 +30,7 @@ internal sealed class StreamLogOutput(Stream stream, string name = "stdout") : I
         }
     }
 
-    /// <summary>The stream belongs to the process.</summary>
+    /// <summary>Does nothing, because the process owns the stream.</summary>
     public void Dispose()
     {
     }

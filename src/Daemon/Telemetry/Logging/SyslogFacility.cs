@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
-/// <summary>The facilities of syslog by their names.</summary>
+/// <summary>Maps syslog facility names to their codes.</summary>
 internal static class SyslogFacility
 {
     private static readonly string[] Names =
@@ -9,7 +9,7 @@ internal static class SyslogFacility
         "NTP", "AUDIT", "ALERT", "CLOCK", "LOCAL0", "LOCAL1", "LOCAL2", "LOCAL3", "LOCAL4", "LOCAL5", "LOCAL6", "LOCAL7",
     ];
 
-    /// <summary>The number of a facility, its name in any case; false for an unknown name.</summary>
+    /// <summary>Parses a facility name, ignoring case. Returns false for an unknown name.</summary>
     public static bool TryParse(string name, out int facility)
     {
         facility = Array.IndexOf(Names, name.ToUpperInvariant());

@@ -7,25 +7,25 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Telemetry.Logging;
 
 /// <summary>
-/// Writes to the local syslog daemon. A line that it does not take is tried once more on a new connection, which gets it over a
-/// restart, and then again after a pause, for ever.
+/// Writes to the local syslog daemon. A failed line is retried immediately on a new connection, which covers a daemon restart, and then
+/// indefinitely at an interval.
 /// </summary>
 internal sealed class SyslogOutput : ILogOutput
 {
-    /// <summary>Where daemons listen.</summary>
+    /// <summary>The usual socket paths of syslog daemons.</summary>
     private static readonly string[] Paths = ["/dev/log", "/var/run/syslog", "/var/run/log"];
 
-    /// <summary>Ample for any daemon, and always within what the system sends at once.</summary>
+    /// <summary>The maximum line length. It is ample for any daemon, and always fits in a single send.</summary>
     private const int LineMax = 32 * 1024;
 
-    /// <summary>A daemon that takes longer hangs.</summary>
+    /// <summary>A daemon that takes longer than this is considered hung.</summary>
     private const int SendTimeoutMs = 1000;
 
     private readonly int _facility;
     private readonly IReadOnlyList<string> _paths;
     private Socket? _socket;
 
-    /// <param name="paths">Of the daemon's socket, the first that answers; null for the usual ones.</param>
+    /// <param name="paths">The socket paths to try in order, or null for the usual paths.</param>
     public SyslogOutput(int facility, IReadOnlyList<string>? paths = null)
     {
         _facility = facility;
@@ -52,7 +52,7 @@ internal sealed class SyslogOutput : ILogOutput
 
     public void Dispose() => Disconnect();
 
-    /// <summary>The line as it is, behind its priority, the time and the name of the program.</summary>
+    /// <summary>Prefixes the line with the syslog header: priority, timestamp and program name.</summary>
     private byte[] Message(in LogLine line)
     {
         DateTimeOffset time = line.Time;
@@ -63,7 +63,7 @@ internal sealed class SyslogOutput : ILogOutput
         return line.Text.Length <= LineMax ? [.. start, .. line.Text] : [.. start, .. line.Text.AsSpan(0, LineMax), (byte)'\n'];
     }
 
-    /// <summary>The severities of Consul's levels: its default level is a notice.</summary>
+    /// <summary>Maps log levels to syslog severities as Consul does. The default level, info, maps to notice.</summary>
     private static int Severity(LogLevel level) => level switch
     {
         LogLevel.Trace => 7,
@@ -87,7 +87,7 @@ internal sealed class SyslogOutput : ILogOutput
         }
     }
 
-    /// <summary>Null, or why no daemon can be reached.</summary>
+    /// <summary>Connects to the daemon. Returns an error message, or null on success.</summary>
     private string? Connect()
     {
         string fault = "";

@@ -3,7 +3,7 @@ namespace Consul.Fast.Daemon.Telemetry.Metrics;
 /// <summary>The values of one series during one interval.</summary>
 internal struct Aggregate
 {
-    /// <summary>The number of the interval since 1970; 0 while unused.</summary>
+    /// <summary>The interval's sequence number since the epoch, or 0 if the slot is unused.</summary>
     public long Interval;
     public long Count;
     public double Sum;

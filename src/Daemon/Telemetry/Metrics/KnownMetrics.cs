@@ -3,8 +3,8 @@ using static Consul.Fast.Net.Metrics.MetricKind;
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
 /// <summary>
-/// The metrics by name. Alerts and screens look for them, so that they are shown from the start. Clients show those of servers too
-/// where Consul does.
+/// The metrics that are declared at startup, because alerts and dashboards expect them to exist. Clients also declare the server metrics
+/// that Consul's clients declare.
 /// </summary>
 internal static class KnownMetrics
 {

@@ -2,8 +2,8 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
-/// <summary>A metric that is there from the start, also while it has no values.</summary>
-/// <param name="Name">As it is reported: without the program's prefix.</param>
-/// <param name="Help">For Prometheus, one sentence without a full stop.</param>
-/// <param name="ServerOnly">A client has nothing of the kind.</param>
+/// <summary>A metric that is exported from startup, even before it has a value.</summary>
+/// <param name="Name">The name under which the metric is recorded, without the metrics prefix.</param>
+/// <param name="Help">The Prometheus help text: one sentence without a period.</param>
+/// <param name="ServerOnly">Whether the metric exists only on servers.</param>
 internal sealed record MetricDefinition(MetricKind Kind, string Name, string Help, bool ServerOnly = false);

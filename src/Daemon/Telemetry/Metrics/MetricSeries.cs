@@ -3,15 +3,15 @@ using Consul.Fast.Net.Metrics;
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
 /// <summary>
-/// One metric with one set of labels. Hot code keeps the series it writes to; recording takes a short lock and allocates
-/// nothing. The last intervals are kept in a ring that is recycled as time passes, so no timer is needed.
+/// One metric with one set of labels. Hot paths cache the series that they write to; recording takes a short lock and does not allocate.
+/// Recent intervals are stored in a ring buffer whose slots are reused on write, so no timer is needed.
 /// </summary>
 internal sealed class MetricSeries : IMetricSeries
 {
-    /// <summary>Ten seconds: the length of an interval.</summary>
+    /// <summary>The length of an aggregation interval.</summary>
     public static readonly TimeSpan IntervalLength = TimeSpan.FromSeconds(10);
 
-    /// <summary>One minute of complete intervals and the current one.</summary>
+    /// <summary>One minute of complete intervals, plus the current interval.</summary>
     internal const int KeptIntervals = 7;
 
     private readonly Lock _gate = new();
@@ -34,7 +34,7 @@ internal sealed class MetricSeries : IMetricSeries
 
     public MetricKind Kind { get; }
 
-    /// <summary>The full name: prefix, for gauges perhaps the host name, and the metric's own name.</summary>
+    /// <summary>The full name: the prefix, the host name for gauges if enabled, and the metric name.</summary>
     public string Name { get; }
 
     public MetricLabel[] Labels { get; }
@@ -42,10 +42,10 @@ internal sealed class MetricSeries : IMetricSeries
     /// <summary>False while a filter drops this series.</summary>
     public bool Enabled { get; internal set; } = true;
 
-    /// <summary>For Prometheus; empty without a description.</summary>
+    /// <summary>The Prometheus help text, or empty if there is none.</summary>
     public string Help { get; init; } = "";
 
-    /// <summary>Shown before it has a value.</summary>
+    /// <summary>Whether the series is exported before it has a value.</summary>
     public bool IsDeclared { get; internal set; }
 
     /// <summary>Adds to a counter, records a sample, or sets a gauge.</summary>
@@ -69,20 +69,20 @@ internal sealed class MetricSeries : IMetricSeries
         _registry.Forward(this, value);
     }
 
-    /// <summary>The values of one interval; false when the series had none in it.</summary>
+    /// <summary>Reads one interval's aggregate. Returns false if the series had no values in that interval.</summary>
     internal bool TryRead(long interval, out Aggregate aggregate)
     {
         lock (_gate) aggregate = _ring[interval % KeptIntervals];
         return aggregate.Interval == interval;
     }
 
-    /// <summary>All values since the start, and when the last one came.</summary>
+    /// <summary>Returns the totals since startup and the time of the last update.</summary>
     internal SeriesTotals ReadTotals()
     {
         lock (_gate) return new SeriesTotals(_total, _totalCount, _gauge, _lastUpdateTicks, _quantiles?.Read(_registry.Ticks));
     }
 }
 
-/// <param name="Total">Sum of a counter or of samples.</param>
+/// <param name="Total">The sum of all counter increments or samples.</param>
 /// <param name="Quantiles">The 0.5, 0.9 and 0.99 quantiles of recent samples; null unless they are collected.</param>
 internal readonly record struct SeriesTotals(double Total, long Count, double Gauge, long LastUpdateTicks, double[]? Quantiles);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
-/// <summary>The servers that the configuration sends metrics to.</summary>
+/// <summary>The configured statsd, statsite and DogStatsD sinks.</summary>
 internal sealed class MetricSinks : IAsyncDisposable
 {
     private readonly List<StatsdSink> _sinks = [];
@@ -15,7 +15,7 @@ internal sealed class MetricSinks : IAsyncDisposable
     public MetricSinks(TelemetryConfig config, string hostName, ILogger logger)
     {
         _logger = logger;
-        // All are looked at before the first is made.
+        // Validate all addresses before creating any sink.
         (string Host, int Port)? statsd = Parse(config.StatsdAddress), statsite = Parse(config.StatsiteAddress),
             dogstatsd = Parse(config.DogstatsdAddress);
         Add("statsd", statsd, tcp: false, StatsdLine.Plain);

@@ -6,8 +6,8 @@ using Consul.Fast.Net.Metrics;
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
 /// <summary>
-/// All metrics of the process: aggregates them over intervals of ten seconds kept for a minute, and passes each value on
-/// to the configured sinks. Thread safe; recording a known metric allocates nothing.
+/// The registry of all the process's metrics. Aggregates values over ten-second intervals, which are retained for a minute, and forwards
+/// each value to the configured sinks. Thread safe; recording an existing metric does not allocate.
 /// </summary>
 internal sealed class MetricsRegistry : IMetrics
 {
@@ -26,7 +26,7 @@ internal sealed class MetricsRegistry : IMetrics
     private readonly Dictionary<string, string> _help = new(StringComparer.Ordinal);
     private volatile PrefixFilter _filter;
 
-    /// <param name="hostname">Put into the names of gauges when metrics leave the process and nothing forbids it.</param>
+    /// <param name="hostname">Included in gauge names if a sink is configured, unless <c>disable_hostname</c> is set.</param>
     public MetricsRegistry(TelemetryConfig config, string hostname, TimeProvider? time = null, params IReadOnlyList<IMetricSink> sinks)
     {
         _time = time ?? TimeProvider.System;
@@ -42,16 +42,14 @@ internal sealed class MetricsRegistry : IMetrics
     }
 
     /// <summary>
-    /// How long Prometheus output shows what concerns another member after its last value; zero when that output is off.
+    /// How long the Prometheus output retains a series about another member after its last update. Zero if Prometheus output is disabled.
     /// </summary>
     public TimeSpan Retention { get; }
 
-    /// <summary>
-    /// The time of the start plus the elapsed time: a change of the system's clock neither hides values nor repeats them.
-    /// </summary>
+    /// <summary>The start time plus the monotonic elapsed time, so that a system clock change neither hides nor repeats values.</summary>
     internal long Ticks => _startTicks + _time.GetElapsedTime(_startTimestamp).Ticks;
 
-    /// <summary>Makes metrics that are shown before they have a value. To be called before others use this registry.</summary>
+    /// <summary>Declares metrics that are exported before they have a value. Must be called before any other use of the registry.</summary>
     public void Declare(IEnumerable<MetricDefinition> definitions)
     {
         if (!_quantiles) return;
@@ -70,10 +68,10 @@ internal sealed class MetricsRegistry : IMetrics
 
     IMetricSeries IMetrics.Series(MetricKind kind, string name, params MetricLabel[] labels) => Series(kind, name, labels);
 
-    /// <summary>The series of a metric with its labels.</summary>
+    /// <summary>Returns the series for a metric and its labels, creating it if necessary.</summary>
     public MetricSeries Series(MetricKind kind, string name, params MetricLabel[] labels)
     {
-        // Without labels it is the one that the plain methods write to.
+        // A series without labels is shared with IncrCounter, AddSample and SetGauge.
         if (labels.Length == 0)
             return Find(kind switch { MetricKind.Counter => _counters, MetricKind.Sample => _samples, _ => _gauges }, kind, name);
         string key = $"{kind} {name}{MetricLabel.Join(labels)}";
@@ -87,7 +85,7 @@ internal sealed class MetricsRegistry : IMetrics
         foreach (MetricSeries series in All()) series.Enabled = _filter.Allows(series.Name);
     }
 
-    /// <summary>Every series, in the order of names and labels.</summary>
+    /// <summary>Returns all series, sorted by name and labels.</summary>
     public IReadOnlyList<MetricSeries> All() =>
     [
         .. _counters.Values.Concat(_samples.Values).Concat(_gauges.Values).Concat(_labelled.Values)
@@ -95,14 +93,14 @@ internal sealed class MetricsRegistry : IMetrics
             .ThenBy(static series => MetricLabel.Join(series.Labels), StringComparer.Ordinal),
     ];
 
-    /// <summary>The last complete interval, or during the very first one that one as far as it has come.</summary>
+    /// <summary>Returns the last complete interval, or the partial first interval if none is complete yet.</summary>
     public MetricsSnapshot LastInterval()
     {
         long current = Ticks / MetricSeries.IntervalLength.Ticks;
         return Snapshot(Math.Max(current - 1, _firstInterval));
     }
 
-    /// <summary>All complete intervals that are kept, oldest first.</summary>
+    /// <summary>Returns the retained complete intervals, oldest first.</summary>
     public IEnumerable<MetricsSnapshot> CompleteIntervals()
     {
         long current = Ticks / MetricSeries.IntervalLength.Ticks;
@@ -125,7 +123,7 @@ internal sealed class MetricsRegistry : IMetrics
             if (series.TryRead(interval, out Aggregate aggregate)) values.Add((series, aggregate));
         }
 
-        // The wall clock's time of the interval's start; intervals begin at full tens of seconds.
+        // Convert the interval's start to wall-clock time, rounded to a multiple of ten seconds.
         long length = MetricSeries.IntervalLength.Ticks;
         long start = _time.GetUtcNow().UtcTicks - (Ticks - (interval * length));
         return new MetricsSnapshot(new DateTime((start + (length / 2)) / length * length, DateTimeKind.Utc), values);

@@ -4,19 +4,19 @@ using Consul.Fast.Net.Names;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
-/// <summary>Finds the addresses of a host.</summary>
+/// <summary>Resolves a host name to its addresses.</summary>
 internal delegate ValueTask<NameAnswer> ResolveName(string host, CancellationToken cancellation);
 
 /// <summary>
-/// The connection to a metrics server, over UDP or TCP. It follows the server's name to another address. Used by one caller at a
-/// time; no call blocks a thread, and what goes wrong is a result.
+/// A UDP or TCP connection to a metrics server. It reconnects when the server's name resolves to a new address. Not thread safe. No method
+/// blocks a thread, and errors are returned rather than thrown.
 /// </summary>
 internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName resolve, TimeProvider time) : IDisposable
 {
-    /// <summary>Fits an Ethernet frame with its headers.</summary>
+    /// <summary>The datagram size that fits in an Ethernet frame together with the headers.</summary>
     private const int DatagramSize = 1400;
 
-    /// <summary>A server that takes longer for a connection, or for what was gathered in a tenth of a second, hangs.</summary>
+    /// <summary>The timeout for connecting and for sending one 100 ms batch. A slower server is considered hung.</summary>
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookUpInterval = TimeSpan.FromSeconds(30);
 
@@ -30,7 +30,7 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
 
     public string Address => $"{host}:{port}";
 
-    /// <summary>Looks the server up and connects. Null, or why it cannot be reached.</summary>
+    /// <summary>Resolves the server and connects. Returns an error message, or null on success.</summary>
     public async ValueTask<string?> OpenAsync(CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -41,7 +41,7 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
             _lookedUp = time.GetTimestamp();
             NameAnswer answer = await resolve(host, limit.Token);
             if (answer.Fault is not null) return answer.Fault;
-            // Servers that listen on IPv4 alone are the rule; after a failure it is the next one's turn.
+            // Prefer IPv4, because most servers listen only on IPv4. After a failure, try the next address.
             IPAddress[] addresses = [.. answer.Addresses.OrderBy(static address => address.AddressFamily == AddressFamily.InterNetworkV6)];
             IPAddress address = addresses[_failures % addresses.Length];
             socket = tcp
@@ -59,7 +59,7 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
         }
     }
 
-    /// <summary>Sends whole lines. With a fault the connection is closed, and the rest did not get through.</summary>
+    /// <summary>Sends complete lines. On error, closes the connection and returns the unsent data.</summary>
     public async ValueTask<(string? Fault, ReadOnlyMemory<byte> Unsent)> SendAsync(
         ReadOnlyMemory<byte> lines, CancellationToken cancellation)
     {
@@ -83,11 +83,11 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
         }
     }
 
-    /// <summary>Closes a connection that the server has closed, or whose address is no longer the server's.</summary>
+    /// <summary>Closes the connection if the server has closed it, or if the server's name no longer resolves to its address.</summary>
     public void CloseWhenGone(CancellationToken cancellation)
     {
         if (_socket is null) return;
-        // Readable without bytes means that the connection was closed. Data from the server is ignored.
+        // A readable socket with no data has been closed. Data from the server is ignored.
         if (tcp && _socket.Poll(0, SelectMode.SelectRead) && _socket.Available == 0) Dispose();
         else if (_lookUp is { IsCompleted: true }) TakeLookUp(_lookUp);
         else if (_lookUp is null && time.GetElapsedTime(_lookedUp) >= LookUpInterval) _lookUp = resolve(host, cancellation).AsTask();
@@ -104,7 +104,7 @@ internal sealed class MetricsServer(string host, int port, bool tcp, ResolveName
     {
         _lookUp = null;
         _lookedUp = time.GetTimestamp();
-        // A name server that is away changes nothing.
+        // Keep the connection if the DNS lookup failed.
         if (done.IsCompletedSuccessfully && done.Result.Fault is null && !done.Result.Addresses.Contains(_address!)) Dispose();
     }
 

@@ -5,10 +5,10 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
-/// <summary>The aggregated metrics of one interval, and the forms they are shown in.</summary>
+/// <summary>The aggregated metrics of one interval, with their JSON and text formats.</summary>
 internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSeries Series, Aggregate Values)> values)
 {
-    /// <summary>Writes the answer of the metrics endpoint.</summary>
+    /// <summary>Writes the response of the metrics endpoint.</summary>
     public void WriteJson(Utf8JsonWriter writer)
     {
         writer.WriteStartObject();
@@ -16,7 +16,7 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
         writer.WriteStartArray("Gauges");
         foreach ((MetricSeries series, Aggregate aggregate) in Of(MetricKind.Gauge))
         {
-            // A gauge without a value (NaN), which JSON cannot express.
+            // Skip gauges without a value, because JSON cannot represent NaN.
             if (double.IsNaN(aggregate.Last)) continue;
             writer.WriteStartObject();
             writer.WriteString("Name", series.Name);
@@ -33,7 +33,7 @@ internal sealed class MetricsSnapshot(DateTime start, IReadOnlyList<(MetricSerie
         writer.WriteEndObject();
     }
 
-    /// <summary>One line per series, as printed on the dump signal.</summary>
+    /// <summary>Writes one line per series, in the format printed on the metrics dump signal.</summary>
     public void WriteText(TextWriter output)
     {
         string time = start.ToString("yyyy-MM-dd HH:mm:ss '+0000 UTC'", CultureInfo.InvariantCulture);

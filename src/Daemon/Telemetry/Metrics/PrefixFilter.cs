@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
-/// <summary>Decides by name which metrics are kept: the longest matching prefix wins, else the default.</summary>
+/// <summary>Allows or blocks metrics by name. The longest matching prefix wins, and the default applies if none matches.</summary>
 internal sealed class PrefixFilter
 {
     private readonly (string Prefix, bool Allowed)[] _rules;
@@ -11,7 +11,7 @@ internal sealed class PrefixFilter
     public PrefixFilter(TelemetryConfig config)
     {
         _allowedByDefault = config.FilterDefault;
-        // The names of HTTP timers from before 1.9 carry the path; they share this beginning.
+        // The deprecated pre-1.9 HTTP timers have the path in their names, and all share this prefix.
         IEnumerable<string> old = config.DisableCompat19 ? [$"{config.MetricsPrefix}.http."] : [];
         _rules =
         [

@@ -8,8 +8,8 @@ using System.Text;
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
 /// <summary>
-/// What Prometheus expects of every process, under the names that all share, and those of Go's runtime that .NET's has an equal of.
-/// Read when asked for. What cannot be read, since no file can be opened any more for example, is NaN.
+/// The standard Prometheus process metrics, and the Go runtime metrics that have a .NET equivalent. Values are read on demand. A value that
+/// cannot be read, for example because file descriptors are exhausted, is NaN.
 /// </summary>
 internal static partial class ProcessFigures
 {
@@ -44,10 +44,13 @@ internal static partial class ProcessFigures
             Limit("Max address space"));
     }
 
-    /// <summary>What stands for the number of goroutines.</summary>
+    /// <summary>Returns the substitute for the goroutine count: thread pool threads plus queued work items.</summary>
     public static long WorkCount() => ThreadPool.ThreadCount + ThreadPool.PendingWorkItemCount;
 
-    /// <summary>Linux tells it as the size of their folder since 6.2. Counting costs a call for each, and takes a descriptor.</summary>
+    /// <summary>
+    /// Returns the number of open file descriptors. Linux 6.2 and later report it as the size of <c>/proc/self/fd</c>. The fallback,
+    /// counting the entries, costs a call per descriptor and uses a descriptor itself.
+    /// </summary>
     public static double OpenDescriptors() => SizeOf(Descriptors) is > 0 and var told ? told : Count(Descriptors) - 1;
 
     private static void Gauge(StringBuilder text, string name, string help, double value) => Append(text, name, help, "gauge", value);
@@ -63,12 +66,12 @@ internal static partial class ProcessFigures
     private static void AppendValue(StringBuilder text, string name, double value) =>
         text.Append(name).Append(' ').Append(PrometheusText.Number(value)).Append('\n');
 
-    /// <summary>Entries of a folder, without a text for each.</summary>
+    /// <summary>Counts a directory's entries without allocating a string for each.</summary>
     private static double Count(string folder) => Read(() =>
         new FileSystemEnumerable<byte>(folder, static (ref FileSystemEntry _) => 0, new EnumerationOptions { AttributesToSkip = 0 })
             .LongCount());
 
-    /// <summary>0 when the system does not tell.</summary>
+    /// <summary>Returns a directory's size, or 0 if the OS does not report it.</summary>
     private static long SizeOf(string folder)
     {
         const uint SizeWanted = 0x200;
@@ -80,7 +83,7 @@ internal static partial class ProcessFigures
     [LibraryImport("libc", EntryPoint = "statx", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Status(int directory, string path, int flags, uint wanted, Span<long> status);
 
-    /// <summary>The soft limit; -1 without one.</summary>
+    /// <summary>Returns a soft resource limit, or -1 if it is unlimited.</summary>
     private static double Limit(string row) => Read(() =>
     {
         string line = File.ReadLines(Limits).First(line => line.StartsWith(row, StringComparison.Ordinal));

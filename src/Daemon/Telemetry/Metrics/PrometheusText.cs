@@ -4,14 +4,14 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
-/// <summary>The Prometheus exposition format (version 0.0.4) of all metrics.</summary>
+/// <summary>Writes all metrics in the Prometheus text exposition format, version 0.0.4.</summary>
 internal static class PrometheusText
 {
     public const string ContentType = "text/plain; version=0.0.4; charset=utf-8";
 
     private static readonly string[] Quantiles = ["0.5", "0.9", "0.99"];
 
-    /// <summary>The metrics of the agent, then those of its process.</summary>
+    /// <summary>Writes the agent's metrics, followed by the process metrics.</summary>
     public static string Write(MetricsRegistry registry)
     {
         var text = new StringBuilder();
@@ -31,13 +31,16 @@ internal static class PrometheusText
         return text.ToString();
     }
 
-    /// <param name="help">Empty to repeat the name.</param>
+    /// <param name="help">The help text, or empty to use the name.</param>
     public static void AppendHead(StringBuilder text, string name, string help, string type) =>
         text.Append(CultureInfo.InvariantCulture, $"# HELP {name} {(help.Length > 0 ? help : name)}\n# TYPE {name} {type}\n");
 
     public static string Number(double value) => value.ToString("R", CultureInfo.InvariantCulture);
 
-    /// <summary>A series stays once it was shown, or alerts would miss it; except those of members, which come and go.</summary>
+    /// <summary>
+    /// Returns whether to export a series. Once exported, a series never expires, because alerts depend on it. The exception is per-member
+    /// series, because members come and go.
+    /// </summary>
     private static bool IsShown(MetricSeries series, in SeriesTotals totals, long oldest) =>
         series.Enabled && (series.IsDeclared
             || (totals.Count > 0 && (totals.LastUpdateTicks >= oldest || !series.Labels.Any(static label => label.IsMember))));

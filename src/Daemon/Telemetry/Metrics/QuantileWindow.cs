@@ -1,14 +1,16 @@
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
-/// <summary>The latest samples of one series, for its quantiles. Bounded: of very frequent samples the oldest are overwritten.</summary>
+/// <summary>
+/// A bounded window of one series' latest samples, used to compute quantiles. At high sample rates, the oldest samples are overwritten.
+/// </summary>
 internal sealed class QuantileWindow
 {
-    /// <summary>Samples older than this no longer count.</summary>
+    /// <summary>Older samples are ignored.</summary>
     private static readonly long MaxAgeTicks = TimeSpan.FromSeconds(10).Ticks;
 
     private const int SamplesMax = 512;
 
-    /// <summary>Taken with the first sample: most series never have one.</summary>
+    /// <summary>Allocated on the first sample, because most series never get one.</summary>
     private (long Ticks, double Value)[] _samples = [];
     private long _next;
 
@@ -18,7 +20,7 @@ internal sealed class QuantileWindow
         _samples[_next++ % SamplesMax] = (ticks, value);
     }
 
-    /// <summary>The 0.5, 0.9 and 0.99 quantiles; NaN when there are no recent samples.</summary>
+    /// <summary>Returns the 0.5, 0.9 and 0.99 quantiles, which are NaN if there are no recent samples.</summary>
     public double[] Read(long nowTicks)
     {
         double[] recent = [.. _samples.Where(sample => sample.Ticks > nowTicks - MaxAgeTicks).Select(static sample => sample.Value)

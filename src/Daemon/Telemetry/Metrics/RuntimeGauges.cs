@@ -4,12 +4,13 @@ using Consul.Fast.Net.Metrics;
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
 /// <summary>
-/// Reports the state of the process, and what telemetry was lost, every second. A thread of the pool stands for what operators know
-/// as a goroutine.
+/// Emits the runtime metrics and dropped telemetry counts every second. Thread pool threads are reported in place of goroutines.
 /// </summary>
 internal sealed class RuntimeGauges : IDisposable
 {
-    /// <summary>Counting takes time when there are many; each interval of the metrics still gets two looks.</summary>
+    /// <summary>
+    /// The interval for counting file descriptors, which is slow when there are many. Each metrics interval still gets two readings.
+    /// </summary>
     private const int SecondsPerCount = 5;
 
     private readonly Lock _gate = new();
@@ -34,7 +35,7 @@ internal sealed class RuntimeGauges : IDisposable
 
     private void Emit()
     {
-        // On a host that is short of processors the last second may not be over.
+        // On a CPU-starved host, the previous tick may still be running.
         if (!_gate.TryEnter()) return;
         try
         {

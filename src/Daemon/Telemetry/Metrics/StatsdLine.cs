@@ -16,14 +16,14 @@ internal sealed class StatsdLine
         _tail = Encoding.UTF8.GetBytes(tail);
     }
 
-    /// <summary>Plain statsd: the values of labels become parts of the name.</summary>
+    /// <summary>Creates a plain statsd line, in which label values are appended to the metric name.</summary>
     public static StatsdLine Plain(MetricSeries series)
     {
         string name = string.Concat(series.Name, string.Concat(series.Labels.Select(static label => $".{label.Value}")));
         return new StatsdLine($"{Clean(name)}:", $"|{Kind(series.Kind)}\n");
     }
 
-    /// <summary>DogStatsD: labels are tags, and the host's name is taken out of the metric's.</summary>
+    /// <summary>Creates a DogStatsD line, in which labels become tags and the host name is removed from the metric name.</summary>
     public static StatsdLine Tagged(MetricSeries series, string hostName, IReadOnlyList<string> tags)
     {
         string name = series.Name.Replace($".{hostName}.", ".", StringComparison.Ordinal);
@@ -31,7 +31,7 @@ internal sealed class StatsdLine
         return new StatsdLine($"{Clean(name)}:", $"|{Kind(series.Kind)}{(all.Length > 0 ? "|#" : "")}{all}\n");
     }
 
-    /// <summary>Writes one line; false when it does not fit.</summary>
+    /// <summary>Writes one line. Returns false if it does not fit.</summary>
     public bool TryWrite(double value, Span<byte> target, out int written)
     {
         written = 0;

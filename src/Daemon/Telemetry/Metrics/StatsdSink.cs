@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
 
 /// <summary>
-/// Sends every value to a statsd server. Lines are gathered and sent every 100 ms by a loop that blocks no thread, so recording never
-/// waits. What the server does not take in time is dropped and counted; a server that is away is tried again for ever.
+/// Sends every value to a statsd server. Lines are buffered and flushed every 100 ms by an asynchronous loop, so recording never blocks.
+/// Lines that the server does not accept in time are dropped and counted. An unreachable server is retried indefinitely.
 /// </summary>
 internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
 {
@@ -14,7 +14,7 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
     private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>What the last lines get when the agent ends.</summary>
+    /// <summary>The timeout for the final flush at shutdown.</summary>
     private static readonly TimeSpan EndLimit = TimeSpan.FromMilliseconds(500);
 
     private readonly Lock _gate = new();
@@ -32,9 +32,9 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
     private long? _attempted;
     private volatile bool _isFailing;
 
-    /// <param name="name">By which the sink is known.</param>
-    /// <param name="line">Makes the constant parts of a series' lines.</param>
-    /// <param name="resolve">Finds the server; null for the system's way.</param>
+    /// <param name="name">The sink's name in logs and metrics.</param>
+    /// <param name="line">Creates the constant parts of a series' lines.</param>
+    /// <param name="resolve">Resolves the server's name. Null to use the system resolver.</param>
     public StatsdSink(
         string name, string host, int port, bool tcp, Func<MetricSeries, StatsdLine> line, ILogger logger, ResolveName? resolve = null,
         TimeProvider? time = null)
@@ -61,7 +61,7 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
 
     public void Record(MetricSeries series, double value)
     {
-        // A gauge without a value (NaN), which the protocol cannot express.
+        // Skip gauges without a value, because the protocol cannot represent NaN.
         if (double.IsNaN(value)) return;
         StatsdLine line = _lines.GetOrAdd(series, _line);
         lock (_gate)
@@ -71,7 +71,7 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
         }
     }
 
-    /// <summary>Sends what was gathered, if that does not take long.</summary>
+    /// <summary>Flushes the buffered lines, with a short timeout.</summary>
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();

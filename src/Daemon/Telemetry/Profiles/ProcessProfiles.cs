@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Consul.Fast.Daemon.Telemetry.Profiles;
 
 /// <summary>
-/// Profiles of a native process without an external tool: memory by kind, and threads by name with their processor time. They have
-/// no methods.
+/// Profiles the native process without an external tool: memory by category, and threads by name with their CPU time. The profiles contain
+/// no stack traces.
 /// </summary>
 internal static class ProcessProfiles
 {
@@ -13,7 +13,7 @@ internal static class ProcessProfiles
     private static readonly string[] s_generations =
         ["generation 0", "generation 1", "generation 2", "large objects", "pinned objects"];
 
-    /// <summary>Memory in use.</summary>
+    /// <summary>Returns a profile of the memory in use.</summary>
     public static Profile Heap()
     {
         GCMemoryInfo heap = GC.GetGCMemoryInfo(GCKind.Any);
@@ -37,7 +37,7 @@ internal static class ProcessProfiles
         }
     }
 
-    /// <summary>What stands for goroutines: threads, and work that waits for one.</summary>
+    /// <summary>Returns the equivalent of the goroutine profile: threads and queued work items.</summary>
     public static Profile Tasks()
     {
         List<ProfileSample> samples =
@@ -53,8 +53,8 @@ internal static class ProcessProfiles
         };
     }
 
-    /// <summary>Processor time during a while.</summary>
-    /// <exception cref="OperationCanceledException">The caller is gone.</exception>
+    /// <summary>Measures CPU time per thread over the given duration.</summary>
+    /// <exception cref="OperationCanceledException">The caller cancelled the profile.</exception>
     public static async Task<Profile> CpuAsync(TimeSpan duration, CancellationToken cancellation)
     {
         DateTimeOffset start = DateTimeOffset.UtcNow;
@@ -72,7 +72,7 @@ internal static class ProcessProfiles
         };
     }
 
-    /// <summary>Names and processor time in nanoseconds, by number.</summary>
+    /// <summary>Returns each thread's name and CPU time in nanoseconds, keyed by its <c>/proc</c> directory.</summary>
     private static Dictionary<string, (string Name, long Time)> ReadThreads()
     {
         Dictionary<string, (string Name, long Time)> threads = [];
@@ -85,7 +85,7 @@ internal static class ProcessProfiles
             }
             catch (IOException)
             {
-                // The thread has just ended.
+                // The thread has just exited.
             }
         }
 

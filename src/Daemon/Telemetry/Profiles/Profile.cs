@@ -1,16 +1,16 @@
 namespace Consul.Fast.Daemon.Telemetry.Profiles;
 
-/// <summary>A measurement of the process whose parts belong to something with a name.</summary>
-/// <param name="Type">What is measured: <c>cpu</c>.</param>
-/// <param name="Unit">In the words of pprof: <c>nanoseconds</c>, <c>bytes</c>, <c>count</c>.</param>
-/// <param name="Remark">For people: where the figures come from.</param>
+/// <summary>A process profile whose samples are attributed to named categories.</summary>
+/// <param name="Type">The sample type, such as <c>cpu</c>.</param>
+/// <param name="Unit">The pprof unit: <c>nanoseconds</c>, <c>bytes</c> or <c>count</c>.</param>
+/// <param name="Remark">A human-readable note on where the values come from.</param>
 internal sealed record Profile(string Type, string Unit, string Remark, IReadOnlyList<ProfileSample> Samples)
 {
     public DateTimeOffset Start { get; init; }
 
-    /// <summary>Zero for a picture of one moment.</summary>
+    /// <summary>The sampling duration, or zero for a point-in-time profile.</summary>
     public TimeSpan Duration { get; init; }
 }
 
-/// <param name="Names">From the whole to the part.</param>
+/// <param name="Names">The category path, from root to leaf.</param>
 internal sealed record ProfileSample(long Value, params string[] Names);

@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Telemetry.Profiles;
 
-/// <summary>Writes the format that <c>go tool pprof</c> reads: compressed protocol buffers after <c>profile.proto</c>.</summary>
+/// <summary>Writes the format that <c>go tool pprof</c> reads: a gzipped protobuf message defined by <c>profile.proto</c>.</summary>
 internal sealed class ProfileWriter
 {
-    // Fields of the message Profile.
+    // Field numbers of the Profile message.
     private const int SampleType = 1;
     private const int Sample = 2;
     private const int Location = 4;
@@ -18,7 +18,7 @@ internal sealed class ProfileWriter
     private const int Period = 12;
     private const int Comment = 13;
 
-    /// <summary>Place in the table by text; a name's place is the number of its function and its location as well.</summary>
+    /// <summary>Maps each string to its string table index. A name's index also serves as its function ID and location ID.</summary>
     private readonly Dictionary<string, int> _texts = new(StringComparer.Ordinal) { [""] = 0 };
 
     private ProfileWriter()
@@ -41,7 +41,7 @@ internal sealed class ProfileWriter
         foreach (ProfileSample sample in profile.Samples)
         {
             using var message = new MemoryStream();
-            // The part comes before the whole.
+            // pprof lists locations leaf first.
             foreach (string name in sample.Names.Reverse()) WriteNumber(message, 1, Text(name));
             WriteNumber(message, 2, sample.Value);
             WriteBytes(output, Sample, message.ToArray());

@@ -3,11 +3,12 @@ using System.Diagnostics;
 namespace Consul.Fast.Daemon.Telemetry.Traffic;
 
 /// <summary>
-/// Counts who asks what while somebody looks, and costs one comparison for each request while nobody does. Thread safe.
+/// Counts requests by client, token and path during a sampling window. While no window is open, it costs one comparison per request. Thread
+/// safe.
 /// </summary>
 internal sealed class RequestWatch
 {
-    /// <summary>Each look has tallies of its own.</summary>
+    /// <summary>The maximum number of concurrent sampling windows, each of which has its own tallies.</summary>
     private const int LooksMax = 8;
 
     private readonly Lock _gate = new();
@@ -15,9 +16,9 @@ internal sealed class RequestWatch
 
     public bool IsActive => _looks.Length > 0;
 
-    /// <param name="client">Its address.</param>
-    /// <param name="secret">Of its token, empty for none.</param>
-    /// <param name="what">Method and path, or the name of the call.</param>
+    /// <param name="client">The client's address.</param>
+    /// <param name="secret">The token's secret ID, or empty for none.</param>
+    /// <param name="what">The HTTP method and path, or the RPC name.</param>
     /// <param name="startTimestamp">When the request began.</param>
     public void Record(string client, string secret, string what, long startTimestamp)
     {
@@ -25,8 +26,8 @@ internal sealed class RequestWatch
         foreach (RequestLook look in _looks) look.Add(client, secret, what, milliseconds);
     }
 
-    /// <summary>Counts for a while; null when too many look already.</summary>
-    /// <exception cref="OperationCanceledException">The one who looks has left.</exception>
+    /// <summary>Samples requests for the given time. Returns null if too many sampling windows are already open.</summary>
+    /// <exception cref="OperationCanceledException">The caller cancelled the sampling.</exception>
     public async Task<RequestLook?> LookAsync(TimeSpan time, CancellationToken cancellation)
     {
         var look = new RequestLook();
@@ -48,7 +49,7 @@ internal sealed class RequestWatch
     }
 }
 
-/// <summary>The requests that ended during one look. Thread safe.</summary>
+/// <summary>The requests that completed during one sampling window. Thread safe.</summary>
 internal sealed class RequestLook
 {
     private readonly Lock _gate = new();
@@ -69,7 +70,7 @@ internal sealed class RequestLook
         }
     }
 
-    /// <summary>By client address, by secret, and by method and path.</summary>
+    /// <summary>Returns the top entries by client address, by token secret, and by method and path.</summary>
     /// <param name="redactPath">Applied before ranking, so that hidden paths share one row.</param>
     public (IReadOnlyList<Tally.Use> Clients, IReadOnlyList<Tally.Use> Secrets, IReadOnlyList<Tally.Use> Paths) Top(
         int count, Func<string, string> redactPath)

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Telemetry.Traffic;
 
 /// <summary>
-/// Who comes most often, in bounded memory: when there are too many names, those that came least are forgotten. What is left out has
-/// fewer requests than what is shown. Not thread safe.
+/// Tracks the most frequent names in bounded memory, evicting the least frequent names when full. Omitted names have fewer requests than
+/// those reported. Not thread safe.
 /// </summary>
 internal sealed class Tally
 {
@@ -26,7 +26,7 @@ internal sealed class Tally
         use.Milliseconds += milliseconds;
     }
 
-    /// <summary>The most frequent first.</summary>
+    /// <summary>Returns the most frequent entries, in descending order.</summary>
     public IReadOnlyList<Use> Top(int count) =>
         [.. _uses.Values.OrderByDescending(static use => use.Requests).ThenBy(static use => use.Name, StringComparer.Ordinal).Take(count)];
 
@@ -51,7 +51,7 @@ internal sealed class Tally
 
         public long Requests { get; set; }
 
-        /// <summary>All that its requests took together.</summary>
+        /// <summary>The total duration of the entry's requests.</summary>
         public double Milliseconds { get; set; }
     }
 }

@@ -2,18 +2,18 @@ using Consul.Fast.Gossip.Core.Members;
 
 namespace Consul.Fast.Gossip.Core.Broadcasts;
 
-/// <summary>What a queued broadcast says.</summary>
+/// <summary>The message type of a queued broadcast.</summary>
 internal enum BroadcastKind : byte
 {
     Alive,
     Suspect,
     Dead,
 
-    /// <summary>A Serf message, kept as bytes.</summary>
+    /// <summary>A Serf message, stored in encoded form.</summary>
     User,
 }
 
-/// <summary>What to notify when a broadcast has been sent its full number of times, or was displaced.</summary>
+/// <summary>The notification to raise when a broadcast reaches its retransmit limit or is invalidated.</summary>
 internal enum NoticeKind : byte
 {
     None,
@@ -23,54 +23,54 @@ internal enum NoticeKind : byte
     ForcedLeave,
 }
 
-/// <param name="Argument">Distinguishes several waits of the same kind.</param>
+/// <param name="Argument">Distinguishes multiple waits of the same kind.</param>
 internal readonly record struct Notice(NoticeKind Kind, int Argument = 0);
 
-/// <summary>One queued message. Pooled by <see cref="BroadcastPool"/>; a membership message is encoded anew for each packet.</summary>
+/// <summary>A queued message, pooled by <see cref="BroadcastPool"/>. A membership message is re-encoded for each packet.</summary>
 internal sealed class Broadcast
 {
     public BroadcastKind Kind;
 
-    /// <summary>What to notify when it is done.</summary>
+    /// <summary>The notification to raise when the broadcast finishes.</summary>
     public Notice Notice;
 
-    /// <summary>The queue it stands in; it goes back there after a packet.</summary>
+    /// <summary>The owning queue, to which the broadcast returns after each transmission.</summary>
     public BroadcastQueue Queue = null!;
 
-    /// <summary>The subject of a membership message, as it was when queued; null for a Serf message.</summary>
+    /// <summary>The subject of a membership message, as of when it was queued. Null for a Serf message.</summary>
     public NodeIdentity? Subject;
 
-    /// <summary>Member slot that points back here, so that a newer message displaces this; none once detached.</summary>
+    /// <summary>The member slot that references this broadcast, so that a newer message can invalidate it. None once detached.</summary>
     public int Slot;
 
     public uint Incarnation;
 
-    /// <summary>Accuser in a suspicion or death.</summary>
+    /// <summary>The sender of a suspect or dead message.</summary>
     public byte[] From = [];
 
-    /// <summary>Serf type byte and structure.</summary>
+    /// <summary>The Serf type byte and body.</summary>
     public byte[] Bytes = [];
 
-    /// <summary>Own refutation: goes before everything else.</summary>
+    /// <summary>Whether this is a refutation by the local node, which is sent before all other broadcasts.</summary>
     public bool IsUrgent;
 
-    /// <summary>Encoded size with type byte.</summary>
+    /// <summary>The encoded size, including the type byte.</summary>
     public int Size;
 
-    /// <summary>Times sent.</summary>
+    /// <summary>The number of transmissions so far.</summary>
     public int Transmits;
 
-    /// <summary>Grows with each broadcast queued; the newer one of the same size goes first.</summary>
+    /// <summary>Increases with each queued broadcast. Among broadcasts of equal size, the newest is sent first.</summary>
     public long Id;
 
-    /// <summary>Index in the pool: the handle.</summary>
+    /// <summary>The index in the pool.</summary>
     public int Handle;
 
-    /// <summary>Next free one in the pool.</summary>
+    /// <summary>The next entry in the pool's free list.</summary>
     public int NextFree;
 }
 
-/// <summary>All broadcasts of one core; handles are their indexes. A free one is reused before a new one is made.</summary>
+/// <summary>The pool of one core's broadcasts, addressed by index. Free broadcasts are reused before new ones are allocated.</summary>
 internal sealed class BroadcastPool
 {
     private Broadcast[] _all = [];

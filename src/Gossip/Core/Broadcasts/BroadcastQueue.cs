@@ -1,12 +1,12 @@
 namespace Consul.Fast.Gossip.Core.Broadcasts;
 
 /// <summary>
-/// Broadcasts waiting to be piggybacked, the least-sent first; among equally often sent ones the largest that fits, the newest on
-/// ties. Each transmit count is a tier, sorted by size and age, so taking one is a binary search.
+/// Broadcasts waiting to be piggybacked. They are selected by fewest transmissions, then largest that fits, then newest. Each transmit
+/// count has a tier sorted by size and age, so selection is a binary search.
 /// </summary>
 /// <remarks>
-/// Refutations by this node are outside the tiers and go first: a false suspicion spreads with every packet. There is at most one,
-/// since a newer message about a node displaces the older.
+/// A refutation by this node bypasses the tiers and is sent first, because a false suspicion spreads with every packet. There is at most
+/// one, since a newer message about a node invalidates the older message.
 /// </remarks>
 internal sealed class BroadcastQueue
 {
@@ -27,7 +27,7 @@ internal sealed class BroadcastQueue
         Put(broadcast);
     }
 
-    /// <summary>Removes a broadcast that will not be sent any more.</summary>
+    /// <summary>Removes a broadcast so that it is not sent again.</summary>
     public void Remove(Broadcast broadcast)
     {
         Count--;
@@ -36,10 +36,10 @@ internal sealed class BroadcastQueue
     }
 
     /// <summary>
-    /// Takes broadcasts out that fit into <paramref name="room"/> bytes, each costing <paramref name="overhead"/> more than
-    /// its size, and appends them to <paramref name="taken"/>; the caller sends them and gives them back.
+    /// Dequeues broadcasts that fit in <paramref name="room"/> bytes, counting <paramref name="overhead"/> extra bytes for each, and
+    /// appends them to <paramref name="taken"/>. The caller sends them and puts them back.
     /// </summary>
-    /// <returns>The room left.</returns>
+    /// <returns>The number of bytes remaining.</returns>
     public int Take(int room, int overhead, TakenBroadcasts taken)
     {
         if (Count == 0) return room;
@@ -66,7 +66,7 @@ internal sealed class BroadcastQueue
         return room;
     }
 
-    /// <summary>Counts a transmission; false when it was the last one, else the broadcast is queued again.</summary>
+    /// <summary>Counts a transmission and requeues the broadcast. Returns false instead if it has reached the retransmit limit.</summary>
     public bool TryPutBack(Broadcast broadcast, int limit)
     {
         if (++broadcast.Transmits >= limit) return false;
@@ -74,7 +74,9 @@ internal sealed class BroadcastQueue
         return true;
     }
 
-    /// <summary>The broadcast to drop when there are too many: most often sent, smallest, oldest. Null when empty.</summary>
+    /// <summary>
+    /// Removes the lowest-priority broadcast: the most transmitted, then the smallest, then the oldest. Returns null if the queue is empty.
+    /// </summary>
     public Broadcast? TakeLeastUseful()
     {
         for (int i = _tiers.Count - 1; i >= 0; i--)
@@ -103,7 +105,7 @@ internal sealed class BroadcastQueue
         _tiers[broadcast.Transmits].Add(broadcast);
     }
 
-    /// <summary>Broadcasts of one transmit count, by size and then age ascending.</summary>
+    /// <summary>The broadcasts with one transmit count, sorted by size and then from oldest to newest.</summary>
     private sealed class Tier
     {
         private long[] _keys = [];
@@ -122,7 +124,7 @@ internal sealed class BroadcastQueue
 
             long key = KeyOf(broadcast);
             int place = Count;
-            // The usual newcomer is the newest of the most common size.
+            // Fast path: a new broadcast is usually the newest of the most common size, and goes at the end.
             if (Count > 0 && _keys[Count - 1] > key) place = ~Array.BinarySearch(_keys, 0, Count, key);
             Array.Copy(_keys, place, _keys, place + 1, Count - place);
             Array.Copy(_items, place, _items, place + 1, Count - place);
@@ -158,10 +160,10 @@ internal sealed class BroadcastQueue
     }
 }
 
-/// <summary>Broadcasts taken for one packet, in the order they are sent.</summary>
+/// <summary>The broadcasts selected for one packet, in send order.</summary>
 internal sealed class TakenBroadcasts
 {
-    /// <summary>A compound has room for 255 parts, of which the first may be the message they ride on.</summary>
+    /// <summary>A compound message holds 255 parts, and the first may be the message that the broadcasts piggyback on.</summary>
     public const int CountMax = 254;
 
     private readonly Broadcast[] _items = new Broadcast[CountMax];

@@ -4,15 +4,15 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Core.Broadcasts;
 
 /// <summary>
-/// The four broadcast queues, and the packing of their messages into packets. A packet is filled from the membership queue
-/// first, then intents, queries, events.
+/// Holds the four broadcast queues and packs their messages into packets. A packet is filled from the membership queue first, then from the
+/// intent, query and event queues.
 /// </summary>
 internal sealed class Outbox(CoreContext context)
 {
-    /// <summary>Count byte and type byte of a compound.</summary>
+    /// <summary>The type byte and count byte of a compound message.</summary>
     private const int CompoundHeader = 2;
 
-    /// <summary>Length of each part of a compound.</summary>
+    /// <summary>The length prefix of each part of a compound message.</summary>
     private const int PartOverhead = 2;
 
     /// <summary>A Serf message also needs the type byte of a user message.</summary>
@@ -23,7 +23,7 @@ internal sealed class Outbox(CoreContext context)
     private readonly TimeSpan _gossipPhase = context.Random.Below(context.Swim.GossipInterval);
     private bool _isGossipPlanned;
 
-    /// <summary>Bytes the driver adds to each datagram: label and encryption.</summary>
+    /// <summary>The bytes that the driver adds to each packet for the label and encryption.</summary>
     public int PacketOverhead { get; set; }
 
     public BroadcastQueue Membership { get; } = new();
@@ -34,15 +34,15 @@ internal sealed class Outbox(CoreContext context)
 
     public BroadcastQueue Events { get; } = new();
 
-    /// <summary>Members the event layer knows: the N of its queues.</summary>
+    /// <summary>The number of Serf members, which scales the retransmit limit of the Serf queues.</summary>
     public int MemberCount { get; set; }
 
     public bool IsEmpty => Membership.Count + Intents.Count + Queries.Count + Events.Count == 0;
 
-    /// <summary>Broadcasts that are done and whose sender waits for it.</summary>
+    /// <summary>Dequeues the notification for a finished broadcast that a sender is waiting for.</summary>
     public bool TryTakeNotice(out Notice notice) => _notices.TryDequeue(out notice);
 
-    /// <summary>Queues a message about a node; it displaces an earlier one about the same node.</summary>
+    /// <summary>Queues a message about a node, invalidating any earlier message about the same node.</summary>
     public void Announce(BroadcastKind kind, int slot, uint incarnation, byte[] from, Notice notice = default, bool urgent = false)
     {
         ref MemberSlot member = ref context.Members[slot];
@@ -61,7 +61,7 @@ internal sealed class Outbox(CoreContext context)
         PlanGossip();
     }
 
-    /// <summary>Queues a Serf message; the bytes belong to the queue from now on.</summary>
+    /// <summary>Queues a Serf message. The queue takes ownership of the bytes.</summary>
     public void Announce(BroadcastQueue queue, byte[] message, Notice notice = default)
     {
         Broadcast broadcast = context.Broadcasts.Rent();
@@ -73,7 +73,10 @@ internal sealed class Outbox(CoreContext context)
         PlanGossip();
     }
 
-    /// <summary>The failure detector removed the node: messages about it are still sent, but no longer displaced.</summary>
+    /// <summary>
+    /// Detaches a node's queued broadcast from its slot, as when the failure detector removes the node. The broadcast is still sent, but
+    /// can no longer be invalidated.
+    /// </summary>
     public void Detach(int slot)
     {
         ref int handle = ref context.Members[slot].Broadcast;
@@ -82,7 +85,7 @@ internal sealed class Outbox(CoreContext context)
         handle = MemberSlot.None;
     }
 
-    /// <summary>Drops what a queue holds above the limit; false when there was nothing to drop.</summary>
+    /// <summary>Drops broadcasts until the queue is within the limit. Returns false if nothing was dropped.</summary>
     public bool Prune(BroadcastQueue queue, int limit)
     {
         bool any = false;
@@ -95,8 +98,10 @@ internal sealed class Outbox(CoreContext context)
         return any;
     }
 
-    /// <summary>Takes as many broadcasts as fit beside a message of this size; zero for a packet of broadcasts only.</summary>
-    /// <returns>True when any was taken: then <see cref="AddTaken"/> and <see cref="Settle"/> follow.</returns>
+    /// <summary>
+    /// Selects as many broadcasts as fit alongside a message of the given size. Pass zero for a packet of only broadcasts.
+    /// </summary>
+    /// <returns>True if any were selected, in which case the caller must call <see cref="AddTaken"/> and <see cref="Settle"/>.</returns>
     public bool Take(int messageSize)
     {
         _taken.Clear();
@@ -109,10 +114,10 @@ internal sealed class Outbox(CoreContext context)
         return _taken.Count > 0;
     }
 
-    /// <summary>True when the taken broadcasts hold an own refutation.</summary>
+    /// <summary>Whether the selected broadcasts include a refutation by this node.</summary>
     public bool TookRefutation => _taken.Count > 0 && _taken[0].IsUrgent;
 
-    /// <summary>Pushes the taken broadcasts into the packet that is open.</summary>
+    /// <summary>Adds the selected broadcasts to the open packet.</summary>
     public void AddTaken()
     {
         for (int i = 0; i < _taken.Count; i++)
@@ -136,7 +141,7 @@ internal sealed class Outbox(CoreContext context)
         }
     }
 
-    /// <summary>Counts the transmissions; broadcasts that were sent often enough are done.</summary>
+    /// <summary>Counts the transmissions, and finishes the broadcasts that have reached the retransmit limit.</summary>
     public void Settle()
     {
         int membershipLimit = Formulas.RetransmitLimit(context.Swim.RetransmitMult, context.Members.ListCount);
@@ -151,7 +156,7 @@ internal sealed class Outbox(CoreContext context)
         _taken.Clear();
     }
 
-    /// <summary>Ends the round. The next one is scheduled only when there are broadcasts and members to send them to.</summary>
+    /// <summary>Ends the gossip round. The next round is scheduled only if there are broadcasts and members to send them to.</summary>
     public void OnGossipDone()
     {
         _isGossipPlanned = false;
@@ -159,8 +164,8 @@ internal sealed class Outbox(CoreContext context)
     }
 
     /// <summary>
-    /// Gossip rounds keep to a grid with a phase of their own, so that an idle node has no timer and the rounds of nodes do not
-    /// synchronize.
+    /// Schedules the next gossip round on demand, so that an idle node has no timer. Rounds are aligned to the gossip interval with a
+    /// random per-node phase, so that nodes do not synchronize.
     /// </summary>
     private void PlanGossip()
     {

@@ -4,13 +4,13 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Gossip.Core.Coordinates;
 
-/// <summary>Geometry of the space in which distances are round-trip times. Seconds throughout.</summary>
+/// <summary>Vivaldi coordinate arithmetic, in which distances are round-trip times. All values are in seconds.</summary>
 internal static class CoordinateMath
 {
     public const double ErrorMax = 1.5;
     public const double HeightMin = 10e-6;
 
-    /// <summary>Below this two points are the same, and a duration is no measure.</summary>
+    /// <summary>Distances and durations below this threshold are treated as zero.</summary>
     public const double ZeroThreshold = 1e-6;
 
     /// <summary>The coordinate of a node without measurements.</summary>
@@ -28,23 +28,23 @@ internal static class CoordinateMath
         return true;
     }
 
-    /// <summary>Estimated round trip between two nodes.</summary>
+    /// <summary>Returns the estimated round-trip time between two nodes.</summary>
     public static TimeSpan Distance(in VivaldiCoordinate a, in VivaldiCoordinate b) =>
         TimeSpan.FromTicks((long)(DistanceNanoseconds(a, b) / 100));
 
-    /// <summary>The estimate in seconds, cut to whole nanoseconds as peers do.</summary>
+    /// <summary>Returns the estimated round-trip time in seconds, truncated to whole nanoseconds as peers do.</summary>
     public static double DistanceSeconds(in VivaldiCoordinate a, in VivaldiCoordinate b)
     {
         long nanoseconds = DistanceNanoseconds(a, b);
-        // Whole seconds apart from the rest, as peers convert: above one second the rounding differs otherwise.
+        // Convert the whole seconds and the remainder separately, as peers do. Otherwise the rounding differs above one second.
         return (nanoseconds / 1_000_000_000) + (nanoseconds % 1_000_000_000 / 1e9);
     }
 
-    /// <summary>Distance without the adjustments.</summary>
+    /// <summary>Returns the distance without the adjustment terms.</summary>
     public static double RawDistance(in VivaldiCoordinate a, in VivaldiCoordinate b) => Separation(a.Vec, b.Vec) + a.Height + b.Height;
 
     /// <summary>
-    /// Moves <paramref name="coordinate"/> by a force away from <paramref name="other"/>; a negative force pulls it there.
+    /// Applies a force that pushes <paramref name="coordinate"/> away from <paramref name="other"/>. A negative force pulls it closer.
     /// </summary>
     public static void ApplyForce(ref VivaldiCoordinate coordinate, double force, in VivaldiCoordinate other, SeededRandom random)
     {
@@ -62,7 +62,8 @@ internal static class CoordinateMath
     }
 
     /// <summary>
-    /// Unit vector from <paramref name="to"/> towards <paramref name="from"/>; a random one, at distance 0, when they coincide.
+    /// Returns the unit vector from <paramref name="to"/> towards <paramref name="from"/>. If they coincide, returns a random direction and
+    /// a magnitude of 0.
     /// </summary>
     private static CoordinateVector UnitVector(in CoordinateVector from, in CoordinateVector to, SeededRandom random, out double magnitude)
     {

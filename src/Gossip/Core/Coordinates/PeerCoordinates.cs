@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Core.Coordinates;
 
-/// <summary>What this node measured of one other: its last coordinate and the last three round trips.</summary>
+/// <summary>This node's measurements of one peer: its last coordinate and the last three round-trip times.</summary>
 internal struct PeerPlace
 {
     public const int Samples = 3;
@@ -15,10 +15,10 @@ internal struct PeerPlace
     private double _newest;
     private int _count;
 
-    /// <summary>Next free one in the store.</summary>
+    /// <summary>The next entry in the free list.</summary>
     public int NextFree;
 
-    /// <summary>Adds a round trip and returns the median of the last three.</summary>
+    /// <summary>Records a round-trip time and returns the median of the last three.</summary>
     public double Filter(double seconds)
     {
         (_oldest, _middle, _newest) = (_middle, _newest, seconds);
@@ -32,7 +32,7 @@ internal struct PeerPlace
     }
 }
 
-/// <summary>Places of the nodes that were measured, in one array; handles are indexes.</summary>
+/// <summary>The coordinates of measured peers, stored in one array and addressed by index.</summary>
 internal sealed class PeerCoordinates
 {
     private PeerPlace[] _all = [];

@@ -4,8 +4,8 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Gossip.Core.Coordinates;
 
 /// <summary>
-/// The own place in the network, moved a little by every measured round trip. All nodes must move by the same rules, or
-/// their distances mean nothing to each other.
+/// Maintains the local node's network coordinate, adjusting it with each measured round-trip time. All nodes must use the same algorithm,
+/// or their coordinates are not comparable.
 /// </summary>
 internal sealed class VivaldiClient(SeededRandom random)
 {
@@ -13,7 +13,9 @@ internal sealed class VivaldiClient(SeededRandom random)
     private const double ForceGain = 0.25;
     private const int AdjustmentWindow = 20;
 
-    /// <summary>The larger, the weaker the pull to the origin that keeps all coordinates from drifting away together.</summary>
+    /// <summary>
+    /// Tunes the gravity toward the origin that keeps all coordinates from drifting together. A larger value means a weaker pull.
+    /// </summary>
     private const double GravityRho = 150;
 
     private static readonly TimeSpan s_roundTripMax = TimeSpan.FromSeconds(10);
@@ -23,11 +25,11 @@ internal sealed class VivaldiClient(SeededRandom random)
 
     public ref readonly VivaldiCoordinate Own => ref _own;
 
-    /// <summary>How often this node's coordinate became invalid and was reset.</summary>
+    /// <summary>The number of times this node's coordinate became invalid and was reset.</summary>
     public int Resets { get; private set; }
 
     /// <summary>
-    /// Updates the coordinate by a round trip to a node; false when the measurement or the node's coordinate is implausible.
+    /// Updates the coordinate from the round-trip time to a node. Returns false if the measurement or the node's coordinate is invalid.
     /// </summary>
     public bool TryUpdate(ref PeerPlace place, in VivaldiCoordinate other, TimeSpan roundTrip)
     {

@@ -4,8 +4,8 @@ using Consul.Fast.Gossip.Membership;
 namespace Consul.Fast.Gossip.Core.Members;
 
 /// <summary>
-/// One known node: 48 bytes, because a process that simulates a pool holds the square of its size. Failure detector and
-/// event layer forget a node at different times; the slot lives until both have.
+/// One known node. Limited to 48 bytes, because a process that simulates a pool of n nodes holds n squared slots. The failure detector and
+/// the Serf layer remove a node at different times, and the slot lives until both have.
 /// </summary>
 internal struct MemberSlot
 {
@@ -14,33 +14,33 @@ internal struct MemberSlot
     /// <summary>Null for a free slot.</summary>
     public NodeIdentity Identity;
 
-    /// <summary>Lamport time of the last intent about it; 0 until one was seen.</summary>
+    /// <summary>The Lamport time of the node's last intent, or 0 if none has been seen.</summary>
     public ulong StatusLTime;
 
-    /// <summary>When <see cref="State"/> last changed; for a failed or departed member, when that happened.</summary>
+    /// <summary>When <see cref="State"/> last changed. For a failed or left member, this is when it failed or left.</summary>
     public TimeSpan Since;
 
     public uint Incarnation;
 
-    /// <summary>Handle of the running suspicion.</summary>
+    /// <summary>The handle of the node's active suspicion.</summary>
     public int Suspicion;
 
-    /// <summary>Handle of its coordinate.</summary>
+    /// <summary>The handle of the node's coordinate.</summary>
     public int Coordinate;
 
-    /// <summary>Next slot of the same hash bucket, or of the free list.</summary>
+    /// <summary>The next slot in the same hash bucket, or in the free list.</summary>
     public int Next;
 
-    /// <summary>Index of the queued broadcast about it.</summary>
+    /// <summary>The handle of the queued broadcast about the node.</summary>
     public int Broadcast;
 
-    /// <summary>As the failure detector sees it; meaningless unless <see cref="IsListed"/>.</summary>
+    /// <summary>The node's state in the failure detector. Valid only if <see cref="IsListed"/> is set.</summary>
     public NodeState State;
 
-    /// <summary>As the event layer sees it; none when it does not know the node.</summary>
+    /// <summary>The node's status in the Serf layer, or None if that layer does not know the node.</summary>
     public StatusByte Status;
 
-    /// <summary>The failure detector has a record of it.</summary>
+    /// <summary>Whether the failure detector has a record of the node.</summary>
     public bool IsListed;
 
     public readonly bool IsDeadOrLeft => State is NodeState.Dead or NodeState.Left;

@@ -4,8 +4,8 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Gossip.Core.Members;
 
 /// <summary>
-/// All known nodes by name, and the list the failure detector walks. A slot's number is its handle while it is in use;
-/// adding may move the slots in memory, so no reference to one outlives an <see cref="Add"/>.
+/// All known nodes, indexed by name, and the failure detector's probe list. A slot's index is its handle while it is in use. Adding a node
+/// may reallocate the slots, so a reference to a slot must not be held across <see cref="Add"/>.
 /// </summary>
 internal sealed class MemberTable
 {
@@ -17,13 +17,13 @@ internal sealed class MemberTable
 
     public MemberTable() => Array.Fill(_buckets, MemberSlot.None);
 
-    /// <summary>Slots in use: members of either layer.</summary>
+    /// <summary>The number of slots in use by either the failure detector or the Serf layer.</summary>
     public int Count { get; private set; }
 
-    /// <summary>Nodes the failure detector knows, dead ones included: the n of all its formulas.</summary>
+    /// <summary>The number of nodes that the failure detector knows, including dead nodes. This is the n in its formulas.</summary>
     public int ListCount { get; private set; }
 
-    /// <summary>Slots ever used; numbers below may be free.</summary>
+    /// <summary>The high-water mark of slot indexes. Slots below it may be free.</summary>
     public int End => _used;
 
     /// <summary>Slots in probe order.</summary>
@@ -35,7 +35,7 @@ internal sealed class MemberTable
 
     public int Find(ReadOnlySpan<byte> name) => Find(name, NodeIdentity.HashOf(name));
 
-    /// <summary>Adds a node that is not in the table; neither layer knows it yet.</summary>
+    /// <summary>Adds a node that is not in the table. Neither the failure detector nor the Serf layer knows it yet.</summary>
     public int Add(NodeIdentity identity)
     {
         if (Count >= _buckets.Length) Rehash(_buckets.Length * 2);
@@ -54,7 +54,7 @@ internal sealed class MemberTable
         return slot;
     }
 
-    /// <summary>Frees a slot that neither layer knows any more.</summary>
+    /// <summary>Frees a slot that both the failure detector and the Serf layer have released.</summary>
     public void Remove(int slot)
     {
         ref MemberSlot gone = ref _slots[slot];
@@ -66,7 +66,9 @@ internal sealed class MemberTable
         Count--;
     }
 
-    /// <summary>Puts the slot at a random place of the list, so that a new node does not wait a whole round for its first probe.</summary>
+    /// <summary>
+    /// Inserts the slot at a random position in the probe list, so that a new node does not wait a whole round for its first probe.
+    /// </summary>
     public void Enlist(int slot, SeededRandom random)
     {
         if (ListCount == _list.Length) Array.Resize(ref _list, ListCount * 2);
@@ -77,10 +79,12 @@ internal sealed class MemberTable
         _slots[slot].IsListed = true;
     }
 
-    /// <summary>Drops list entries from <paramref name="count"/> on; the caller moved them there.</summary>
+    /// <summary>
+    /// Truncates the probe list to <paramref name="count"/> entries. The caller has moved the entries to drop to the end.
+    /// </summary>
     public void TrimList(int count) => ListCount = count;
 
-    /// <summary>Takes the nodes of another table, in the same slots and list order; that one is empty afterwards.</summary>
+    /// <summary>Moves the nodes from another table, preserving their slots and probe order. The other table is left empty.</summary>
     public void TakeOver(MemberTable other)
     {
         (_slots, _buckets, _list) = (other._slots, other._buckets, other._list);
@@ -88,7 +92,7 @@ internal sealed class MemberTable
         other.Clear();
     }
 
-    /// <summary>Makes room for this many nodes at once.</summary>
+    /// <summary>Preallocates capacity for the given number of nodes.</summary>
     public void Reserve(int count)
     {
         if (count > _slots.Length) Array.Resize(ref _slots, count);

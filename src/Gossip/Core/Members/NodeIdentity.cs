@@ -4,8 +4,8 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Core.Members;
 
 /// <summary>
-/// What a node announces about itself. Immutable and shared: a broadcast keeps it while the member changes, and many cores in one
-/// process can use the same.
+/// The data that a node advertises about itself. Immutable, so a broadcast can retain it while the member changes, and multiple cores in
+/// one process can share it.
 /// </summary>
 internal sealed class NodeIdentity
 {
@@ -18,7 +18,7 @@ internal sealed class NodeIdentity
         Vsn = vsn;
     }
 
-    /// <summary>The same array for all identities of one member's life.</summary>
+    /// <summary>The node name. All identities during one member's lifetime share the same array.</summary>
     public byte[] Name { get; }
 
     /// <summary><see cref="HashOf"/> of the name.</summary>
@@ -33,7 +33,7 @@ internal sealed class NodeIdentity
     public static NodeIdentity Of(in Alive alive) =>
         new(alive.Node.ToArray(), HashOf(alive.Node.Span), alive.Addr, alive.Meta.ToArray(), alive.Vsn);
 
-    /// <summary>This one when the message has nothing new, else a successor with the same name.</summary>
+    /// <summary>Returns this identity if the message changes nothing, otherwise an updated identity with the same name.</summary>
     public NodeIdentity Updated(in Alive alive)
     {
         bool sameMeta = alive.Meta.Span.SequenceEqual(Meta);
@@ -43,7 +43,7 @@ internal sealed class NodeIdentity
 
     public Alive ToAlive(uint incarnation) => new(incarnation, Name, Address, Meta, Vsn);
 
-    /// <summary>A hash that spreads well over 64 bits, so that it can replace a name where a rare collision is harmless.</summary>
+    /// <summary>Returns a well-distributed 64-bit hash, which can replace the name wherever a rare collision is harmless.</summary>
     public static ulong HashOf(ReadOnlySpan<byte> name)
     {
         ulong hash = 0x9e3779b97f4a7c15 ^ ((ulong)name.Length * 0xff51afd7ed558ccd);

@@ -5,8 +5,8 @@ using System.Text;
 namespace Consul.Fast.Gossip.Core.Messages;
 
 /// <summary>
-/// Address and port of a node exactly as it stood in a message. Peers compare the bytes, so <c>10.0.0.1</c> in four bytes
-/// and <c>::ffff:10.0.0.1</c> in sixteen are different addresses here as well.
+/// A node's address and port, exactly as encoded in a message. Peers compare the raw bytes, so the 4-byte <c>10.0.0.1</c> and the 16-byte
+/// <c>::ffff:10.0.0.1</c> are different addresses here too.
 /// </summary>
 public readonly record struct GossipAddress
 {
@@ -21,15 +21,15 @@ public readonly record struct GossipAddress
         Port = port;
     }
 
-    /// <summary>Bytes of the address: 4 or 16; 0 when there is none.</summary>
+    /// <summary>The address length in bytes: 4 or 16, or 0 if there is no address.</summary>
     public byte Length { get; }
 
     public ushort Port { get; }
 
-    /// <summary>True when there are no address bytes, whatever the port.</summary>
+    /// <summary>Whether there are no address bytes, regardless of the port.</summary>
     public bool IsEmpty => Length == 0;
 
-    /// <summary>False unless <paramref name="bytes"/> has 0, 4 or 16 bytes.</summary>
+    /// <summary>Creates an address. Returns false unless <paramref name="bytes"/> has 0, 4 or 16 bytes.</summary>
     public static bool TryFrom(ReadOnlySpan<byte> bytes, ushort port, out GossipAddress address)
     {
         switch (bytes.Length)
@@ -53,7 +53,7 @@ public readonly record struct GossipAddress
     public static GossipAddress IPv4(byte a, byte b, byte c, byte d, ushort port) =>
         new(0, ((uint)a << 24) | ((uint)b << 16) | ((uint)c << 8) | d, 4, port);
 
-    /// <summary>Writes the address bytes and returns their number; <paramref name="destination"/> has room for 16.</summary>
+    /// <summary>Writes the address bytes and returns their count. <paramref name="destination"/> must have space for 16 bytes.</summary>
     public int CopyTo(Span<byte> destination)
     {
         switch (Length)
@@ -70,13 +70,13 @@ public readonly record struct GossipAddress
         }
     }
 
-    /// <summary>True when both name the same place, in whatever form the address is written.</summary>
+    /// <summary>Returns whether both are the same endpoint, treating an IPv4-mapped IPv6 address as IPv4.</summary>
     public bool IsSamePlace(GossipAddress other) => Unmapped == other.Unmapped;
 
     public GossipAddress WithPort(ushort port) => new(_high, _low, Length, port);
 
     /// <summary>
-    /// True when the first <paramref name="bits"/> bits are those of <paramref name="network"/>, seen as IPv4 where both can be.
+    /// Returns whether the first <paramref name="bits"/> bits match <paramref name="network"/>, treating IPv4-mapped addresses as IPv4.
     /// </summary>
     public bool IsWithin(GossipAddress network, int bits)
     {

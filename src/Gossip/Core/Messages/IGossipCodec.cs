@@ -3,8 +3,8 @@ using System.Buffers;
 namespace Consul.Fast.Gossip.Core.Messages;
 
 /// <summary>
-/// Encoding as far as the core needs it: sizes for filling packets, Serf messages that are queued or nested as bytes, and
-/// payloads inside payloads. Pure functions; no state, no exceptions for what a peer sent. Called on the loop that owns the core.
+/// The encoding operations that the core needs: message sizes for filling packets, Serf messages that are queued or nested as bytes, and
+/// nested payloads. The methods are stateless, and never throw on malformed input from a peer. Called on the loop that owns the core.
 /// </summary>
 /// <remarks>Every size and every encoded message includes its type byte.</remarks>
 internal interface IGossipCodec
@@ -37,28 +37,30 @@ internal interface IGossipCodec
 
     void Encode(in ConflictResponse message, IBufferWriter<byte> output);
 
-    /// <summary>Filter by node names: type byte and array.</summary>
+    /// <summary>Encodes a node name filter: a type byte and an array.</summary>
     void EncodeFilter(ReadOnlySpan<ReadOnlyMemory<byte>> nodes, IBufferWriter<byte> output);
 
-    /// <summary>Filter by an expression on a tag: type byte and structure.</summary>
+    /// <summary>Encodes a tag expression filter: a type byte and a struct.</summary>
     void EncodeFilter(ReadOnlySpan<byte> tag, ReadOnlySpan<byte> expression, IBufferWriter<byte> output);
 
-    /// <summary>Payload of an acknowledgement: version byte and coordinate.</summary>
+    /// <summary>Encodes an ack's payload: a version byte and the coordinate.</summary>
     void EncodePingPayload(in VivaldiCoordinate coordinate, IBufferWriter<byte> output);
 
-    /// <summary>False when empty, of another version, malformed or of other dimensions.</summary>
+    /// <summary>
+    /// Decodes an ack's payload. Returns false if it is empty or malformed, or has a different version or dimensionality.
+    /// </summary>
     bool TryDecodePingPayload(ReadOnlySpan<byte> payload, out VivaldiCoordinate coordinate);
 
-    /// <summary>False for unknown types and malformed filters, which match no node. May allocate.</summary>
+    /// <summary>Decodes a query filter. Returns false for unknown types and malformed filters, which match no node. May allocate.</summary>
     bool TryDecodeFilter(ReadOnlyMemory<byte> filter, out QueryFilter decoded);
 
-    /// <param name="message">Type byte and structure.</param>
+    /// <param name="message">The type byte and body.</param>
     bool TryDecode(ReadOnlyMemory<byte> message, out SerfKeyRequest decoded);
 
     bool TryDecode(ReadOnlyMemory<byte> message, out SerfKeyResponse decoded);
 
     bool TryDecode(ReadOnlyMemory<byte> message, out ConflictResponse decoded);
 
-    /// <summary>Value of a tag in encoded metadata; false when it is absent or the metadata is malformed.</summary>
+    /// <summary>Finds a tag's value in encoded metadata. Returns false if the tag is absent or the metadata is malformed.</summary>
     bool TryFindTag(ReadOnlyMemory<byte> meta, ReadOnlySpan<byte> tag, out ReadOnlyMemory<byte> value);
 }

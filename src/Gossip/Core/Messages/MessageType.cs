@@ -1,6 +1,6 @@
 namespace Consul.Fast.Gossip.Core.Messages;
 
-/// <summary>Type byte of a memberlist message. The numbers are on the wire.</summary>
+/// <summary>The type byte of a memberlist message. The values are part of the wire format.</summary>
 internal enum MessageType : byte
 {
     Ping = 0,
@@ -20,7 +20,7 @@ internal enum MessageType : byte
     HasLabel = 244,
 }
 
-/// <summary>Type byte of a Serf message. The numbers are on the wire.</summary>
+/// <summary>The type byte of a Serf message. The values are part of the wire format.</summary>
 internal enum SerfMessageType : byte
 {
     Leave = 0,
@@ -35,7 +35,7 @@ internal enum SerfMessageType : byte
     Relay = 9,
 }
 
-/// <summary>State of a node in a push/pull. The numbers are on the wire.</summary>
+/// <summary>A node's state in a push/pull. The values are part of the wire format.</summary>
 internal enum NodeState : byte
 {
     Alive = 0,

@@ -1,14 +1,16 @@
 namespace Consul.Fast.Gossip.Core.Messages;
 
-/// <summary>A whole state exchange of one direction: nodes, and what the layer above adds.</summary>
-/// <param name="HasUserState">False when a peer sent none.</param>
+/// <summary>One direction of a push/pull: the node states and Serf's user state.</summary>
+/// <param name="HasUserState">False if the peer sent no user state.</param>
 internal readonly record struct PushPullState(
     bool IsJoin,
     ReadOnlyMemory<PushNodeState> Nodes,
     bool HasUserState,
     SerfPushPull UserState);
 
-/// <summary>Arrays for one outgoing state, kept by the driver so that exchanges allocate nothing once they have grown.</summary>
+/// <summary>
+/// The arrays for one outgoing state. The driver reuses them, so that push/pulls do not allocate once the arrays have grown.
+/// </summary>
 internal sealed class PushPullBuffer
 {
     public PushNodeState[] Nodes = [];

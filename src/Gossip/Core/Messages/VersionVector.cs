@@ -1,17 +1,19 @@
 namespace Consul.Fast.Gossip.Core.Messages;
 
 /// <summary>
-/// The six version bytes of a node: minimum, maximum and current version of the membership protocol (P) and of the layer above (D).
+/// A node's six version bytes: the minimum, maximum and current versions of the memberlist protocol (P) and the delegate protocol (D).
 /// </summary>
-/// <param name="IsPresent">False when the message held no vector; an old peer's, which no check accepts.</param>
+/// <param name="IsPresent">False if the message had no version vector, as from an old peer. Such a node fails all version checks.</param>
 internal readonly record struct VersionVector(byte PMin, byte PMax, byte PCur, byte DMin, byte DMax, byte DCur, bool IsPresent = true)
 {
     public const int Length = 6;
 
-    /// <summary>What a Consul agent announces.</summary>
+    /// <summary>The versions that a Consul agent advertises.</summary>
     public static readonly VersionVector Consul = new(1, 5, 2, 2, 5, 4);
 
-    /// <summary>False unless <paramref name="bytes"/> has six bytes, or none, which gives an absent vector.</summary>
+    /// <summary>
+    /// Parses a vector. Returns false unless <paramref name="bytes"/> has six bytes or is empty. Empty input yields an absent vector.
+    /// </summary>
     public static bool TryFrom(ReadOnlySpan<byte> bytes, out VersionVector vector)
     {
         vector = bytes.Length == Length ? new VersionVector(bytes[0], bytes[1], bytes[2], bytes[3], bytes[4], bytes[5]) : default;

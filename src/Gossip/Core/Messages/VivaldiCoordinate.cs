@@ -2,12 +2,14 @@ using System.Runtime.CompilerServices;
 
 namespace Consul.Fast.Gossip.Core.Messages;
 
-/// <summary>Place of a node in the space whose distances are round-trip times. Seconds, but for the error, which has no unit.</summary>
+/// <summary>
+/// A node's network coordinate, in a space where distances are round-trip times. All values are in seconds, except the unitless error.
+/// </summary>
 internal struct VivaldiCoordinate
 {
     public const int Dimensions = 8;
 
-    /// <summary>Written as an array of eight; a peer's of another length makes its coordinate incompatible.</summary>
+    /// <summary>Encoded as an array of eight values. A peer's coordinate with any other length is incompatible.</summary>
     public CoordinateVector Vec;
 
     public double Error;

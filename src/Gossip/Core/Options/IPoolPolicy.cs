@@ -3,31 +3,38 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Core.Options;
 
 /// <summary>
-/// Decisions that belong to the owner of the pool. Pure, quick, called on the loop that owns the core; what is passed is valid
-/// during the call only.
+/// Decisions delegated to the pool's owner. The methods must be pure and fast, and are called on the loop that owns the core. Arguments are
+/// valid only during the call.
 /// </summary>
 internal interface IPoolPolicy
 {
-    /// <summary>May this node be a member? Asked for each alive message that would change something; own ones included.</summary>
+    /// <summary>
+    /// Returns whether a node may be a member. Called for each alive message that would change state, including messages about the local
+    /// node.
+    /// </summary>
     bool Admits(in Alive candidate);
 
-    /// <summary>May the pool of this list, all of it, be joined with ours? Asked for every exchange that is a join.</summary>
+    /// <summary>
+    /// Returns whether the whole remote pool with these nodes may merge with the local pool. Called for every push/pull that is a join.
+    /// </summary>
     bool AdmitsMerge(ReadOnlySpan<PushNodeState> nodes);
 
-    /// <summary>The reason of the last refusal by <see cref="AdmitsMerge"/>.</summary>
+    /// <summary>The reason for the last rejection by <see cref="AdmitsMerge"/>.</summary>
     string MergeRefusal => "merge refused";
 
-    /// <summary>Do two records of one name belong to the same node, and not to two that were given one name?</summary>
+    /// <summary>
+    /// Returns whether two records with the same name describe the same node, rather than two nodes with conflicting names.
+    /// </summary>
     bool IsSameNode(ReadOnlyMemory<byte> meta, ReadOnlyMemory<byte> other) => false;
 
-    /// <summary>When the member is forgotten after it failed or left; null for the pool's default.</summary>
+    /// <summary>Returns how long after failing or leaving a member is reaped, or null for the pool's default.</summary>
     TimeSpan? ForgetAfter(ReadOnlyMemory<byte> meta);
 
-    /// <summary>Does the expression (RE2, unanchored) match the text? False when it does not compile.</summary>
+    /// <summary>Returns whether an unanchored RE2 expression matches the text. Returns false if the expression does not compile.</summary>
     bool Matches(ReadOnlySpan<byte> expression, ReadOnlySpan<byte> text);
 }
 
-/// <summary>Admits all nodes, as a plain Serf agent does, except that expressions match as plain text.</summary>
+/// <summary>Admits all nodes, as a plain Serf agent does. Unlike Serf, it matches expressions as literal text.</summary>
 internal sealed class OpenPolicy : IPoolPolicy
 {
     public static readonly OpenPolicy Instance = new();

@@ -1,19 +1,20 @@
 namespace Consul.Fast.Gossip.Core.Options;
 
 /// <summary>
-/// Settings of the layer of intents, events and queries. Defaults are the library's; <see cref="Consul"/> overrides some.
+/// Settings for the Serf layer: intents, events and queries. The defaults match the Serf library, and <see cref="Consul"/> overrides some
+/// of them.
 /// </summary>
 public sealed record SerfOptions
 {
-    /// <summary>Hard limit of <see cref="UserEventBytesMax"/>.</summary>
+    /// <summary>The upper bound for <see cref="UserEventBytesMax"/>.</summary>
     public const int UserEventBytesCeiling = 9 * 1024;
 
-    /// <summary>Library defaults, as a Serf agent runs them.</summary>
+    /// <summary>The library defaults, as used by a Serf agent.</summary>
     public static readonly SerfOptions Default = new() { ResolveNameConflicts = true };
 
     /// <summary>
-    /// What Consul changes: failed members are kept for 72 hours, departures get three seconds to spread, names are never
-    /// fought over.
+    /// Consul's settings: failed members are retained for 72 hours, a leave gets three seconds to propagate, and name conflict resolution
+    /// is disabled.
     /// </summary>
     public static readonly SerfOptions Consul = new()
     {
@@ -22,64 +23,66 @@ public sealed record SerfOptions
         QueueDepthScales = true,
     };
 
-    /// <summary>Pause between scans for members and intents to forget.</summary>
+    /// <summary>The interval at which old members and intents are reaped.</summary>
     public TimeSpan ReapInterval { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Failed members are forgotten after this; a policy may override it per member.</summary>
+    /// <summary>How long failed members are retained. A policy may override it per member.</summary>
     public TimeSpan ReconnectTimeout { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>Members that left are forgotten after this; a policy may override it per member.</summary>
+    /// <summary>How long members that left are retained. A policy may override it per member.</summary>
     public TimeSpan TombstoneTimeout { get; init; } = TimeSpan.FromHours(24);
 
-    /// <summary>Intents about unknown names are kept for this long.</summary>
+    /// <summary>How long intents for unknown nodes are buffered.</summary>
     public TimeSpan RecentIntentTimeout { get; init; } = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// Pause between attempts to reach failed members. An attempt is made with probability <c>failed / alive</c>, so that the
-    /// whole pool tries each failed member about once per interval.
+    /// The interval between attempts to reconnect to failed members. Each attempt is made with probability <c>failed / alive</c>, so that
+    /// the pool as a whole tries each failed member about once per interval.
     /// </summary>
     public TimeSpan ReconnectInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Longest wait until a broadcast of this node is sent: leave, force-leave, changed tags.</summary>
+    /// <summary>The maximum wait for a local broadcast to be sent: a leave, a force-leave or a tag update.</summary>
     public TimeSpan BroadcastTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>A leaving node keeps answering for this long, so that no other node suspects it.</summary>
+    /// <summary>How long a leaving node keeps acking probes, so that no other node suspects it.</summary>
     public TimeSpan LeavePropagateDelay { get; init; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>Pause between checks of the queues' lengths.</summary>
+    /// <summary>The interval between queue depth checks.</summary>
     public TimeSpan QueueCheckInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Broadcasts in one queue; more are dropped at the check, the most-sent first.</summary>
+    /// <summary>The maximum number of broadcasts per queue. The queue depth check drops any excess, most transmitted first.</summary>
     public int QueueDepthMax { get; init; } = 4096;
 
-    /// <summary>The limit is at least two broadcasts per member.</summary>
+    /// <summary>Whether the queue depth limit is raised to at least two broadcasts per member.</summary>
     public bool QueueDepthScales { get; init; }
 
-    /// <summary>Lamport times of events kept to detect duplicates, and sent to joining nodes.</summary>
+    /// <summary>The number of Lamport times for which events are buffered, to detect duplicates and to send to joining nodes.</summary>
     public int EventBuffer { get; init; } = 512;
 
-    /// <summary>Lamport times of queries kept to detect duplicates.</summary>
+    /// <summary>The number of Lamport times for which queries are buffered, to detect duplicates.</summary>
     public int QueryBuffer { get; init; } = 512;
 
-    /// <summary>Name and payload together, and also the encoded message, of a user event.</summary>
+    /// <summary>The size limit of a user event. Applies both to the name plus payload and to the encoded message.</summary>
     public int UserEventBytesMax { get; init; } = 512;
 
-    /// <summary>Encoded query.</summary>
+    /// <summary>The size limit of an encoded query.</summary>
     public int QueryBytesMax { get; init; } = 1024;
 
-    /// <summary>Encoded answer, also inside its relay wrapper.</summary>
+    /// <summary>The size limit of an encoded query response, including the relay wrapper if there is one.</summary>
     public int QueryResponseBytesMax { get; init; } = 1024;
 
-    /// <summary>Default time-out of a query: <c>gossip interval x this x ceil(log10(alive + 1))</c>.</summary>
+    /// <summary>Scales the default query timeout: <c>gossip interval x this x ceil(log10(alive + 1))</c>.</summary>
     public int QueryTimeoutMult { get; init; } = 16;
 
-    /// <summary>When another node claims our name, ask the pool and shut down if it knows the other.</summary>
+    /// <summary>
+    /// Whether to query the pool when another node claims this node's name, and shut down if the pool favors the other node.
+    /// </summary>
     public bool ResolveNameConflicts { get; init; }
 
-    /// <summary>Acknowledgements carry our network coordinate, and those of others move it.</summary>
+    /// <summary>Whether acks carry this node's network coordinate, and received acks update it.</summary>
     public bool Coordinates { get; init; } = true;
 
-    /// <exception cref="ArgumentException">A setting makes no sense.</exception>
+    /// <exception cref="ArgumentException">A setting is invalid.</exception>
     public void Validate()
     {
         if (UserEventBytesMax is < 1 or > UserEventBytesCeiling)

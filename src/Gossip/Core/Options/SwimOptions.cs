@@ -3,15 +3,15 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Core.Options;
 
 /// <summary>
-/// Settings of membership and failure detection. The defaults are those of a LAN; the presets below are the profiles of the
-/// library and what Consul makes of them. <c>n</c> is the number of known nodes, dead ones included.
+/// Settings for membership and failure detection. The defaults suit a LAN, and the presets are memberlist's profiles and Consul's variants
+/// of them. <c>n</c> is the number of known nodes, including dead nodes.
 /// </summary>
 public sealed record SwimOptions
 {
-    /// <summary>Library profile for a LAN.</summary>
+    /// <summary>memberlist's LAN profile.</summary>
     public static readonly SwimOptions Lan = new();
 
-    /// <summary>Library profile for links between sites: slower, more patient.</summary>
+    /// <summary>memberlist's WAN profile, with longer intervals and timeouts.</summary>
     public static readonly SwimOptions Wan = new()
     {
         StreamTimeout = TimeSpan.FromSeconds(30),
@@ -24,7 +24,7 @@ public sealed record SwimOptions
         GossipToTheDeadTime = TimeSpan.FromSeconds(60),
     };
 
-    /// <summary>Library profile for one machine.</summary>
+    /// <summary>memberlist's profile for a single machine.</summary>
     public static readonly SwimOptions Local = new()
     {
         StreamTimeout = TimeSpan.FromSeconds(1),
@@ -37,13 +37,13 @@ public sealed record SwimOptions
         GossipToTheDeadTime = TimeSpan.FromSeconds(15),
     };
 
-    /// <summary>Consul's LAN pool: the LAN profile, and names of dead nodes may be taken over from another address.</summary>
+    /// <summary>Consul's LAN pool: the LAN profile, except that a dead node's name can be reclaimed from another address.</summary>
     public static readonly SwimOptions ConsulLan = Lan with { DeadNodeReclaimTime = TimeSpan.FromSeconds(30) };
 
-    /// <summary>Consul's WAN pool: as the WAN profile, but gossiping to three nodes.</summary>
+    /// <summary>Consul's WAN pool: like the WAN profile, but gossiping to three nodes.</summary>
     public static readonly SwimOptions ConsulWan = Wan with { DeadNodeReclaimTime = TimeSpan.FromSeconds(30), GossipNodes = 3 };
 
-    /// <summary>Turns a Consul profile into that of development mode: one machine, everything fast.</summary>
+    /// <summary>Converts a Consul profile to dev mode, with short intervals for a single machine.</summary>
     public SwimOptions ForDevelopment() => this with
     {
         SuspicionMult = 3,
@@ -52,74 +52,81 @@ public sealed record SwimOptions
         GossipInterval = TimeSpan.FromMilliseconds(100),
     };
 
-    /// <summary>Limit for dialling, and for each half of an exchange on a stream. The driver keeps it, the core does not.</summary>
+    /// <summary>
+    /// The timeout for dialing, and for each direction of an exchange on a stream. Enforced by the driver, not by the core.
+    /// </summary>
     public TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>Helpers asked to probe a node that did not answer. More of them hide more lost packets and cost more traffic.</summary>
+    /// <summary>
+    /// The number of nodes that indirectly probe a node that did not ack. Higher values tolerate more packet loss, at the cost of more
+    /// traffic.
+    /// </summary>
     public int IndirectChecks { get; init; } = 3;
 
     /// <summary>
-    /// A broadcast is sent <c>RetransmitMult x ceil(log10(n + 1))</c> times. Higher values reach all members more reliably, at more
-    /// bandwidth.
+    /// A broadcast is sent <c>RetransmitMult x ceil(log10(n + 1))</c> times. Higher values reach all members more reliably, at the cost of
+    /// more bandwidth.
     /// </summary>
     public int RetransmitMult { get; init; } = 4;
 
     /// <summary>
-    /// A suspect without confirmations-to-come is dead after <c>SuspicionMult x max(1, log10(n)) x ProbeInterval</c>; also,
-    /// <c>SuspicionMult - 2</c> independent accusers shorten the longest time-out to that. Lower detects faster, and accuses
-    /// slow members more often.
+    /// Scales the minimum suspicion timeout, <c>SuspicionMult x max(1, log10(n)) x ProbeInterval</c>. The timeout drops from its maximum to
+    /// this minimum after <c>SuspicionMult - 2</c> independent confirmations, or immediately if none are expected. Lower values detect
+    /// failures faster, but declare slow members dead more often.
     /// </summary>
     public int SuspicionMult { get; init; } = 4;
 
-    /// <summary>Longest suspicion, as a multiple of the shortest. 1 means confirmations change nothing.</summary>
+    /// <summary>The maximum suspicion timeout, as a multiple of the minimum. With 1, confirmations have no effect.</summary>
     public int SuspicionMaxTimeoutMult { get; init; } = 6;
 
     /// <summary>
-    /// Pause between full state exchanges with a random node, scaled for more than 32 nodes by <c>ceil(log2(n / 32)) + 1</c>;
-    /// zero for none.
+    /// The interval between full state syncs with a random node, or zero to disable them. Above 32 nodes, it is multiplied by
+    /// <c>ceil(log2(n / 32)) + 1</c>.
     /// </summary>
     public TimeSpan PushPullInterval { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Pause between probes, each of another node. A whole round takes n of them.</summary>
+    /// <summary>The interval between probes, each of a different node. A full round takes n intervals.</summary>
     public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Time for the direct answer, before helpers are asked. Should be above the 99th percentile of round trips;
-    /// what is longer than a probe interval has no effect.
+    /// How long to wait for a direct ack before probing indirectly. Should exceed the 99th percentile of the round-trip time. Any time
+    /// beyond the probe interval has no effect.
     /// </summary>
     public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// The node's own doubt in itself runs from 0 to one less than this, and stretches a probe to <c>(score + 1)</c> intervals.
-    /// 1 switches it off.
+    /// The exclusive upper bound of the node's health score, which stretches a probe to <c>(score + 1)</c> intervals. 1 disables this
+    /// scaling.
     /// </summary>
     public int AwarenessMax { get; init; } = 8;
 
-    /// <summary>A probe of a suspect carries the accusation, so that it can be refuted at once.</summary>
+    /// <summary>Whether a probe of a suspect node includes the suspect message, so that the node can refute it immediately.</summary>
     public bool TellSuspects { get; init; } = true;
 
-    /// <summary>Nodes that get the queued broadcasts in one round.</summary>
+    /// <summary>The number of nodes that receive the queued broadcasts in each gossip round.</summary>
     public int GossipNodes { get; init; } = 3;
 
-    /// <summary>Pause between gossip rounds.</summary>
+    /// <summary>The interval between gossip rounds.</summary>
     public TimeSpan GossipInterval { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Dead nodes get gossip for this long, to be able to refute, and are forgotten by the failure detector after it.</summary>
+    /// <summary>
+    /// How long dead nodes still receive gossip, so that they can refute their death. After that, the failure detector removes them.
+    /// </summary>
     public TimeSpan GossipToTheDeadTime { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>A name dead for longer may come back from another address; zero for never.</summary>
+    /// <summary>How long a node must be dead before its name can be reclaimed from another address. Zero means never.</summary>
     public TimeSpan DeadNodeReclaimTime { get; init; }
 
-    /// <summary>Bytes of a datagram before encryption, that broadcasts are packed into.</summary>
+    /// <summary>The maximum packet size in bytes before encryption, which limits how many broadcasts are packed into a packet.</summary>
     public int PacketBytesMax { get; init; } = 1400;
 
-    /// <summary>Probe over a stream, too, when the datagram was not answered.</summary>
+    /// <summary>Whether to fall back to a TCP ping when a UDP ping is not acked.</summary>
     public bool StreamPings { get; init; } = true;
 
-    /// <summary>Networks whose nodes are admitted; empty admits all.</summary>
+    /// <summary>The networks from which nodes are admitted. If empty, all nodes are admitted.</summary>
     public IReadOnlyList<AddressRange> AllowedNetworks { get; init; } = [];
 
-    /// <summary>True when the network allow-list has nothing against the address.</summary>
+    /// <summary>Returns whether the network allowlist permits the address.</summary>
     public bool Allows(GossipAddress address)
     {
         for (int i = 0; i < AllowedNetworks.Count; i++)
@@ -130,7 +137,7 @@ public sealed record SwimOptions
         return AllowedNetworks.Count == 0;
     }
 
-    /// <exception cref="ArgumentException">A setting, or the relation between two, makes no sense.</exception>
+    /// <exception cref="ArgumentException">A setting, or a combination of settings, is invalid.</exception>
     public void Validate()
     {
         Check(ProbeInterval > TimeSpan.Zero, "probe interval must be positive");
@@ -150,5 +157,5 @@ public sealed record SwimOptions
 }
 
 /// <summary>A network in CIDR form.</summary>
-/// <param name="Bits">Leading bits that count.</param>
+/// <param name="Bits">The prefix length.</param>
 public readonly record struct AddressRange(GossipAddress Network, int Bits);

@@ -2,17 +2,19 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Core.Serf;
 
-/// <summary>User events of the last Lamport times, one slot per time: to detect duplicates, and to send to joining nodes.</summary>
+/// <summary>
+/// A buffer of recent user events with one slot per Lamport time, used to detect duplicates and to send events to joining nodes.
+/// </summary>
 internal sealed class EventBuffer(int size)
 {
-    /// <summary>Different events of one Lamport time; more than that come from a broken peer, not from a pool.</summary>
+    /// <summary>The maximum number of distinct events per Lamport time. Only a misbehaving peer would exceed it.</summary>
     private const int EventsPerTimeMax = 256;
 
     private Slot?[] _slots = [];
 
     public ulong Size => (ulong)size;
 
-    /// <summary>Copies and records the event; false when it is already there.</summary>
+    /// <summary>Copies and records the event. Returns false if it is a duplicate or its slot is full.</summary>
     public bool TryAdd(in SerfUserEvent message, out BufferedEvent kept)
     {
         if (_slots.Length == 0) _slots = new Slot?[size];
@@ -32,7 +34,7 @@ internal sealed class EventBuffer(int size)
         return true;
     }
 
-    /// <summary>Writes the used slots and returns their number; what is written stays valid until the next event.</summary>
+    /// <summary>Copies the occupied slots and returns their count. The result is valid until the next event is added.</summary>
     public int CopyTo(ref BufferedEvents[] destination)
     {
         int count = 0;

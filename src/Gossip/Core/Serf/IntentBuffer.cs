@@ -2,23 +2,23 @@ using Consul.Fast.Gossip.Core.Members;
 
 namespace Consul.Fast.Gossip.Core.Serf;
 
-/// <summary>An intent for a name that is not a member yet.</summary>
+/// <summary>An intent for a node that is not yet a member.</summary>
 internal readonly record struct Intent(bool IsLeave, ulong LTime, TimeSpan SeenAt);
 
 /// <summary>
-/// Newest intent of each name that is unknown: an intent to join or leave may arrive before the message that the node is alive.
+/// Buffers the latest intent for each unknown node, because a join or leave intent may arrive before the node's alive message.
 /// </summary>
 internal sealed class IntentBuffer
 {
-    /// <summary>Bound on the names, so that a flood of forged ones cannot fill the memory.</summary>
+    /// <summary>Limits the number of names, so that a flood of forged names cannot exhaust memory.</summary>
     private const int CountMax = 16384;
 
-    /// <summary>By hash of the name; two names with one hash share an entry, which costs an intent, not a member.</summary>
+    /// <summary>Keyed by name hash. Colliding names share an entry, which at worst loses an intent, never a member.</summary>
     private readonly Dictionary<ulong, Intent> _intents = [];
 
     public int Count => _intents.Count;
 
-    /// <summary>Stores the intent if it is newer than the known one; false otherwise.</summary>
+    /// <summary>Stores the intent if it is newer than the buffered intent. Returns false if it was not stored.</summary>
     public bool TryAdd(ReadOnlySpan<byte> name, in Intent intent)
     {
         ulong hash = NodeIdentity.HashOf(name);
@@ -42,7 +42,7 @@ internal sealed class IntentBuffer
     {
         foreach ((ulong hash, Intent intent) in _intents)
         {
-            // Removing during enumeration is allowed for this collection, and the order does not matter.
+            // Dictionary allows removal during enumeration, and the order does not matter.
             if (intent.SeenAt < time) _intents.Remove(hash);
         }
     }

@@ -1,14 +1,14 @@
 namespace Consul.Fast.Gossip.Core.Serf;
 
-/// <summary>A logical clock: it counts, and jumps ahead of every time it is shown. Starts at 1.</summary>
+/// <summary>A Lamport clock, which starts at 1 and advances past every time that it witnesses.</summary>
 internal struct LamportClock()
 {
-    /// <summary>Time of the next own message.</summary>
+    /// <summary>The time for the next local message.</summary>
     public ulong Time { get; private set; } = 1;
 
     public ulong Increment() => ++Time;
 
-    /// <summary>Witnesses the time of another node. The last possible time is ignored: nothing could follow it.</summary>
+    /// <summary>Witnesses another node's time. The maximum value is ignored, because the clock could not advance past it.</summary>
     public void Witness(ulong seen)
     {
         if (seen >= Time && seen != ulong.MaxValue) Time = seen + 1;

@@ -1,16 +1,16 @@
 namespace Consul.Fast.Gossip.Core.Serf;
 
-/// <summary>Queries of the last Lamport times, to detect duplicates.</summary>
+/// <summary>A buffer of recent query IDs by Lamport time, used to detect duplicates.</summary>
 internal sealed class QueryBuffer(int size)
 {
-    /// <summary>Different queries of one Lamport time; more than that come from a broken peer.</summary>
+    /// <summary>The maximum number of distinct queries per Lamport time. Only a misbehaving peer would exceed it.</summary>
     private const int QueriesPerTimeMax = 256;
 
     private Slot[] _slots = [];
 
     public ulong Size => (ulong)size;
 
-    /// <summary>Records the query; false when it is already there.</summary>
+    /// <summary>Records the query. Returns false if it is a duplicate or its slot is full.</summary>
     public bool TryAdd(QueryId id)
     {
         if (_slots.Length == 0) _slots = new Slot[size];

@@ -2,16 +2,16 @@ using Consul.Fast.Gossip.Core.Members;
 
 namespace Consul.Fast.Gossip.Core.Serf;
 
-/// <summary>What the answers to an own query are for.</summary>
+/// <summary>Determines how the responses to a local query are handled.</summary>
 internal enum QueryPurpose : byte
 {
-    /// <summary>For the application.</summary>
+    /// <summary>Responses are delivered to the application.</summary>
     Application,
     Keys,
     Conflict,
 }
 
-/// <summary>An own query that is open.</summary>
+/// <summary>An in-flight query sent by this node.</summary>
 internal sealed class RunningQuery(QueryId id, QueryPurpose purpose, TimeSpan deadline)
 {
     private readonly HashSet<ulong> _acks = [];
@@ -23,49 +23,51 @@ internal sealed class RunningQuery(QueryId id, QueryPurpose purpose, TimeSpan de
 
     public TimeSpan Deadline => deadline;
 
-    /// <summary>Of a key operation: the sum of the answers so far.</summary>
+    /// <summary>For a key operation, the responses aggregated so far.</summary>
     public KeyCollection? Keys { get; init; }
 
-    /// <summary>Of a key operation: the caller's token.</summary>
+    /// <summary>For a key operation, the caller's token.</summary>
     public long Token { get; init; }
 
-    /// <summary>Of a name conflict: answers, and those that know the name as ours.</summary>
+    /// <summary>
+    /// For a name conflict, the number of responses. <c>ConflictMatches</c> counts those that attribute the name to this node.
+    /// </summary>
     public int ConflictAnswers { get; set; }
 
     public int ConflictMatches { get; set; }
 
     public int Timer { get; set; } = TimerHeap.None;
 
-    /// <summary>False for a repeated acknowledgement of one node.</summary>
+    /// <summary>Records a node's ack. Returns false for a duplicate.</summary>
     public bool TryAck(ReadOnlySpan<byte> from) => _acks.Add(NodeIdentity.HashOf(from));
 
-    /// <summary>False for a repeated answer of one node.</summary>
+    /// <summary>Records a node's response. Returns false for a duplicate.</summary>
     public bool TryAnswer(ReadOnlySpan<byte> from) => _answers.Add(NodeIdentity.HashOf(from));
 }
 
-/// <summary>What a pool answered to a key operation.</summary>
+/// <summary>The pool's aggregated responses to a key operation.</summary>
 internal sealed class KeyCollection
 {
-    /// <summary>Members asked.</summary>
+    /// <summary>The number of members queried.</summary>
     public int Nodes { get; init; }
 
     public int Answers { get; set; }
 
     public int Errors { get; set; }
 
-    /// <summary>Remarks and errors by node name.</summary>
+    /// <summary>Messages and errors, by node name.</summary>
     public SortedDictionary<string, string> Messages { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Base64 key: number of nodes that have it.</summary>
+    /// <summary>Maps each base64 key to the number of nodes that have it installed.</summary>
     public SortedDictionary<string, int> Keys { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>Base64 key: number of nodes that encrypt with it.</summary>
+    /// <summary>Maps each base64 key to the number of nodes that use it as their primary key.</summary>
     public SortedDictionary<string, int> PrimaryKeys { get; } = new(StringComparer.Ordinal);
 }
 
 /// <summary>A query: its name, payload and filters.</summary>
-/// <param name="Filters">Encoded filters, see <see cref="Messages.IGossipCodec"/>.</param>
-/// <param name="Timeout">Zero for the default of <see cref="Formulas.QueryTimeout"/>.</param>
+/// <param name="Filters">The encoded filters; see <see cref="Messages.IGossipCodec"/>.</param>
+/// <param name="Timeout">The timeout, or zero for the default from <see cref="Formulas.QueryTimeout"/>.</param>
 internal readonly record struct SerfQueryRequest(
     ReadOnlyMemory<byte> Name,
     ReadOnlyMemory<byte> Payload,

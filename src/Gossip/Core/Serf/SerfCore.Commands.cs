@@ -7,12 +7,12 @@ namespace Consul.Fast.Gossip.Core.Serf;
 
 internal sealed partial class SerfCore
 {
-    /// <summary>Commands that wait for a broadcast to leave, or for time to pass.</summary>
+    /// <summary>Commands that are waiting for a broadcast to be sent or for a delay to elapse.</summary>
     private readonly List<Wait> _waits = [];
     private int _lastWait;
 
-    /// <summary>Leaves: broadcasts the intent, then the departure, then waits for it to spread.</summary>
-    /// <returns>False when it was called before.</returns>
+    /// <summary>Leaves the pool: broadcasts the leave intent, then the memberlist leave, then waits for it to propagate.</summary>
+    /// <returns>False if a leave was already started.</returns>
     public bool TryLeave(long token)
     {
         if (State != PoolState.Alive) return false;
@@ -29,7 +29,7 @@ internal sealed partial class SerfCore
         return true;
     }
 
-    /// <summary>Makes the pool treat a failed member as one that left. An alive one just objects.</summary>
+    /// <summary>Marks a failed member as left throughout the pool. A member that is alive refutes the intent.</summary>
     public void ForceLeave(ReadOnlyMemory<byte> node, bool prune, long token)
     {
         byte[] intent = ApplyOwnLeave(node, prune);
@@ -44,7 +44,7 @@ internal sealed partial class SerfCore
     }
 
     /// <summary>Broadcasts new tags.</summary>
-    /// <returns>False when they are too large.</returns>
+    /// <returns>False if the tags are too large.</returns>
     public bool TryUpdateMeta(ReadOnlyMemory<byte> meta, long token)
     {
         if (meta.Length > Alive.MetaMax) return false;
@@ -60,7 +60,7 @@ internal sealed partial class SerfCore
         return true;
     }
 
-    /// <summary>A broadcast with a waiting command is done.</summary>
+    /// <summary>Resumes the command that was waiting for a finished broadcast.</summary>
     public void OnNotice(Notice notice)
     {
         WaitFor what = notice.Kind switch
@@ -70,7 +70,7 @@ internal sealed partial class SerfCore
             NoticeKind.Update => WaitFor.Update,
             _ => WaitFor.ForcedLeave,
         };
-        // The failure detector has no waits of its own; there is one leave at most.
+        // The failure detector's departure notice has no wait ID, but there is at most one leave.
         int index = _waits.FindIndex(wait => wait.For == what && (what == WaitFor.Departure || wait.Id == notice.Argument));
         if (index < 0) return;
         Wait done = _waits[index];
@@ -123,7 +123,7 @@ internal sealed partial class SerfCore
         if (!others) Linger(token);
     }
 
-    /// <summary>Keeps answering probes while the departure spreads.</summary>
+    /// <summary>Keeps acking probes while the leave propagates.</summary>
     private void Linger(long token) => AddWait(WaitFor.Propagation, token, _context.Serf.LeavePropagateDelay);
 
     private byte[] ApplyOwnLeave(ReadOnlyMemory<byte> node, bool prune)

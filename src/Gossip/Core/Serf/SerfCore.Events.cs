@@ -6,17 +6,17 @@ internal enum FireResult
 {
     Fired,
 
-    /// <summary>Name and payload together are larger than allowed.</summary>
+    /// <summary>The name plus payload exceeds the size limit.</summary>
     TooLarge,
 
-    /// <summary>The message with its framing is.</summary>
+    /// <summary>The encoded message exceeds the size limit.</summary>
     EncodedTooLarge,
 }
 
 internal sealed partial class SerfCore
 {
     /// <summary>Broadcasts a user event, which this node receives too.</summary>
-    /// <param name="ltime">Lamport time of the event when it was fired.</param>
+    /// <param name="ltime">The event's Lamport time, if it was fired.</param>
     public FireResult FireEvent(ReadOnlyMemory<byte> name, ReadOnlyMemory<byte> payload, bool canCoalesce, out ulong ltime)
     {
         ltime = 0;
@@ -33,13 +33,13 @@ internal sealed partial class SerfCore
         return FireResult.Fired;
     }
 
-    /// <param name="raw">The message as received, to be rebroadcast when it is new.</param>
+    /// <param name="raw">The message as received, which is rebroadcast if it is new.</param>
     public void OnUserEvent(in SerfUserEvent message, ReadOnlyMemory<byte> raw)
     {
         if (Apply(message)) _outbox.Announce(_outbox.Events, raw.ToArray());
     }
 
-    /// <returns>True when it was new.</returns>
+    /// <returns>True if the event is new.</returns>
     private bool Apply(in SerfUserEvent message)
     {
         _eventClock.Witness(message.LTime);

@@ -6,27 +6,27 @@ namespace Consul.Fast.Gossip.Core.Serf;
 
 internal sealed partial class SerfCore
 {
-    /// <summary>Members to be erased once they had time to refute.</summary>
+    /// <summary>Members to erase once they have had time to refute.</summary>
     private readonly List<PendingPrune> _prunes = [];
 
-    /// <summary>Several times what a departure takes in a large pool.</summary>
+    /// <summary>How long a member may stay in the leaving status: several times the duration of a leave in a large pool.</summary>
     private static readonly TimeSpan s_leavingMax = TimeSpan.FromSeconds(60);
 
     private readonly List<LeavingMember> _leaving = [];
 
-    /// <param name="raw">The message as received, to be rebroadcast when it is new.</param>
+    /// <param name="raw">The message as received, which is rebroadcast if it is new.</param>
     public void OnJoinIntent(in JoinIntent intent, ReadOnlyMemory<byte> raw)
     {
         if (Apply(intent)) _outbox.Announce(_outbox.Intents, raw.ToArray());
     }
 
-    /// <param name="raw">The message as received, to be rebroadcast when it is new.</param>
+    /// <param name="raw">The message as received, which is rebroadcast if it is new.</param>
     public void OnLeaveIntent(in LeaveIntent intent, ReadOnlyMemory<byte> raw)
     {
         if (Apply(intent)) _outbox.Announce(_outbox.Intents, raw.ToArray());
     }
 
-    /// <summary>Broadcasts the intent to join, at the given Lamport time.</summary>
+    /// <summary>Broadcasts a join intent with the given Lamport time.</summary>
     public void BroadcastJoin(ulong ltime)
     {
         JoinIntent intent = new(ltime, _context.Name);
@@ -37,7 +37,7 @@ internal sealed partial class SerfCore
         _outbox.Announce(_outbox.Intents, _context.Scratch.WrittenSpan.ToArray());
     }
 
-    /// <summary>The time has come for members that were to be erased; those that turned out to be alive stay.</summary>
+    /// <summary>Erases the members whose prune delay has elapsed, unless they turned out to be alive.</summary>
     public void OnPruneTimeout()
     {
         for (int i = _prunes.Count - 1; i >= 0; i--)
@@ -50,13 +50,13 @@ internal sealed partial class SerfCore
     }
 
     /// <summary>
-    /// Also the failure detector must have given the member up: one that is alive there and unknown here would never come
-    /// back, for its coming would be no news.
+    /// Returns whether a member can be erased. The failure detector must also consider it gone: a node that is alive there but erased here
+    /// would never reappear, because no further join would be reported for it.
     /// </summary>
     private static bool IsGone(in MemberSlot member) =>
         member.Status is StatusByte.Leaving or StatusByte.Left && (!member.IsListed || member.IsDeadOrLeft);
 
-    /// <returns>True when it was new.</returns>
+    /// <returns>True if the intent is new.</returns>
     private bool Apply(in JoinIntent intent)
     {
         _clock.Witness(intent.LTime);
@@ -78,7 +78,7 @@ internal sealed partial class SerfCore
         return true;
     }
 
-    /// <returns>True when it was new.</returns>
+    /// <returns>True if the intent is new.</returns>
     private bool Apply(in LeaveIntent intent)
     {
         _clock.Witness(intent.LTime);
@@ -96,7 +96,7 @@ internal sealed partial class SerfCore
             return false;
         }
 
-        // Also when the status stays: otherwise two late intents would chase each other through the pool for ever.
+        // Update the time even if the status is unchanged. Otherwise, two late intents could be rebroadcast through the pool forever.
         member.StatusLTime = intent.LTime;
         if (member.Status == StatusByte.Alive)
         {
@@ -130,8 +130,8 @@ internal sealed partial class SerfCore
     }
 
     /// <summary>
-    /// Members with a leave intent that are still alive after a minute have stayed. Their refutation may have reached only others,
-    /// and would not be repeated.
+    /// Reverts members to alive if they are still alive a minute after their leave intent. Their refutation may have reached only other
+    /// nodes, and is not repeated.
     /// </summary>
     private void DoubtLeaving()
     {

@@ -6,7 +6,7 @@ namespace Consul.Fast.Gossip.Core.Serf;
 
 internal sealed partial class SerfCore
 {
-    /// <summary>A base64 key takes at least this much of an answer, so more keys than limit / this cannot fit.</summary>
+    /// <summary>The minimum encoded size of a base64 key, which bounds the number of keys that can fit in a response.</summary>
     private const int EncodedKeyBytesMin = 25;
 
     private static ReadOnlySpan<byte> ConflictQuery => "_serf_conflict"u8;
@@ -19,7 +19,7 @@ internal sealed partial class SerfCore
 
     private static ReadOnlySpan<byte> ListKeysQuery => "_serf_list-keys"u8;
 
-    /// <summary>Answers a key query. A list that is too long is cut from its end, with a remark.</summary>
+    /// <summary>Responds to a key query. If the key list is too long, it is truncated and the response's message says so.</summary>
     public RespondResult RespondKey(QueryId id, SerfKeyResponse response)
     {
         int total = response.Keys.Length;
@@ -55,7 +55,7 @@ internal sealed partial class SerfCore
         else RespondKey(open.Id, default);
     }
 
-    /// <summary>Answers with what is known of a name that two nodes claim; those two do not answer.</summary>
+    /// <summary>Responds to a name conflict query with this node's record of the name. The two conflicting nodes do not respond.</summary>
     private void AnswerConflict(in OpenQuery open, ReadOnlyMemory<byte> name)
     {
         if (_context.IsMyName(name)) return;

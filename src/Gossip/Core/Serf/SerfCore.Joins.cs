@@ -2,15 +2,15 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Core.Serf;
 
-/// <summary>Where to look for a pool.</summary>
-/// <param name="Node">Name of the node there; empty when unknown.</param>
+/// <summary>An address to join.</summary>
+/// <param name="Node">The name of the node at that address, or empty if unknown.</param>
 internal readonly record struct JoinTarget(GossipAddress Address, ReadOnlyMemory<byte> Node);
 
 internal sealed partial class SerfCore
 {
     private readonly List<JoinRun> _joins = [];
 
-    /// <summary>Tries all addresses one after the other; when at least one answered, a join intent is broadcast.</summary>
+    /// <summary>Contacts each address in turn, and broadcasts a join intent if at least one responded.</summary>
     public void Join(JoinTarget[] targets, bool ignoreOld, long token)
     {
         if (State != PoolState.Alive || targets.Length == 0)
@@ -24,10 +24,10 @@ internal sealed partial class SerfCore
         Advance(run);
     }
 
-    /// <summary>True when events up to now are of no interest in the answer to this stream.</summary>
+    /// <summary>Returns whether the stream belongs to a join that ignores old events.</summary>
     public bool IgnoresOld(long streamToken) => FindJoin(streamToken) is { IgnoreOld: true };
 
-    /// <summary>A push/pull ended, well or not.</summary>
+    /// <summary>Handles the end of a push/pull, whether or not it succeeded.</summary>
     public void OnPushPullDone(long streamToken, bool merged)
     {
         if (FindJoin(streamToken) is not { } run) return;

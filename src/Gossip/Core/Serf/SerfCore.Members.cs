@@ -89,7 +89,7 @@ internal sealed partial class SerfCore
         list.RemoveAt(list.Count - 1);
     }
 
-    /// <summary>Removes a member; the failure detector may still have it.</summary>
+    /// <summary>Removes a member from the Serf layer. The failure detector may still track it.</summary>
     private void Erase(int slot)
     {
         RemoveFromLists(slot);

@@ -7,13 +7,13 @@ internal sealed partial class SerfCore
 {
     private readonly List<RunningQuery> _running = [];
 
-    /// <summary>Asks the pool, this node included.</summary>
-    /// <returns>False when the encoded query is larger than allowed.</returns>
+    /// <summary>Sends a query to the pool, including this node.</summary>
+    /// <returns>False if the encoded query exceeds the size limit.</returns>
     public bool TryQuery(in SerfQueryRequest request, out QueryId id) =>
         TryQuery(request, QueryPurpose.Application, null, 0, out id);
 
-    /// <summary>Runs a key operation on every member; the result comes as <see cref="IGossipOutput.KeysCollected"/>.</summary>
-    /// <returns>False when the encoded query is larger than allowed.</returns>
+    /// <summary>Runs a key operation on every member. The result is delivered through <see cref="IGossipOutput.KeysCollected"/>.</summary>
+    /// <returns>False if the encoded query exceeds the size limit.</returns>
     public bool TryQueryKeys(KeyOperation operation, ReadOnlyMemory<byte> key, byte relayFactor, long token)
     {
         byte[] name = (operation switch
@@ -61,7 +61,7 @@ internal sealed partial class SerfCore
         }
     }
 
-    /// <summary>Queries whose time is over are closed.</summary>
+    /// <summary>Closes the queries whose deadline has passed.</summary>
     public void OnQueryTimeout()
     {
         for (int i = _running.Count - 1; i >= 0; i--)
@@ -119,7 +119,7 @@ internal sealed partial class SerfCore
             if (!answer.Result) keys.Errors++;
             if (!answer.Result || answer.Message.Length > 0) keys.Messages[from] = Encoding.UTF8.GetString(answer.Message.Span);
             foreach (ReadOnlyMemory<byte> key in answer.Keys.Span) Increment(keys.Keys, key);
-            // An answer without a key is counted as well, under the empty text.
+            // A response without a primary key is counted too, under the empty string.
             Increment(keys.PrimaryKeys, answer.PrimaryKey);
         }
 
@@ -150,10 +150,10 @@ internal sealed partial class SerfCore
         }
     }
 
-    /// <summary>Asks the pool which node it knows under our name; the one in the minority must stop.</summary>
+    /// <summary>Queries the pool for the node that it knows under this node's name. The node in the minority must shut down.</summary>
     private void ResolveConflict()
     {
-        // One vote at a time: the claims keep coming while it runs.
+        // Run only one vote at a time, because conflicting alive messages keep arriving while it runs.
         if (_running.Exists(static query => query.Purpose == QueryPurpose.Conflict)) return;
         SerfQueryRequest request = new(ConflictQuery.ToArray(), _context.Name, default, WantsAck: false, RelayFactor: 0, default);
         TryQuery(request, QueryPurpose.Conflict, null, 0, out _);

@@ -5,7 +5,7 @@ namespace Consul.Fast.Gossip.Core.Serf;
 
 internal sealed partial class SerfCore
 {
-    /// <summary>The user state to send; valid until the next input, as long as the buffer is not used again.</summary>
+    /// <summary>Returns the user state to send. It is valid until the next input or until the buffer is reused.</summary>
     public SerfPushPull CopyState(PushPullBuffer buffer)
     {
         int members = _outbox.MemberCount;
@@ -29,10 +29,10 @@ internal sealed partial class SerfCore
             _queryClock.Time);
     }
 
-    /// <param name="ignoreOld">Events up to now are not delivered, as the join's caller asked.</param>
+    /// <param name="ignoreOld">Whether to skip past events, as requested by the caller of the join.</param>
     public void Merge(in SerfPushPull state, bool ignoreOld)
     {
-        // What counts is what was already given out, which is one less than the next time.
+        // The remote clocks hold the next time, so subtract one to witness the last time used.
         if (state.LTime > 0) _clock.Witness(state.LTime - 1);
         if (state.EventLTime > 0) _eventClock.Witness(state.EventLTime - 1);
         if (state.QueryLTime > 0) _queryClock.Witness(state.QueryLTime - 1);

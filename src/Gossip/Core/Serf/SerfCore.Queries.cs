@@ -9,29 +9,29 @@ internal enum RespondResult
 {
     Sent,
 
-    /// <summary>The query was never seen, was answered already, or its deadline has passed.</summary>
+    /// <summary>The query is unknown, was already responded to, or is past its deadline.</summary>
     NotOpen,
 
-    /// <summary>The encoded answer is larger than allowed.</summary>
+    /// <summary>The encoded response exceeds the size limit.</summary>
     TooLarge,
 }
 
 internal sealed partial class SerfCore
 {
-    /// <summary>Queries that wait for an answer of this node; beyond it the oldest is given up.</summary>
+    /// <summary>The maximum number of queries awaiting this node's response. When it is reached, the oldest query is dropped.</summary>
     private const int OpenQueriesMax = 256;
 
     private readonly List<OpenQuery> _open = [];
 
     private static ReadOnlySpan<byte> InternalPrefix => "_serf_"u8;
 
-    /// <param name="raw">The message as received, to be rebroadcast when it is new.</param>
+    /// <param name="raw">The message as received, which is rebroadcast if it is new.</param>
     public void OnQuery(in Query query, ReadOnlyMemory<byte> raw)
     {
         if (Apply(query)) _outbox.Announce(_outbox.Queries, raw.ToArray());
     }
 
-    /// <summary>Answers a query once, before its deadline.</summary>
+    /// <summary>Responds to a query. Only one response is allowed, before the query's deadline.</summary>
     public RespondResult Respond(QueryId id, ReadOnlyMemory<byte> payload)
     {
         int index = IndexOfOpen(id);
@@ -43,13 +43,13 @@ internal sealed partial class SerfCore
         return RespondResult.Sent;
     }
 
-    /// <summary>A response that another node asks us to pass on.</summary>
+    /// <summary>Forwards a response that another node sent for relaying.</summary>
     public void OnRelay(in Relay relay)
     {
         if (!relay.DestAddr.IsEmpty) SendDirect(relay.DestAddr, relay.DestName, relay.Inner);
     }
 
-    /// <returns>True when it is to be passed on.</returns>
+    /// <returns>True if the query should be rebroadcast.</returns>
     private bool Apply(in Query query)
     {
         _queryClock.Witness(query.LTime);
@@ -110,7 +110,7 @@ internal sealed partial class SerfCore
 
     private bool FitsResponse(ArrayBufferWriter<byte> encoded) => encoded.WrittenCount <= _context.Serf.QueryResponseBytesMax;
 
-    /// <summary>Sends an answer to the node that asked and, against packet loss, once more through some helpers.</summary>
+    /// <summary>Sends a response directly to the querying node, and also relays it through other nodes in case of packet loss.</summary>
     private void SendResponse(OpenQuery open, byte[] response)
     {
         SendDirect(open.Asker, open.AskerName, response);
@@ -153,6 +153,6 @@ internal sealed partial class SerfCore
         if (_open.Count >= OpenQueriesMax) _open.RemoveAt(0);
     }
 
-    /// <summary>A query this node may still answer.</summary>
+    /// <summary>A query that this node can still respond to.</summary>
     private readonly record struct OpenQuery(QueryId Id, GossipAddress Asker, byte[] AskerName, byte RelayFactor, TimeSpan Deadline);
 }

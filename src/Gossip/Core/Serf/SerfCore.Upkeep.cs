@@ -5,7 +5,7 @@ namespace Consul.Fast.Gossip.Core.Serf;
 
 internal sealed partial class SerfCore
 {
-    /// <summary>Removes members that have been gone for too long, and old intents.</summary>
+    /// <summary>Reaps failed and left members whose timeout has elapsed, and expired intents.</summary>
     public void OnReapTick()
     {
         _context.Timers.Add(_context.Now + _context.Serf.ReapInterval, TimerKind.Reap);
@@ -16,7 +16,7 @@ internal sealed partial class SerfCore
     }
 
     /// <summary>
-    /// Tries to reach a failed member at random times: after a partition has healed, both sides hold the other for failed.
+    /// Randomly attempts to reconnect to a failed member, because after a partition heals, each side considers the other failed.
     /// </summary>
     public void OnReconnectTick()
     {

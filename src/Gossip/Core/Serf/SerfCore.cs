@@ -7,7 +7,7 @@ using Consul.Fast.Gossip.Membership;
 
 namespace Consul.Fast.Gossip.Core.Serf;
 
-/// <summary>Where a node is between start and departure.</summary>
+/// <summary>The local node's lifecycle state in the pool.</summary>
 internal enum PoolState : byte
 {
     Alive,
@@ -16,8 +16,8 @@ internal enum PoolState : byte
 }
 
 /// <summary>
-/// The layer above the failure detector: why members left (Intents), user events (Events), queries (Queries, OwnQueries, Keys,
-/// Conflict), and periodic work (Upkeep). Members that failed or left stay known here for days.
+/// The Serf layer on top of the failure detector: join and leave intents, user events, queries (including key and conflict queries), and
+/// periodic maintenance. It retains failed and left members for days.
 /// </summary>
 internal sealed partial class SerfCore : ISwimUpper
 {
@@ -55,7 +55,7 @@ internal sealed partial class SerfCore : ISwimUpper
 
     public PoolState State { get; private set; }
 
-    /// <summary>The clocks as a snapshot keeps them: last times, not next ones.</summary>
+    /// <summary>The clocks as stored in a snapshot: the last times seen, rather than the next times.</summary>
     public Options.LamportTimes Clocks => new(_clock.Time - 1, _eventClock.Time - 1, _queryClock.Time - 1);
 
     public int FailedCount => _failed.Count;
@@ -74,7 +74,7 @@ internal sealed partial class SerfCore : ISwimUpper
         _context.Timers.Add(_context.Now + _context.Serf.QueueCheckInterval, TimerKind.QueueCheck);
     }
 
-    /// <summary>Counts the members of a table that was taken over whole.</summary>
+    /// <summary>Initializes the member count and the failed and left lists from a prepopulated member table.</summary>
     public void AdoptMembers()
     {
         for (int slot = 0; slot < _members.End; slot++)
@@ -95,7 +95,7 @@ internal sealed partial class SerfCore : ISwimUpper
         return new MemberView(identity.Name, identity.Address, identity.Meta, identity.Vsn, status, member.StatusLTime);
     }
 
-    /// <summary>The last coordinate received from a member; false when there is none.</summary>
+    /// <summary>Gets the last coordinate received from a member. Returns false if there is none.</summary>
     public bool TryGetCoordinate(int slot, out VivaldiCoordinate coordinate)
     {
         if (slot == SwimCore.SelfSlot)
@@ -139,7 +139,7 @@ internal sealed partial class SerfCore : ISwimUpper
         _queryMinTime = clocks.Query + 1;
     }
 
-    /// <summary>Sends one Serf message straight to a node, without broadcasts.</summary>
+    /// <summary>Sends one Serf message directly to a node, without piggybacked broadcasts.</summary>
     private void SendDirect(GossipAddress target, ReadOnlyMemory<byte> node, ReadOnlyMemory<byte> message)
     {
         _context.Output.BeginPacket(new PacketHead(target, node, Urgency.Response, HasChecksum: false));

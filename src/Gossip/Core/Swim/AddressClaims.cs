@@ -4,14 +4,16 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Core.Swim;
 
 /// <summary>
-/// Nodes that announced another address while the known one still counts as alive. The claim is accepted when the known address
-/// fails soon. Each name has one claim, the last; beyond the bound the oldest is dropped, since claims are repeated.
+/// Tracks nodes that announced a new address while their known address is still considered alive. A claim is accepted if the known address
+/// fails soon afterwards. Only the latest claim per name is retained. At capacity the oldest claim is dropped, since claims are repeated.
 /// </summary>
 internal sealed class AddressClaims
 {
     private const int CountMax = 64;
 
-    /// <summary>News from before an earlier move may go round for a while; later they must not count as a new one.</summary>
+    /// <summary>
+    /// Claims expire, because alive messages from before an earlier move may circulate for a while and must not later count as a new move.
+    /// </summary>
     private static readonly TimeSpan s_lifetime = TimeSpan.FromSeconds(30);
 
     private readonly List<Claim> _claims = [];
@@ -33,7 +35,7 @@ internal sealed class AddressClaims
         return false;
     }
 
-    /// <summary>The name of a claim whose old address has not been probed for it; each is given out once.</summary>
+    /// <summary>Gets the name of a claim whose old address has not been probed yet. Each claim is returned only once.</summary>
     public bool TryCheck(out ReadOnlyMemory<byte> name)
     {
         foreach (Claim claim in _claims)
@@ -48,7 +50,7 @@ internal sealed class AddressClaims
         return false;
     }
 
-    /// <summary>Takes the claim of this name out.</summary>
+    /// <summary>Removes and returns the claim for a name. Returns false if there is none or it has expired.</summary>
     public bool TryTake(ReadOnlySpan<byte> name, TimeSpan now, out Alive alive)
     {
         alive = default;

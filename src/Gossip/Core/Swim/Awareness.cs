@@ -1,8 +1,8 @@
 namespace Consul.Fast.Gossip.Core.Swim;
 
 /// <summary>
-/// The health score of Lifeguard: 0 is healthy. To a slow node all others seem slow, so with a higher score it waits longer before
-/// it suspects them.
+/// The Lifeguard health score, where 0 is healthy. A slow node perceives all other nodes as slow, so a higher score makes it wait longer
+/// before suspecting them.
 /// </summary>
 internal struct Awareness(int maximum)
 {

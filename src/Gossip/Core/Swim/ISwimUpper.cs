@@ -2,10 +2,10 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Core.Swim;
 
-/// <summary>The layer above the failure detector, as the failure detector sees it.</summary>
+/// <summary>The callbacks from the failure detector to the Serf layer.</summary>
 internal interface ISwimUpper
 {
-    /// <summary>Payload of the acknowledgements of this node; empty for none.</summary>
+    /// <summary>The payload for this node's acks, or empty for none.</summary>
     ReadOnlyMemory<byte> AckPayload { get; }
 
     void OnJoin(int slot);
@@ -14,9 +14,9 @@ internal interface ISwimUpper
 
     void OnUpdate(int slot);
 
-    /// <summary>Another node claims the name of a member.</summary>
+    /// <summary>Called when another node claims a member's name.</summary>
     void OnConflict(int slot, in Alive other);
 
-    /// <summary>A member answered a probe directly and in time.</summary>
+    /// <summary>Called when a member acks a direct probe in time.</summary>
     void OnPingCompleted(int slot, TimeSpan roundTrip, ReadOnlyMemory<byte> payload);
 }

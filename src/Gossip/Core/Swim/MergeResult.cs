@@ -1,13 +1,13 @@
 namespace Consul.Fast.Gossip.Core.Swim;
 
-/// <summary>The result of merging a state from another node.</summary>
+/// <summary>The result of merging another node's state.</summary>
 internal enum MergeResult
 {
     Merged,
 
-    /// <summary>The versions of both sides together exclude some member.</summary>
+    /// <summary>The combined protocol version ranges of both sides exclude some member.</summary>
     IncompatibleVersions,
 
-    /// <summary>The policy of the pool refused.</summary>
+    /// <summary>The pool's policy rejected the merge.</summary>
     Refused,
 }

@@ -5,14 +5,14 @@ internal enum ProbeStage : byte
     /// <summary>No probe is running.</summary>
     Idle,
 
-    /// <summary>Waiting for the direct answer.</summary>
+    /// <summary>Waiting for the direct ack.</summary>
     Direct,
 
-    /// <summary>Helpers and a stream are trying.</summary>
+    /// <summary>Waiting for the indirect probes and the TCP fallback ping.</summary>
     Indirect,
 }
 
-/// <summary>The one probe that runs at a time.</summary>
+/// <summary>The state of the current probe. Only one probe runs at a time.</summary>
 internal struct Probe
 {
     public ProbeStage Stage;
@@ -21,18 +21,18 @@ internal struct Probe
 
     public int Slot;
 
-    /// <summary>Name array of the target: distinguishes it from a later user of its slot.</summary>
+    /// <summary>The target's name array, which distinguishes the target from a later occupant of its slot.</summary>
     public byte[] Name;
 
-    /// <summary>Incarnation to suspect without an answer.</summary>
+    /// <summary>The incarnation to suspect if no ack arrives.</summary>
     public uint Incarnation;
 
     public TimeSpan SentAt;
 
-    /// <summary>When the direct answer is late.</summary>
+    /// <summary>The deadline for the direct ack.</summary>
     public TimeSpan DirectUntil;
 
-    /// <summary>When the verdict falls.</summary>
+    /// <summary>The deadline for the whole probe.</summary>
     public TimeSpan Deadline;
 
     public int NacksExpected;

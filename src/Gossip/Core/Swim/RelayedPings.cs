@@ -2,20 +2,20 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Core.Swim;
 
-/// <summary>An indirect probe that this node makes for another.</summary>
-/// <param name="SeqNo">Number of the ping it sent.</param>
-/// <param name="RequesterSeqNo">Number the requester gave.</param>
-/// <param name="Requester">Where the answer goes.</param>
-/// <param name="Nack">The requester wants a nack on failure.</param>
+/// <summary>An indirect probe that this node performs on behalf of another node.</summary>
+/// <param name="SeqNo">The sequence number of the ping that this node sent.</param>
+/// <param name="RequesterSeqNo">The requester's sequence number.</param>
+/// <param name="Requester">The address to send the ack or nack to.</param>
+/// <param name="Nack">Whether the requester wants a nack on failure.</param>
 internal readonly record struct RelayedPing(uint SeqNo, uint RequesterSeqNo, GossipAddress Requester, bool Nack, TimeSpan Deadline);
 
 /// <summary>
-/// Probes for others, oldest first in a ring. All wait equally long, so the oldest is the first to run out and one timer
-/// serves all; answered ones stay in the ring until they reach its head.
+/// A ring buffer of indirect probes, oldest first. All have the same timeout, so the oldest expires first and one timer suffices. Acked
+/// probes stay in the ring until they reach its head.
 /// </summary>
 internal sealed class RelayedPings
 {
-    /// <summary>More at a time are a flood, not failures in the pool; the oldest is dropped.</summary>
+    /// <summary>More concurrent probes than this indicate a flood rather than real failures, so the oldest probe is dropped.</summary>
     private const int CountMax = 1024;
 
     private RelayedPing[] _ring = new RelayedPing[4];
@@ -35,7 +35,7 @@ internal sealed class RelayedPings
 
     public void RemoveFirst() => _head++;
 
-    /// <summary>Takes the probe with this number out, leaving an empty entry; false when there is none.</summary>
+    /// <summary>Removes the probe with this sequence number, leaving an empty entry. Returns false if there is none.</summary>
     public bool TryTake(uint seqNo, out RelayedPing ping)
     {
         for (uint i = _head; i != _tail; i++)

@@ -5,7 +5,9 @@ namespace Consul.Fast.Gossip.Core.Swim;
 /// <summary>A suspected member: the nodes that suspect it, and its deadline to refute.</summary>
 internal sealed class Suspicion
 {
-    /// <summary>Hashes of the accusers' names; the first is never a confirmation.</summary>
+    /// <summary>
+    /// The hashed names of the nodes that suspect the member. The first is the original sender, which does not count as a confirmation.
+    /// </summary>
     private ulong[] _accusers = [];
     private int _accuserCount;
     private TimeSpan _start;
@@ -17,16 +19,18 @@ internal sealed class Suspicion
 
     public int Timer { get; set; } = TimerHeap.None;
 
-    /// <summary>Independent accusers beside the first.</summary>
+    /// <summary>The number of independent confirmations, excluding the original sender.</summary>
     public int Confirmations => _accuserCount - 1;
 
-    /// <summary>When it runs out.</summary>
+    /// <summary>When the suspicion times out.</summary>
     public TimeSpan Deadline { get; private set; }
 
-    /// <summary>Next free one in the pool.</summary>
+    /// <summary>The next entry in the pool's free list.</summary>
     public int NextFree { get; set; }
 
-    /// <param name="expected">Confirmations that bring the time-out down to <paramref name="min"/>; 0 for min at once.</param>
+    /// <param name="expected">
+    /// The number of confirmations that reduces the timeout to <paramref name="min"/>. If 0, the timeout starts at the minimum.
+    /// </param>
     public void Start(int slot, ulong accuser, int expected, TimeSpan now, TimeSpan min, TimeSpan max)
     {
         Slot = slot;
@@ -37,7 +41,9 @@ internal sealed class Suspicion
         Deadline = now + (expected >= 1 ? max : min);
     }
 
-    /// <summary>True when this accuser is new and still counts; the deadline has moved then.</summary>
+    /// <summary>
+    /// Records a confirmation and shortens the deadline. Returns false if it is a duplicate or no more confirmations are needed.
+    /// </summary>
     public bool Confirm(ulong accuser)
     {
         if (Confirmations >= _expected || _accusers.AsSpan(0, _accuserCount).Contains(accuser)) return false;
@@ -47,7 +53,7 @@ internal sealed class Suspicion
     }
 }
 
-/// <summary>The running suspicions of one core, pooled; handles are indexes.</summary>
+/// <summary>The pool of one core's active suspicions, addressed by index.</summary>
 internal sealed class SuspicionPool
 {
     private Suspicion[] _all = [];

@@ -6,7 +6,7 @@ namespace Consul.Fast.Gossip.Core.Swim;
 
 internal sealed partial class SwimCore
 {
-    /// <summary>A node, possibly this one, suspects another that did not answer.</summary>
+    /// <summary>Handles a suspect message, from this or another node, about a node that failed a probe.</summary>
     public void OnSuspect(in Suspect suspect)
     {
         int slot = _members.Find(suspect.Node.Span);
@@ -34,7 +34,7 @@ internal sealed partial class SwimCore
         GrantClaim(slot);
     }
 
-    /// <summary>A node, possibly this one, declares another dead; or a node announces that it leaves.</summary>
+    /// <summary>Handles a dead message, from this or another node, which declares a node dead or announces a graceful leave.</summary>
     public void OnDead(in Dead dead)
     {
         int slot = _members.Find(dead.Node.Span);
@@ -60,7 +60,7 @@ internal sealed partial class SwimCore
         GrantClaim(slot);
     }
 
-    /// <summary>A suspicion ran out without a refutation.</summary>
+    /// <summary>Declares a node dead after its suspicion timed out without a refutation.</summary>
     public void OnSuspicionTimeout(int handle)
     {
         Suspicion suspicion = _suspicions[handle];
@@ -72,11 +72,12 @@ internal sealed partial class SwimCore
         OnDead(new Dead(member.Incarnation, identity.Name, _context.Name));
     }
 
-    /// <summary>A silent node may have announced a new address before.</summary>
+    /// <summary>Applies an unresponsive node's pending claim to a new address, if there is one.</summary>
     private void GrantClaim(int slot)
     {
         if (!_claims.TryTake(_members[slot].Identity.Name, _context.Now, out Alive claim)) return;
-        // The suspicion goes out beside the claim: others believe it for the same reason.
+        // Keep the suspect broadcast alongside the alive message, because other nodes accept the move only if they also suspect the old
+        // address.
         if (_members[slot].State == NodeState.Suspect) _outbox.Detach(slot);
         OnAlive(claim);
     }
@@ -93,7 +94,7 @@ internal sealed partial class SwimCore
     {
         int nodes = _members.ListCount;
         int expected = _context.Swim.SuspicionMult - 2;
-        // Without enough others to confirm, waiting for confirmations would only delay. Two are out: this node and the accused.
+        // With too few nodes to confirm, waiting for confirmations would only add delay. This node and the suspect cannot confirm.
         if (nodes - 2 < expected) expected = 0;
         TimeSpan min = Formulas.SuspicionMin(_context.Swim.SuspicionMult, nodes, _context.Swim.ProbeInterval);
         TimeSpan max = min * _context.Swim.SuspicionMaxTimeoutMult;
@@ -114,7 +115,9 @@ internal sealed partial class SwimCore
         member.Suspicion = MemberSlot.None;
     }
 
-    /// <summary>The name as an array that can be kept: that of the member where it is one.</summary>
+    /// <summary>
+    /// Returns the name as an array that is safe to retain, reusing the member's own array if the name belongs to a member.
+    /// </summary>
     private byte[] NameOf(ReadOnlyMemory<byte> name)
     {
         int slot = _members.Find(name.Span);

@@ -6,14 +6,16 @@ namespace Consul.Fast.Gossip.Core.Swim;
 
 internal sealed partial class SwimCore
 {
-    /// <summary>News that a node is alive, from a datagram, a state exchange or, when <paramref name="isOwn"/>, this node itself.</summary>
+    /// <summary>
+    /// Handles an alive message from a packet, from a push/pull or, if <paramref name="isOwn"/> is set, from this node itself.
+    /// </summary>
     public void OnAlive(in Alive alive, bool isOwn = false, Notice notice = default)
     {
         int slot = _members.Find(alive.Node.Span);
         bool isListed = slot != MemberSlot.None && _members[slot].IsListed;
         bool isSelf = isListed && slot == SelfSlot;
         if (isSelf && _isLeaving) return;
-        // The common case by far: old news, for which nothing below would change anything.
+        // Fast path for the most common case: a stale message that would change nothing.
         if (isListed && !isSelf && alive.Incarnation <= _members[slot].Incarnation && alive.Addr == _members[slot].Identity.Address) return;
         if (!IsSane(alive)) return;
         if (!isOwn && !_context.Policy.Admits(alive))
@@ -51,7 +53,7 @@ internal sealed partial class SwimCore
         bool wasAway = member.IsDeadOrLeft;
         if (isSelf && !isOwn)
         {
-            // After a restart others may hold our name with other tags under the same incarnation: those must be overruled.
+            // After a restart, peers may have this node's name with different tags at the same incarnation. That record must be refuted.
             bool same = alive.Incarnation == member.Incarnation && alive.Vsn == before.Vsn && alive.Meta.Span.SequenceEqual(before.Meta);
             if (!same) Refute(alive.Incarnation, ReadOnlyMemory<byte>.Empty);
             return;
@@ -70,7 +72,9 @@ internal sealed partial class SwimCore
         else if (isMoved || !ReferenceEquals(before.Meta, member.Identity.Meta)) _upper.OnUpdate(slot);
     }
 
-    /// <summary>A record for a node not known so far: dead with incarnation 0, so that whatever comes next is news.</summary>
+    /// <summary>
+    /// Creates the record for a new node. It starts as dead with incarnation 0, so that any following message supersedes it.
+    /// </summary>
     private int Create(in Alive alive, int slot)
     {
         if (slot == MemberSlot.None) slot = _members.Add(NodeIdentity.Of(alive));
@@ -85,8 +89,8 @@ internal sealed partial class SwimCore
     }
 
     /// <summary>
-    /// A known name at another address: allowed when the old one left, or has been dead for long enough. The same node may move as
-    /// soon as its old address is silent; until then its claim is kept.
+    /// Handles a known name at a new address. The move is allowed if the old node left or has been dead long enough. The same node may move
+    /// as soon as its old address is unresponsive; until then, its claim is retained.
     /// </summary>
     private bool TryMove(in Alive alive, int slot, out bool isMoved)
     {
@@ -111,7 +115,7 @@ internal sealed partial class SwimCore
         return false;
     }
 
-    /// <summary>Refutes a suspicion or wrong data: broadcasts alive with a higher incarnation.</summary>
+    /// <summary>Refutes a suspicion or incorrect data by broadcasting an alive message with a higher incarnation.</summary>
     private void Refute(uint accused, ReadOnlyMemory<byte> accuser)
     {
         _awareness.Apply(1);
@@ -119,7 +123,7 @@ internal sealed partial class SwimCore
         _context.Warn(WarningKind.Refuted, accuser);
     }
 
-    /// <summary>Makes the own record newer than one that others have.</summary>
+    /// <summary>Raises the local incarnation above the given incarnation, and broadcasts it.</summary>
     private void Overrule(uint incarnation)
     {
         _incarnation = Math.Max(Next(_incarnation), Next(incarnation));
