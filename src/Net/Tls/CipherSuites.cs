@@ -2,10 +2,10 @@ using System.Net.Security;
 
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>Names of cipher suites in the configuration.</summary>
+/// <summary>Maps the configuration's cipher suite names.</summary>
 internal static class CipherSuites
 {
-    /// <summary>What Consul's configuration never takes away: the list is about older versions only.</summary>
+    /// <summary>The TLS 1.3 suites, which are always enabled: Consul's cipher suite setting applies only to older versions.</summary>
     private static readonly TlsCipherSuite[] Always =
     [
         TlsCipherSuite.TLS_AES_128_GCM_SHA256, TlsCipherSuite.TLS_AES_256_GCM_SHA384, TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256,
@@ -37,12 +37,17 @@ internal static class CipherSuites
         ["TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305"] = TlsCipherSuite.TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256,
     };
 
-    /// <summary>What the library would choose, without broken ciphers, as a list; null where the system decides.</summary>
+    /// <summary>
+    /// Returns an explicit list of the default suites without the broken ciphers, or null on Windows, where the OS decides.
+    /// </summary>
     public static CipherSuitesPolicy? ForOldRules() => OperatingSystem.IsWindows() ? null : new CipherSuitesPolicy(
         Always.Concat(Known.Where(static pair => !IsBroken(pair.Key)).Select(static pair => pair.Value).Reverse()));
 
-    /// <summary>The policy for the names; null without names. False with the error text for an unknown name.</summary>
-    /// <param name="isOld">The old rules apply, which need a list in any case.</param>
+    /// <summary>
+    /// Creates the policy for the named suites; a null policy means the library's defaults. Returns false with an error for an unknown
+    /// name.
+    /// </summary>
+    /// <param name="isOld">Whether legacy TLS rules apply, which always require an explicit list.</param>
     public static bool TryCreate(IReadOnlyList<string> names, bool isOld, out CipherSuitesPolicy? policy, out string? error)
     {
         policy = isOld ? ForOldRules() : null;

@@ -5,17 +5,17 @@ using System.Security.Cryptography.X509Certificates;
 namespace Consul.Fast.Net.Tls;
 
 /// <summary>
-/// The system's TLS library refuses RSA keys below 2048 bits and versions before 1.2, also where an operator configured them. These
-/// options make it take both. Encryption stays: the list of cipher suites has none without.
+/// Enables legacy TLS. The system's TLS library rejects RSA keys below 2048 bits and versions before 1.2 even if the operator configured
+/// them; these options make it accept both. Encryption stays mandatory, because the cipher suite list contains no null ciphers.
 /// </summary>
 public static class OldRules
 {
     private const int RsaBitsMin = 2048;
 
-    /// <summary>True for a certificate of our own that is not shown without these rules.</summary>
+    /// <summary>Returns true if a local certificate can be presented only under the legacy rules.</summary>
     public static bool AreNeededFor(X509Certificate2 certificate) => RsaBits(certificate) is > 0 and < RsaBitsMin;
 
-    /// <summary>Client side: shows the certificate whatever its size.</summary>
+    /// <summary>Configures a client to present its certificate regardless of the key size.</summary>
     public static void Apply(SslClientAuthenticationOptions options)
     {
         ArgumentNullException.ThrowIfNull(options);
@@ -25,13 +25,13 @@ public static class OldRules
 
     internal static EncryptionPolicy Policy(bool isOld)
     {
-        // The name says what the rules would allow, were there no list of cipher suites.
+        // Despite its name, AllowNoEncryption cannot disable encryption here, because the cipher suites are listed explicitly.
 #pragma warning disable SYSLIB0040
         return isOld && !OperatingSystem.IsWindows() ? EncryptionPolicy.AllowNoEncryption : EncryptionPolicy.RequireEncryption;
 #pragma warning restore SYSLIB0040
     }
 
-    /// <summary>0 for other keys than those of RSA.</summary>
+    /// <summary>Returns the RSA key size, or 0 for other key types.</summary>
     internal static int RsaBits(X509Certificate2 certificate)
     {
         using RSA? key = certificate.GetRSAPublicKey();

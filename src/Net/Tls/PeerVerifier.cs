@@ -4,9 +4,9 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>Verifies the certificate of one peer during one handshake and keeps the result.</summary>
-/// <param name="material">The authorities that count for this handshake.</param>
-/// <param name="demanded">False when any certificate, or none, is good enough.</param>
+/// <summary>Verifies the peer's certificate during one handshake and records the result.</summary>
+/// <param name="material">The CAs to trust in this handshake.</param>
+/// <param name="demanded">If false, any certificate, or none, is accepted.</param>
 /// <param name="name">The name the certificate must carry; null for any.</param>
 internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? name)
 {
@@ -15,18 +15,18 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
     private const string ServerAuthentication = "1.3.6.1.5.5.7.3.1";
     private const string ClientAuthentication = "1.3.6.1.5.5.7.3.2";
 
-    /// <summary>The names in the certificate count.</summary>
+    /// <summary>True if the issuing CA is trusted for server names, so the certificate's names may be used.</summary>
     private bool _vouchesForServers;
 
-    /// <summary>Why the peer was not accepted, in the words of Consul's TLS library; null when it was.</summary>
+    /// <summary>The verification error in Go's wording, or null if the peer was accepted.</summary>
     public string? Failure { get; private set; }
 
     public bool Verified { get; private set; }
 
-    /// <summary>The peer is verified and carries the name of a server of our datacenter.</summary>
+    /// <summary>True if the peer is verified and has the server name of the local datacenter.</summary>
     public bool IsOwnServer { get; private set; }
 
-    /// <summary>How chains are built: with our authorities only, and for the use that the peer makes of its certificate.</summary>
+    /// <summary>Returns a chain policy that trusts only the configured CAs and requires the key usage of the peer's role.</summary>
     public X509ChainPolicy Policy(bool peerIsServer)
     {
         X509ChainPolicy policy = ChainPolicies.Of(material.Authorities);
@@ -34,7 +34,7 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
         return policy;
     }
 
-    /// <summary>The callback of the TLS stream.</summary>
+    /// <summary>The TLS stream's certificate validation callback.</summary>
     public bool Verify(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors)
     {
         if (!demanded) return true;
@@ -56,8 +56,8 @@ internal sealed class PeerVerifier(TlsMaterial material, bool demanded, string? 
     }
 
     /// <summary>
-    /// Follows the chain up to the first certificate that we trust. That one need not be a root: operators configure
-    /// intermediates too, which the system's own check calls a partial chain or one with an unknown root.
+    /// Validates the chain up to the first trusted certificate. That certificate need not be a root: operators also configure
+    /// intermediates, which the system's validation reports as a partial chain or an untrusted root.
     /// </summary>
     private string? ChainFailure(X509Chain chain)
     {

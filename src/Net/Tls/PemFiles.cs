@@ -6,21 +6,20 @@ using Consul.Fast.Net.Text;
 namespace Consul.Fast.Net.Tls;
 
 /// <summary>
-/// Certificates and keys in PEM files. A failure is the text for the operator: in Consul's words where it has some, then the key of the
-/// configuration and what to do.
+/// Loads certificates and keys from PEM files. Errors use Consul's wording where it exists, followed by the configuration key and the fix.
 /// </summary>
 internal sealed class PemFiles(TlsSettings settings)
 {
     private const string CertificateLabel = "CERTIFICATE";
 
-    /// <summary>Keys that Consul's TLS library can use and that of this platform cannot.</summary>
+    /// <summary>Key algorithms that Go's TLS library supports but this platform's does not.</summary>
     private static readonly Dictionary<string, string> Unsupported = new(StringComparer.Ordinal)
     {
         ["1.3.101.112"] = "Ed25519",
         ["1.3.101.113"] = "Ed448",
     };
 
-    /// <summary>Authorities of one file, or of all files below a directory in the order of their names.</summary>
+    /// <summary>Loads the CAs from one file, or from all files under a directory in name order.</summary>
     public bool TryLoadAuthorities(X509Certificate2Collection authorities, out string? error)
     {
         if (settings.CaFile.Length > 0) return TryAddAuthorities(settings.CaFile, "ca_file", authorities, out error);
@@ -46,7 +45,7 @@ internal sealed class PemFiles(TlsSettings settings)
         return error is null;
     }
 
-    /// <summary>The certificate with its key, and the other certificates of its file.</summary>
+    /// <summary>Loads the certificate with its key, and the other certificates in the same file.</summary>
     public bool TryLoadKeyPair(out X509Certificate2? certificate, X509Certificate2Collection others, out string? error)
     {
         certificate = null;
@@ -59,7 +58,7 @@ internal sealed class PemFiles(TlsSettings settings)
         return false;
     }
 
-    /// <summary>Changes with the content of any of the files, also when one appears or goes.</summary>
+    /// <summary>Returns a hash that changes whenever any of the files is modified, added or removed.</summary>
     public string Fingerprint()
     {
         string[] paths = Array.FindAll(
@@ -119,7 +118,7 @@ internal sealed class PemFiles(TlsSettings settings)
         int before = authorities.Count;
         foreach (PemPart part in PemPart.All(text))
         {
-            // Like Consul: what is no certificate, or none that can be read, does not spoil the others.
+            // As in Consul, skip blocks that are not certificates or cannot be parsed.
             if (part.Label != CertificateLabel) continue;
             try
             {
@@ -131,14 +130,14 @@ internal sealed class PemFiles(TlsSettings settings)
             }
         }
 
-        // Consul prints the content; when the path is that of the key by mistake, that is a secret in the log.
+        // Unlike Consul, don't print the file's content: if the path mistakenly points to the key, that would log a secret.
         error = authorities.Count == before ? $"failed to parse PEM {path}{Correct(key)}" : null;
         return error is null;
     }
 
     private string Key(string name) => settings.KeyOf(name);
 
-    /// <summary>What to do, in brackets with a blank before.</summary>
+    /// <summary>Returns the parenthesized hint that names the configuration key to fix, with a leading space.</summary>
     private string Correct(string name) => $" (correct {Key(name)})";
 
     private static string[] FilesBelow(string directory)

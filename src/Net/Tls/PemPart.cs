@@ -2,10 +2,10 @@ using System.Security.Cryptography;
 
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>One labelled block of a PEM text.</summary>
+/// <summary>A labeled PEM block.</summary>
 internal readonly record struct PemPart(string Label, byte[] Data)
 {
-    /// <summary>The well-formed blocks of a text, in order; what stands between them is skipped.</summary>
+    /// <summary>Returns the well-formed PEM blocks in order, skipping any text between them.</summary>
     public static List<PemPart> All(string text)
     {
         var parts = new List<PemPart>();

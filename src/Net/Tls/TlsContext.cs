@@ -6,12 +6,12 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Net.Tls;
 
 /// <summary>
-/// The certificates in use, for both directions. A reload replaces them for later handshakes; open connections keep what they
-/// were made with. Thread safe.
+/// The current certificates for incoming and outgoing TLS. A reload applies to later handshakes; open connections are unaffected. Thread
+/// safe.
 /// </summary>
 /// <remarks>
-/// Where certificates are checked, sessions are never resumed: a resumed one would skip the check, and after a reload go on with
-/// authorities that are no longer trusted. Connections live long, so little is lost.
+/// Session resumption is disabled wherever certificates are verified, because it would skip verification and keep accepting CAs that a
+/// reload removed. Connections are long-lived, so this costs little.
 /// </remarks>
 public sealed class TlsContext
 {
@@ -27,30 +27,30 @@ public sealed class TlsContext
         Report(material);
     }
 
-    /// <summary>Without certificates and demands: enough to dial a server whose identity does not matter yet.</summary>
+    /// <summary>A context without certificates or verification, for dialing a server whose identity does not matter yet.</summary>
     public static TlsContext None { get; } = TryLoad(new TlsSettings(), NullLogger.Instance, out _)!;
 
     public TlsSettings Settings => _material.Settings;
 
-    /// <summary>TLS can be offered to peers.</summary>
+    /// <summary>True if a certificate is configured, so that peers can connect with TLS.</summary>
     public bool HasCertificate => _material.Certificate is not null;
 
-    /// <summary>Peers can be verified too, which TLS without a mode byte demands.</summary>
+    /// <summary>True if peers can also be verified, which is required for TLS without a mode byte.</summary>
     public bool IsMutualCapable => _material is { Certificate: not null, Authorities.Count: > 0 };
 
-    /// <summary>The RPC port takes nothing in the clear and demands client certificates.</summary>
+    /// <summary>True if the RPC port rejects plaintext and requires client certificates.</summary>
     public bool VerifiesIncoming => _material.Settings.VerifiesRpc;
 
-    /// <summary>Raft is only for peers whose certificate names a server of our datacenter.</summary>
+    /// <summary>True if Raft connections require a server certificate of the local datacenter.</summary>
     public bool DemandsServersForRaft => _material.Settings is { VerifiesRpc: true, VerifyServerHostname: true };
 
-    /// <summary>Dials use TLS.</summary>
+    /// <summary>True if outgoing connections use TLS.</summary>
     public bool DialsTls => _material.Settings.VerifiesOutgoing;
 
-    /// <summary>The certificate that peers see; null when there is none. Not to be disposed.</summary>
+    /// <summary>The certificate presented to peers, or null if there is none. Must not be disposed.</summary>
     public X509Certificate2? Certificate => _material.Certificate?.TargetCertificate;
 
-    /// <summary>The cluster's own authorities in PEM, without those of its mesh.</summary>
+    /// <summary>The cluster's CAs in PEM, excluding the Connect CAs.</summary>
     public IReadOnlyList<string> OwnAuthorities
     {
         get
@@ -60,8 +60,8 @@ public sealed class TlsContext
         }
     }
 
-    /// <summary>Whether the files are no longer those that are in use. Reads them.</summary>
-    /// <param name="fingerprint">Stands for the content of the files as they are now.</param>
+    /// <summary>Reads the files and returns whether they differ from the loaded versions.</summary>
+    /// <param name="fingerprint">A hash of the files' current contents.</param>
     public bool HaveFilesChanged(out string fingerprint)
     {
         TlsMaterial material = _material;
@@ -69,20 +69,20 @@ public sealed class TlsContext
         return fingerprint != material.Fingerprint;
     }
 
-    /// <summary>Loads the certificates; null with a text for the operator when files or settings are wrong.</summary>
+    /// <summary>Loads the certificates. Returns null with an error if the files or settings are invalid.</summary>
     public static TlsContext? TryLoad(TlsSettings settings, ILogger logger, out string? error)
     {
         ArgumentNullException.ThrowIfNull(settings);
         return TlsMaterial.TryLoad(settings, out TlsMaterial? material, out error) ? new TlsContext(material!, logger) : null;
     }
 
-    /// <summary>Reads the files again. False with a text when they are not usable; the old set stays in use then.</summary>
+    /// <summary>Reloads the files. If they are unusable, returns false with an error and keeps the previous certificates.</summary>
     public bool TryReload(out string? error) => TryReload(Settings, out error);
 
-    /// <summary>Changes the settings and reads their files; false leaves everything as it was.</summary>
+    /// <summary>Applies new settings and loads their files. On failure, returns false and changes nothing.</summary>
     public bool TryReload(TlsSettings settings, out string? error) => TryReload([(this, settings)], out error);
 
-    /// <summary>Changes several contexts, or none of them when the files or settings of one are wrong.</summary>
+    /// <summary>Reloads several contexts. If the files or settings of any are invalid, none is changed.</summary>
     public static bool TryReload(IReadOnlyList<(TlsContext Context, TlsSettings Settings)> changes, out string? error)
     {
         ArgumentNullException.ThrowIfNull(changes);
@@ -108,13 +108,15 @@ public sealed class TlsContext
         return true;
     }
 
-    /// <summary>Server side after mode byte 3: a client certificate when incoming connections are verified.</summary>
+    /// <summary>Creates the server handshake for mode byte 3. Requires a client certificate if incoming connections are verified.</summary>
     public TlsHandshake ForUpgrade() => ForClients(_material.Settings.VerifiesRpc);
 
-    /// <summary>Server side after mode byte 7: a client certificate is never asked for.</summary>
+    /// <summary>Creates the server handshake for mode byte 7, which never requests a client certificate.</summary>
     public TlsHandshake ForInsecure() => ForClients(demanded: false);
 
-    /// <summary>Server side of TLS without a mode byte: always a client certificate, and the mode by name.</summary>
+    /// <summary>
+    /// Creates the server handshake for TLS without a mode byte. Always requires a client certificate, and selects the mode by ALPN.
+    /// </summary>
     public TlsHandshake ForNative(List<SslApplicationProtocol> protocols)
     {
         TlsHandshake handshake = ForClients(demanded: true);
@@ -123,18 +125,22 @@ public sealed class TlsContext
     }
 
     /// <summary>
-    /// Server side of HTTPS, with both versions of HTTP: a client certificate when connections of browsers and tools are verified.
+    /// Creates the server handshake for HTTPS, offering HTTP/2 and HTTP/1.1. Requires a client certificate if incoming HTTPS connections
+    /// are verified.
     /// </summary>
     public TlsHandshake ForHttps()
     {
         TlsHandshake handshake = ForClients(_material.Settings.VerifiesHttps);
         handshake.Server!.ApplicationProtocols = s_web;
-        // Without a certificate of the client a resumed session skips no check, and is much cheaper.
+        // Without client certificates, resumption skips no verification and is much cheaper.
         handshake.Server.AllowTlsResume = !handshake.Server.ClientCertificateRequired;
         return handshake;
     }
 
-    /// <summary>Client side, towards a server of a datacenter. Its name is sent and checked only when settings demand it.</summary>
+    /// <summary>
+    /// Creates the client handshake for a server in the given datacenter. The server name is sent and verified only if the settings require
+    /// it.
+    /// </summary>
     public TlsHandshake ForDatacenter(string datacenter)
     {
         TlsMaterial material = _material;
@@ -142,7 +148,7 @@ public sealed class TlsContext
         var verifier = new PeerVerifier(material, material.Settings.VerifiesOutgoing, name);
         return new TlsHandshake(verifier, new SslClientAuthenticationOptions
         {
-            // Empty: no name goes out.
+            // An empty host sends no SNI.
             TargetHost = name ?? "",
             ClientCertificateContext = material.Certificate,
             CertificateChainPolicy = verifier.Policy(peerIsServer: true),
@@ -154,8 +160,8 @@ public sealed class TlsContext
     }
 
     /// <summary>
-    /// Client side, for any server: sends our certificate and trusts our authorities, or the system's when there are none. The
-    /// caller verifies the server's name.
+    /// Returns client options for arbitrary servers. They present the local certificate and trust the configured CAs, or the system CAs if
+    /// there are none. The caller verifies the server name.
     /// </summary>
     public SslClientAuthenticationOptions ForStrangers()
     {
@@ -171,7 +177,7 @@ public sealed class TlsContext
         };
     }
 
-    /// <summary>True for one of our authorities, which need not be a root.</summary>
+    /// <summary>Returns true if the certificate is a trusted CA, which need not be a root.</summary>
     public bool IsAuthority(X509Certificate2 certificate) => _material.IsTrusted(certificate);
 
     private TlsHandshake ForClients(bool demanded)

@@ -3,11 +3,11 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>What the handshake of a connection found.</summary>
-/// <param name="Protocol">Version agreed on.</param>
-/// <param name="Alpn">Protocol name agreed on; empty when none was.</param>
-/// <param name="PeerCertificate">Null when the peer showed none. Lives as long as the connection.</param>
-/// <param name="PeerVerified">The peer's certificate was demanded and is of a known authority, with the name demanded.</param>
-/// <param name="IsOwnServer">The peer is verified and its certificate names a server of our own datacenter.</param>
+/// <summary>The results of a connection's TLS handshake.</summary>
+/// <param name="Protocol">The negotiated TLS version.</param>
+/// <param name="Alpn">The negotiated ALPN protocol; empty if none.</param>
+/// <param name="PeerCertificate">Null if the peer presented none. Valid for the lifetime of the connection.</param>
+/// <param name="PeerVerified">True if a peer certificate was required, and it was issued by a trusted CA and has the required name.</param>
+/// <param name="IsOwnServer">True if the peer is verified and has a server certificate of the local datacenter.</param>
 public sealed record TlsFacts(
     SslProtocols Protocol, string Alpn, X509Certificate2? PeerCertificate, bool PeerVerified, bool IsOwnServer);

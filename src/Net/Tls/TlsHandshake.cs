@@ -4,15 +4,13 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>The end of a handshake: a stream with what was found out, or the text of the failure.</summary>
+/// <summary>The result of a handshake: the stream and its TLS details, or an error message.</summary>
 public readonly record struct TlsOutcome(SslStream? Stream, TlsFacts? Facts, string? Failure);
 
-/// <summary>
-/// One TLS handshake, as client or as server, with the certificates that were current when it was made. Used once.
-/// </summary>
+/// <summary>A single-use client or server TLS handshake, with the certificates that were current when it was created.</summary>
 public sealed class TlsHandshake
 {
-    /// <summary>The failure of a handshake that was given up.</summary>
+    /// <summary>The error for a cancelled handshake.</summary>
     public const string TimedOut = "i/o timeout";
 
     private readonly PeerVerifier _verifier;
@@ -31,15 +29,15 @@ public sealed class TlsHandshake
         client.RemoteCertificateValidationCallback = verifier.Verify;
     }
 
-    /// <summary>Options of our side when we are the server, else null.</summary>
+    /// <summary>The server options, or null for a client handshake.</summary>
     public SslServerAuthenticationOptions? Server { get; }
 
-    /// <summary>Options of our side when we are the client, else null.</summary>
+    /// <summary>The client options, or null for a server handshake.</summary>
     public SslClientAuthenticationOptions? Client { get; }
 
     /// <summary>
-    /// Shakes hands over a transport, which is closed on failure. Never throws: the TLS library has many exceptions for what
-    /// a peer may send, and all of them end here as a text.
+    /// Performs the handshake, closing the transport on failure. Never throws: the TLS library's many exceptions for bad peer input are all
+    /// converted to error messages.
     /// </summary>
     public async ValueTask<TlsOutcome> RunAsync(Stream transport, CancellationToken cancellation)
     {
@@ -68,7 +66,7 @@ public sealed class TlsHandshake
     {
         if (_verifier.Failure is { } failure) return failure;
         if (exception is OperationCanceledException) return TimedOut;
-        // The outer messages only refer to the inner ones; the innermost names the alert of the peer.
+        // The outer exceptions only refer to the inner ones; the innermost names the peer's alert.
         Exception cause = exception is AuthenticationException ? exception.GetBaseException() : exception;
         return $"tls: {cause.Message}";
     }

@@ -4,7 +4,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>One loaded set of certificates with the settings it was loaded for. Immutable; replaced as a whole.</summary>
+/// <summary>A loaded set of certificates and the settings it was loaded from. Immutable; replaced as a whole.</summary>
 internal sealed class TlsMaterial
 {
     private TlsMaterial(TlsSettings settings, X509Certificate2Collection authorities, SslStreamCertificateContext? certificate)
@@ -19,7 +19,7 @@ internal sealed class TlsMaterial
 
     public X509Certificate2Collection Authorities { get; }
 
-    /// <summary>Our certificate with its intermediates; null when none is configured.</summary>
+    /// <summary>The local certificate with its intermediates; null if none is configured.</summary>
     public SslStreamCertificateContext? Certificate { get; }
 
     public SslProtocols Protocols { get; }
@@ -28,13 +28,13 @@ internal sealed class TlsMaterial
 
     public EncryptionPolicy Encryption { get; private init; }
 
-    /// <summary>How many of the authorities, from the first on, are the cluster's own. The others are those of its mesh.</summary>
+    /// <summary>The number of leading CAs that are the cluster's own. The rest are Connect CAs.</summary>
     public int OwnAuthorities { get; private init; }
 
-    /// <summary>Of the files as they were before they were read.</summary>
+    /// <summary>The files' fingerprint, taken before they were loaded.</summary>
     public string Fingerprint { get; private init; } = "";
 
-    /// <summary>Reads the files and checks that the settings can be met with them. The error is for the operator.</summary>
+    /// <summary>Loads the files and checks that they satisfy the settings. The error is meant for the operator.</summary>
     public static bool TryLoad(TlsSettings settings, out TlsMaterial? material, out string? error)
     {
         material = null;
@@ -57,7 +57,7 @@ internal sealed class TlsMaterial
         bool isOld = TlsVersions.HasOld(settings.MinVersion) || (certificate is not null && OldRules.AreNeededFor(certificate));
         if (!CipherSuites.TryCreate(settings.CipherSuites, isOld, out CipherSuitesPolicy? ciphers, out error)) return false;
 
-        // Offline: intermediates come from the file or not at all.
+        // Offline: use only the intermediates in the file, and never download any.
         SslStreamCertificateContext? shown = null;
         if (certificate is not null) shown = SslStreamCertificateContext.Create(certificate, others, offline: true);
         material = new TlsMaterial(settings, authorities, shown)
@@ -70,10 +70,10 @@ internal sealed class TlsMaterial
         return true;
     }
 
-    /// <summary>True for one of the trusted authorities itself.</summary>
+    /// <summary>Returns true if the certificate is one of the trusted CAs.</summary>
     public bool IsTrusted(X509Certificate2 certificate) => PlaceOf(certificate) >= 0;
 
-    /// <summary>True for one that may say who is a server.</summary>
+    /// <summary>Returns true if the certificate is a CA that is trusted for server names.</summary>
     public bool VouchesForServers(X509Certificate2 certificate) => PlaceOf(certificate) is >= 0 and var place && place < OwnAuthorities;
 
     private int PlaceOf(X509Certificate2 certificate)

@@ -1,56 +1,58 @@
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>Certificates of an agent and what it demands of its peers. Paths are empty when not configured.</summary>
+/// <summary>An agent's certificates and peer verification settings. Paths are empty if not configured.</summary>
 public sealed record TlsSettings
 {
-    /// <summary>The block of the configuration that a listener's own settings stand in.</summary>
+    /// <summary>The prefix of the configuration block with the HTTPS listener's settings.</summary>
     private const string HttpsBlock = "tls.https.";
 
-    /// <summary>PEM file of the trusted authorities; goes before <see cref="CaPath"/>.</summary>
+    /// <summary>PEM file of trusted CAs. Takes precedence over <see cref="CaPath"/>.</summary>
     public string CaFile { get; init; } = "";
 
-    /// <summary>Directory whose files, at any depth, are trusted authorities.</summary>
+    /// <summary>Directory that is searched recursively for trusted CAs.</summary>
     public string CaPath { get; init; } = "";
 
-    /// <summary>PEM file of the certificate, its intermediates after it. Without <see cref="KeyFile"/> it is not used.</summary>
+    /// <summary>PEM file with the certificate, followed by its intermediates. Ignored without <see cref="KeyFile"/>.</summary>
     public string CertFile { get; init; } = "";
 
     public string KeyFile { get; init; } = "";
 
-    /// <summary>Oldest version spoken: <c>tls10</c>, <c>tls11</c>, <c>tls12</c> or <c>tls13</c>.</summary>
+    /// <summary>Minimum TLS version: <c>tls10</c>, <c>tls11</c>, <c>tls12</c> or <c>tls13</c>.</summary>
     public string MinVersion { get; init; } = "tls12";
 
-    /// <summary>Cipher suites of versions before 1.3, whose own suites always stay; empty for the library's choice.</summary>
+    /// <summary>Cipher suites for versions before TLS 1.3, whose suites are always enabled. Empty for the library's defaults.</summary>
     public IReadOnlyList<string> CipherSuites { get; init; } = [];
 
-    /// <summary>Peers must come with TLS and a certificate of a known authority.</summary>
+    /// <summary>Requires incoming connections to use TLS with a certificate from a trusted CA.</summary>
     public bool VerifyIncoming { get; init; }
 
-    /// <summary>The same for the RPC port only.</summary>
+    /// <summary>Like <c>VerifyIncoming</c>, but only for the RPC port.</summary>
     public bool VerifyIncomingRpc { get; init; }
 
-    /// <summary>The same for HTTPS only.</summary>
+    /// <summary>Like <c>VerifyIncoming</c>, but only for HTTPS.</summary>
     public bool VerifyIncomingHttps { get; init; }
 
-    /// <summary>Dials use TLS and the certificate met there must be of a known authority.</summary>
+    /// <summary>Requires outgoing connections to use TLS and the server's certificate to come from a trusted CA.</summary>
     public bool VerifyOutgoing { get; init; }
 
-    /// <summary>It must also carry the name of a server of the datacenter dialled; implies <see cref="VerifyOutgoing"/>.</summary>
+    /// <summary>
+    /// Requires the server's certificate to have the server name of the dialed datacenter. Implies <see cref="VerifyOutgoing"/>.
+    /// </summary>
     public bool VerifyServerHostname { get; init; }
 
-    /// <summary>What came from the cluster; null for nothing.</summary>
+    /// <summary>Certificates received from the cluster; null if there are none.</summary>
     public AutoConfigCertificates? Given { get; init; }
 
-    /// <summary>The certificate comes from the cluster later, so that nobody misses it yet.</summary>
+    /// <summary>True if the cluster will provide the certificate later, so its absence is not an error.</summary>
     public bool AwaitsCertificate { get; init; }
 
-    /// <summary>Names of the files that stand in the block of the HTTPS listener, such as <c>cert_file</c>; for messages.</summary>
+    /// <summary>The file settings, such as <c>cert_file</c>, that come from the HTTPS listener's block. Used in error messages.</summary>
     public IReadOnlyList<string> HttpsKeys { get; init; } = [];
 
-    /// <summary>End of all names; a trailing dot does not count.</summary>
+    /// <summary>The domain suffix of server names. A trailing dot is ignored.</summary>
     public string Domain { get; init; } = "consul.";
 
-    /// <summary>The agent's own datacenter.</summary>
+    /// <summary>The local datacenter.</summary>
     public string Datacenter { get; init; } = "dc1";
 
     internal bool VerifiesRpc => VerifyIncoming || VerifyIncomingRpc;
@@ -59,9 +61,9 @@ public sealed record TlsSettings
 
     internal bool VerifiesOutgoing => VerifyOutgoing || VerifyServerHostname;
 
-    /// <summary>The name that only servers of a datacenter have.</summary>
+    /// <summary>Returns the certificate name that is reserved for a datacenter's servers.</summary>
     internal string ServerName(string datacenter) => $"server.{datacenter}.{(Domain.EndsWith('.') ? Domain[..^1] : Domain)}";
 
-    /// <summary>The key of the configuration that a file's path is from.</summary>
+    /// <summary>Returns the full configuration key of a file setting.</summary>
     internal string KeyOf(string name) => HttpsKeys.Contains(name) ? HttpsBlock + name : name;
 }

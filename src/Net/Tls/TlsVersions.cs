@@ -2,15 +2,15 @@ using System.Security.Authentication;
 
 namespace Consul.Fast.Net.Tls;
 
-/// <summary>Names of TLS versions in the configuration.</summary>
+/// <summary>Maps the configuration's TLS version names.</summary>
 internal static class TlsVersions
 {
     public const string Names = "tls10, tls11, tls12, tls13";
 
-    /// <summary>Whether versions are spoken that the system's library refuses by default.</summary>
+    /// <summary>Returns whether the minimum version enables versions that the system's TLS library rejects by default.</summary>
     public static bool HasOld(string minimum) => minimum is "tls10" or "tls11" or "";
 
-    /// <summary>All versions from the named one up; none when the name is unknown.</summary>
+    /// <summary>Returns all versions from the named minimum upward, or none if the name is unknown.</summary>
     public static SslProtocols From(string minimum)
     {
         // Old versions are obsolete; configuring one means that a peer supports nothing newer.

@@ -5,8 +5,8 @@ using Consul.Fast.Net.Timers;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// An accepted connection from its first byte to its end. Until a handler has it, a deadline on the wheel runs (this
-/// object is the entry) and nothing is buffered: bytes are taken from the socket one by one.
+/// Tracks an accepted connection from its first byte until it closes. Until a handler takes over, a deadline applies (this object is the
+/// timer entry), and bytes are read from the socket one at a time without buffering.
 /// </summary>
 internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IAsyncDisposable
 {
@@ -19,10 +19,10 @@ internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IA
 
     public IPEndPoint Remote { get; } = SocketTuning.Plain(socket.RemoteEndPoint);
 
-    /// <summary>Why it ended or will end; null while it may go on.</summary>
+    /// <summary>The reason the connection was or will be closed; null while it is open.</summary>
     public CloseReason? Reason => Volatile.Read(ref _connection)?.CloseReason ?? Volatile.Read(ref _reason);
 
-    /// <summary>The peer has this long for what comes next; zero or less means for ever.</summary>
+    /// <summary>Starts the deadline for the peer's next step. Zero or less means no deadline.</summary>
     public void StartDeadline(TimeSpan limit)
     {
         if (limit > TimeSpan.Zero) timers.Schedule(this, limit);
@@ -30,16 +30,16 @@ internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IA
 
     public void EndDeadline() => timers.Cancel(this);
 
-    /// <summary>The next byte, which stays in the socket; -1 at the end.</summary>
+    /// <summary>Peeks at the next byte; returns -1 at EOF.</summary>
     public async ValueTask<int> PeekAsync() => Noted(await socket.ReceiveAsync(_byte.AsMemory(), SocketFlags.Peek));
 
-    /// <summary>The next byte and no more; -1 at the end.</summary>
+    /// <summary>Reads exactly one byte; returns -1 at EOF.</summary>
     public async ValueTask<int> ReadAsync() => Noted(await socket.ReceiveAsync(_byte.AsMemory(), SocketFlags.None));
 
-    /// <summary>The next byte inside TLS; -1 at the end.</summary>
+    /// <summary>Reads one byte from the TLS stream; returns -1 at EOF.</summary>
     public async ValueTask<int> ReadAsync(Stream tls) => await tls.ReadAsync(_byte.AsMemory()) == 0 ? -1 : _byte[0];
 
-    /// <summary>From here on the connection is what is closed and aborted.</summary>
+    /// <summary>Attaches the connection, which later closes and aborts act on instead of the socket.</summary>
     public void Attach(TcpConnection connection)
     {
         Volatile.Write(ref _connection, connection);
@@ -47,10 +47,10 @@ internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IA
         if (Volatile.Read(ref _reason) is { } reason) connection.Abort(reason);
     }
 
-    /// <summary>Notes why the connection is closed; closing is left to the owner.</summary>
+    /// <summary>Records the close reason. The owner must still close the connection.</summary>
     public void Note(CloseReason reason) => Interlocked.CompareExchange(ref _reason, reason, null);
 
-    /// <summary>Ends it from any thread; the first reason is kept.</summary>
+    /// <summary>Aborts the connection. Thread safe; the first reason wins.</summary>
     public void Abort(CloseReason reason)
     {
         Note(reason);
@@ -66,7 +66,7 @@ internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IA
         return default;
     }
 
-    /// <summary>A peer that has sent nothing sees the end of the stream, as with Consul; others get a reset.</summary>
+    /// <summary>Handles the deadline. As in Consul, a peer that has sent nothing sees EOF; any other peer gets a reset.</summary>
     protected internal override void OnTimer()
     {
         if (Volatile.Read(ref _hasSpoken))
@@ -78,12 +78,12 @@ internal sealed class Arrival(Socket socket, TimerWheel timers) : TimerEntry, IA
         Note(CloseReason.HandshakeTimeout);
         try
         {
-            // Closing while a read is pending would send a reset; the read ends with this and closes then.
+            // Closing with a read pending would send a reset. Shutdown ends the read, and its caller then closes the socket.
             socket.Shutdown(SocketShutdown.Both);
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
-            // It has ended by itself.
+            // The connection is already closed.
         }
     }
 

@@ -6,32 +6,32 @@ namespace Consul.Fast.Net.Transport;
 /// <summary>What kind of event ended a connection.</summary>
 public enum CloseKind
 {
-    /// <summary>We had no more use for it.</summary>
+    /// <summary>Closed locally because it was no longer needed.</summary>
     Local,
 
-    /// <summary>The peer ended it in order.</summary>
+    /// <summary>The peer closed the connection gracefully.</summary>
     PeerClosed,
 
-    /// <summary>The network or the peer broke it.</summary>
+    /// <summary>The network or the peer broke the connection.</summary>
     Lost,
 
-    /// <summary>The peer did not act in time.</summary>
+    /// <summary>The peer timed out.</summary>
     Timeout,
 
-    /// <summary>The peer asked for something that is not offered or not allowed.</summary>
+    /// <summary>The peer requested something unsupported or not allowed.</summary>
     Refused,
 
-    /// <summary>The TLS handshake or a certificate was not acceptable.</summary>
+    /// <summary>The TLS handshake or certificate verification failed.</summary>
     Tls,
 
-    /// <summary>The peer broke the rules of the protocol.</summary>
+    /// <summary>The peer violated the protocol.</summary>
     Protocol,
 
-    /// <summary>This process is going away.</summary>
+    /// <summary>This process is shutting down.</summary>
     Shutdown,
 }
 
-/// <summary>Why a connection ended: a kind to decide on and a text for the log.</summary>
+/// <summary>The reason a connection ended: a kind for code to branch on, and a log message.</summary>
 public sealed record CloseReason(CloseKind Kind, string Text)
 {
     public static readonly CloseReason LocalClose = new(CloseKind.Local, "closed");
@@ -41,13 +41,13 @@ public sealed record CloseReason(CloseKind Kind, string Text)
     public static readonly CloseReason Shutdown = new(CloseKind.Shutdown, "shutdown");
 
     /// <summary>
-    /// True for what reading, writing and closing throw when a connection breaks or is aborted meanwhile; loops catch
-    /// exactly these at their top.
+    /// Returns true for the exceptions that reading, writing and closing throw when a connection breaks or is aborted. I/O loops catch
+    /// exactly these at their top level.
     /// </summary>
     public static bool IsLoss(Exception exception) => exception
         is IOException or SocketException or ObjectDisposedException or OperationCanceledException or AuthenticationException;
 
-    /// <summary>The reason that an exception of a stream or socket stands for.</summary>
+    /// <summary>Converts a stream or socket exception to a close reason.</summary>
     public static CloseReason FromException(Exception exception)
     {
         ArgumentNullException.ThrowIfNull(exception);

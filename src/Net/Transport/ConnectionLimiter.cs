@@ -3,26 +3,25 @@ using System.Net;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>Counts the open connections of each source address and bounds them. Thread safe.</summary>
-/// <param name="limit">Connections of one address; 0 means no limit.</param>
+/// <summary>Limits the number of open connections per source address. Thread safe.</summary>
+/// <param name="limit">Maximum connections per address; 0 means no limit.</param>
 public sealed class ConnectionLimiter(int limit)
 {
     private readonly ConcurrentDictionary<IPAddress, int> _open = new();
     private volatile int _limit = limit;
 
-    /// <summary>0 means no limit. A change applies to later connections; open ones stay.</summary>
+    /// <summary>The limit per address; 0 means no limit. Changes apply only to new connections.</summary>
     public int Limit
     {
         get => _limit;
         set => _limit = value;
     }
 
-    /// <summary>Source addresses with open connections.</summary>
+    /// <summary>Number of source addresses with open connections.</summary>
     public int Sources => _open.Count;
 
     /// <summary>
-    /// Counts one more connection and returns true, or returns false when its source has as many as it may. Every success
-    /// is followed by one <see cref="Leave"/>.
+    /// Admits a connection, or returns false if its source is at the limit. Each success must be paired with one <see cref="Leave"/>.
     /// </summary>
     public bool TryEnter(IPAddress source)
     {
@@ -40,7 +39,7 @@ public sealed class ConnectionLimiter(int limit)
         if (open == 0) _open.TryRemove(KeyValuePair.Create(source, 0));
     }
 
-    /// <summary>A listener for both families reports IPv4 peers in IPv6 form; they are the same source.</summary>
+    /// <summary>Unmaps IPv4-mapped addresses from dual-stack listeners, so that both forms count as the same source.</summary>
     private static IPAddress Plain(IPAddress address)
     {
         ArgumentNullException.ThrowIfNull(address);

@@ -8,23 +8,19 @@ using Consul.Fast.Net.Buffers;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// The receiving side of a connection. It waits with zero-byte reads and takes a block only when bytes are there, so an
-/// idle connection holds none, whatever happened on it before.
+/// The receiving side of a connection. It waits with zero-byte reads and rents a block only when data is available, so an idle connection
+/// never holds one.
 /// </summary>
 /// <remarks>
-/// <para>
-/// The runtime's own reader over a stream trusts a zero-byte read, which on Linux also completes for an event whose bytes
-/// were read before; then it waits with a block in its hands. Here, in the clear, the socket itself is asked without
-/// waiting, and the block goes back when it has nothing. Inside TLS the layer below does the same.
-/// </para>
-/// <para>
-/// One reader at a time. A wait that was given up leaves its zero-byte read behind, which takes nothing, and the next wait
-/// joins it. Continuations run on the thread that learns of the bytes.
-/// </para>
+/// <para>.NET's stream pipe reader trusts zero-byte reads, but on Linux they can also complete for data that was already read, and the
+/// reader then waits while holding a block. For plaintext, this reader instead does a non-blocking receive and releases the block if there
+/// is no data. For TLS, the layer below does the same.</para>
+/// <para>One reader at a time. A cancelled wait leaves its zero-byte read pending, which consumes nothing, and the next wait reuses it.
+/// Continuations run on the thread that detects the data.</para>
 /// </remarks>
 internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult>, ICancelableWait
 {
-    /// <summary>Bytes behind others go into the same block while this much of it is free.</summary>
+    /// <summary>Minimum free space for appending to the current block instead of renting another.</summary>
     private const int RoomMin = 4096;
 
     private readonly Lock _gate = new();
@@ -42,7 +38,9 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
     private bool _ended;
     private bool _completed;
 
-    /// <param name="socket">The socket under a stream in the clear, non-blocking; null when only the stream knows the bytes.</param>
+    /// <param name="socket">
+    /// The non-blocking socket under a plaintext stream; null if data must be read through the stream, as with TLS.
+    /// </param>
     public ConnectionReader(Stream stream, Socket? socket, MemoryPool<byte> pool)
     {
         _stream = stream;
@@ -51,15 +49,15 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
         _onRead = OnRead;
     }
 
-    /// <summary>What the stream is asked for now.</summary>
+    /// <summary>The kind of read that is pending on the stream.</summary>
     private enum Pending : byte
     {
         Nothing,
 
-        /// <summary>Whether there is something; holds no memory.</summary>
+        /// <summary>A zero-byte read that waits for data and holds no buffer.</summary>
         Signal,
 
-        /// <summary>Bytes, into the end of the chain.</summary>
+        /// <summary>A read into the end of the chain.</summary>
         Bytes,
     }
 
@@ -133,13 +131,13 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
         _wait.SetResult(result);
     }
 
-    /// <summary>Gives the memory back. The stream stays open; closing it ends a read that is left.</summary>
+    /// <summary>Releases the buffers. The stream stays open; closing it ends any pending read.</summary>
     public override void Complete(Exception? exception = null)
     {
         lock (_gate)
         {
             _completed = true;
-            // A read that fills the chain still writes into it.
+            // A pending data read may still write into the chain.
             if (_pending != Pending.Bytes) _chain.Clear();
         }
     }
@@ -185,7 +183,7 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
             catch (Exception exception)
             {
                 DropRead();
-                // Without a reader it is left to the next read, which meets it again.
+                // If no reader is waiting, the next read hits the same error.
                 if (!_waiting) return;
                 _waiting = false;
                 failure = exception;
@@ -197,7 +195,7 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
         else _wait.SetResult(result);
     }
 
-    /// <summary>Takes bytes or the end if they are there; otherwise false, and a read of the stream is pending.</summary>
+    /// <summary>Receives data or EOF if available. Otherwise returns false and leaves a read pending on the stream.</summary>
     private bool TryReceive()
     {
         while (true)
@@ -245,7 +243,7 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
         int count = socket.Receive(room.Span, SocketFlags.None, out SocketError error);
         if (error == SocketError.Success)
         {
-            // A full block: most likely there is more, so the next read need not ask.
+            // A full block suggests that more data is available, so skip the next zero-byte read.
             _hasMore = count == room.Length;
             Took(count);
             return true;

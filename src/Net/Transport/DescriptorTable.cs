@@ -2,17 +2,17 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>The file descriptors of a process, from the system.</summary>
+/// <summary>The OS file descriptor table of a process.</summary>
 internal interface IDescriptorTable
 {
-    /// <summary>Descriptors have numbers below this; it may be changed from outside at any time.</summary>
+    /// <summary>The exclusive upper bound on descriptor numbers. It can be changed externally at any time.</summary>
     int Limit { get; }
 
-    /// <summary>The number that the next descriptor gets, always the lowest that is free; negative when there is none.</summary>
+    /// <summary>Returns the lowest free descriptor number, which the OS assigns next, or a negative number if none is free.</summary>
     int NextFree();
 }
 
-/// <summary>The table of this process on Linux. Elsewhere it counts as endless.</summary>
+/// <summary>This process's descriptor table on Linux. On other platforms it is treated as unlimited.</summary>
 internal sealed partial class DescriptorTable : IDescriptorTable
 {
     private const int OpenFilesResource = 7;
@@ -25,13 +25,13 @@ internal sealed partial class DescriptorTable : IDescriptorTable
     public int NextFree()
     {
         if (!OperatingSystem.IsLinux()) return 0;
-        // The cheapest thing that has a descriptor.
+        // An eventfd is the cheapest way to allocate a descriptor.
         int number = Epoll.CreateEvent(0, CloseOnExec);
         if (number >= 0) _ = CloseDescriptor(number);
         return number;
     }
 
-    /// <summary>Raises the soft limit to the hard one, as far as this process may go by itself.</summary>
+    /// <summary>Raises the soft limit to the hard limit, the most that an unprivileged process may set.</summary>
     public static void Raise()
     {
         if (!OperatingSystem.IsLinux() || GetLimit(OpenFilesResource, out ResourceLimit limit) != 0 || limit.Soft == limit.Hard) return;

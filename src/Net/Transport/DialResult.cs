@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>A new connection, or why there is none; the text names the address and the cause.</summary>
+/// <summary>A new connection, or an error message with the address and the cause.</summary>
 public readonly record struct DialResult(TcpConnection? Connection, string? Error)
 {
     [MemberNotNullWhen(true, nameof(Connection))]

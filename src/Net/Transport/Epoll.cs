@@ -4,7 +4,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>An epoll instance of Linux that tells when bytes arrive at its sockets, once for each arrival.</summary>
+/// <summary>An edge-triggered Linux epoll instance that reports when data arrives on its sockets.</summary>
 internal sealed partial class Epoll : IDisposable
 {
     private const int CloseOnExec = 0x80000;
@@ -17,7 +17,7 @@ internal sealed partial class Epoll : IDisposable
     private const uint PeerClosed = 0x2000;
     private const uint EdgeTriggered = 1u << 31;
 
-    /// <summary>Where <c>struct epoll_event</c> has the caller's number: it is packed on x64 alone.</summary>
+    /// <summary>Offset of the user data in <c>struct epoll_event</c>, which is packed only on x64.</summary>
     private static readonly int TagOffset = RuntimeInformation.ProcessArchitecture == Architecture.X64 ? 4 : 8;
     private static readonly int EventSize = TagOffset + sizeof(ulong);
 
@@ -25,19 +25,20 @@ internal sealed partial class Epoll : IDisposable
     private readonly SafeFileHandle _alarm;
     private readonly byte[] _events;
 
-    /// <param name="eventsMax">Events that one wait brings.</param>
-    /// <exception cref="IOException">The process has no descriptors left.</exception>
+    /// <param name="eventsMax">Maximum events per wait.</param>
+    /// <exception cref="IOException">The process is out of file descriptors.</exception>
     public Epoll(int eventsMax)
     {
-        // It is held still during each wait: among ordinary objects it would keep the memory around it from being given back.
+        // Use the pinned heap. The array is pinned during each wait, which on the normal heap would keep the GC from releasing the memory
+        // around it.
         _events = GC.AllocateArray<byte>(eventsMax * EventSize, pinned: true);
         _epoll = new SafeFileHandle(Checked(Create(CloseOnExec), "epoll_create1"), ownsHandle: true);
         _alarm = new SafeFileHandle(Checked(CreateEvent(0, CloseOnExec), "eventfd"), ownsHandle: true);
         Add(_alarm, 0);
     }
 
-    /// <param name="tag">Comes back with its events; not 0.</param>
-    /// <exception cref="IOException">The system watches no more sockets.</exception>
+    /// <param name="tag">A nonzero value that is returned with the socket's events.</param>
+    /// <exception cref="IOException">The OS cannot watch any more sockets.</exception>
     public void Add(SafeHandle socket, ulong tag)
     {
         Span<byte> wanted = stackalloc byte[2 * sizeof(ulong)];
@@ -54,11 +55,11 @@ internal sealed partial class Epoll : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // Closing either of them has done it.
+            // Closing the socket or the epoll instance has already removed the registration.
         }
     }
 
-    /// <summary>Blocks until there are events, and gives their number. One thread at a time.</summary>
+    /// <summary>Blocks until there are events and returns their count. Only one thread may wait at a time.</summary>
     /// <param name="timeoutMs">-1 for no timeout.</param>
     public int Wait(int timeoutMs)
     {
@@ -66,14 +67,14 @@ internal sealed partial class Epoll : IDisposable
         return count < 0 && Marshal.GetLastPInvokeError() == Interrupted ? 0 : Checked(count, "epoll_wait");
     }
 
-    /// <summary>An event of the last wait. <c>HasEnded</c>: nothing will come behind what has arrived.</summary>
+    /// <summary>Returns an event from the last wait. <c>HasEnded</c> means that no more data will arrive.</summary>
     public (ulong Tag, bool HasEnded) EventAt(int index)
     {
         ReadOnlySpan<byte> one = _events.AsSpan(index * EventSize, EventSize);
         return (MemoryMarshal.Read<ulong>(one[TagOffset..]), (MemoryMarshal.Read<uint>(one) & (PeerClosed | HungUp | Failed)) != 0);
     }
 
-    /// <summary>Ends a wait with an event whose tag is 0.</summary>
+    /// <summary>Interrupts a wait with an event whose tag is 0.</summary>
     public void Interrupt() => Checked(WriteEvent(_alarm, 1), "eventfd_write");
 
     public void Dispose()

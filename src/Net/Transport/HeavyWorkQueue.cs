@@ -56,7 +56,7 @@ public sealed class HeavyWorkQueue(string name, int maxThreads)
         }
     }
 
-    /// <summary>A method of its own, so that an idle thread holds no reference to the last request.</summary>
+    /// <summary>Runs the next item. A separate method, so that an idle thread holds no reference to the last request.</summary>
     [MethodImpl(MethodImplOptions.NoInlining)]
     private bool RunNext()
     {

@@ -1,26 +1,31 @@
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// What a server does with the connections of each mode. A handler owns the connection until its task completes; then the
-/// connection is closed in order, unless the handler has aborted it. The mode byte is consumed, nothing after it.
+/// A server's connection handlers, one per protocol mode. A handler owns the connection until its task completes; the connection is then
+/// closed gracefully unless the handler aborted it. Only the mode byte has been consumed.
 /// </summary>
-/// <remarks>Called on a pool thread, many at once. A lost connection may leave a handler as an exception; it is no error.</remarks>
+/// <remarks>
+/// Called concurrently on thread pool threads. A handler may let a connection loss propagate as an exception; it is not treated as an
+/// error.
+/// </remarks>
 public interface IProtocolHandlers
 {
-    /// <summary>Requests and responses directly on the connection.</summary>
+    /// <summary>Handles RPCs sent directly on the connection.</summary>
     Task OnRpcAsync(TcpConnection connection);
 
     Task OnRaftAsync(TcpConnection connection);
 
-    /// <summary>A yamux session, we are its server.</summary>
+    /// <summary>Handles a yamux session as the server side.</summary>
     Task OnMultiplexedAsync(TcpConnection connection);
 
-    /// <summary>One snapshot saved or restored.</summary>
+    /// <summary>Handles one snapshot save or restore.</summary>
     Task OnSnapshotAsync(TcpConnection connection);
 
-    /// <summary>HTTP/2 with prior knowledge. Without a handler the connection is closed.</summary>
+    /// <summary>Handles HTTP/2 with prior knowledge. The default implementation closes the connection.</summary>
     Task OnGrpcAsync(TcpConnection connection) => Task.CompletedTask;
 
-    /// <summary>Requests of callers without certificate, inside TLS. Without a handler the connection is closed.</summary>
+    /// <summary>
+    /// Handles RPCs over TLS from callers without a client certificate. The default implementation closes the connection.
+    /// </summary>
     Task OnInsecureRpcAsync(TcpConnection connection) => Task.CompletedTask;
 }

@@ -3,27 +3,32 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>For whom a connection is accepted.</summary>
+/// <summary>The kind of traffic that a connection is accepted for.</summary>
 public enum ConnectionUse
 {
-    /// <summary>Users of the HTTP interface and client agents.</summary>
+    /// <summary>HTTP API users and client agents.</summary>
     Client,
 
-    /// <summary>The cluster itself: Raft and gossip.</summary>
+    /// <summary>Cluster traffic: Raft and gossip.</summary>
     Cluster,
 }
 
 /// <summary>
-/// Shares out the file descriptors of the process. Each connection takes one, and so do log segments, snapshots and the connections
-/// that this process opens; clients must not take the last ones. The system always gives out the lowest number that is free: a high
-/// one means that all before it are taken. So the highest numbers are the reserve, and nothing has to be counted. Thread safe.
+/// Rations the process's file descriptors, so that clients cannot take those needed for log segments, snapshots and outgoing connections.
+/// The OS always assigns the lowest free number, so a high number means that all lower numbers are in use. The highest numbers therefore
+/// serve as the reserve, and no counting is needed. Thread safe.
 /// </summary>
 public sealed class OpenFiles
 {
-    /// <summary>A quarter is kept from clients, at most this many; half of that from the connections of the cluster too.</summary>
+    /// <summary>
+    /// Cap on the reserve. Clients may not use the top quarter of descriptors, up to this many; cluster connections may not use the top
+    /// half of that reserve.
+    /// </summary>
     private const int ReserveMax = 512;
 
-    /// <summary>Below this a server warns at its start: a thousand agents and some thousand blocking queries need more.</summary>
+    /// <summary>
+    /// A server warns at startup if its limit is below this, because a thousand agents and a few thousand blocking queries need more.
+    /// </summary>
     private const int FewForServer = 8192;
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -36,23 +41,23 @@ public sealed class OpenFiles
     public static OpenFiles OfProcess { get; } = new(new DescriptorTable());
 
     /// <summary>
-    /// Takes all that the system allows, which is usually far more than it gives at first. To be called before the configuration
-    /// is read, which is checked against the limit.
+    /// Raises the open file limit to the hard limit, which is usually far above the default. Must be called before the configuration is
+    /// validated against the limit.
     /// </summary>
     public static void RaiseLimit() => DescriptorTable.Raise();
 
-    /// <summary>Logs a warning when the limit of a server is low.</summary>
+    /// <summary>Logs a warning if the open file limit is low for a server.</summary>
     public void WarnWhenFew(ILogger logger)
     {
         int limit = _table.Limit;
         if (limit < FewForServer) TransportLog.FewFiles(logger, limit, limit - Reserve(limit, ConnectionUse.Client));
     }
 
-    /// <summary>True when a connection may be accepted now.</summary>
+    /// <summary>Returns true if a connection may be accepted now.</summary>
     public bool HasRoom(ConnectionUse use) => _table.NextFree() is >= 0 and int next && !IsReserved(next, use);
 
-    /// <summary>Waits until a connection may be accepted; to be called by an accept loop before each. Does not throw.</summary>
-    /// <param name="logger">Gets one line for each shortage, however many connections it concerns.</param>
+    /// <summary>Waits until a connection may be accepted. Accept loops call this before each accept. Does not throw.</summary>
+    /// <param name="logger">Receives one warning per shortage, regardless of how many connections are affected.</param>
     public async ValueTask WaitForRoomAsync(ConnectionUse use, ILogger logger, CancellationToken stop)
     {
         while (!HasRoom(use) && !stop.IsCancellationRequested)
@@ -62,7 +67,7 @@ public sealed class OpenFiles
         }
     }
 
-    /// <summary>False when an accepted connection is that of a client but has a descriptor that clients must not have.</summary>
+    /// <summary>Returns false if an accepted client connection has a descriptor from the reserved range.</summary>
     internal bool MayServeClient(Socket socket, ILogger logger)
     {
         if (!IsReserved((int)socket.Handle, ConnectionUse.Client)) return true;

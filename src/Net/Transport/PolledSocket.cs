@@ -4,8 +4,8 @@ using System.Threading.Tasks.Sources;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// The receiving side of a socket of a <see cref="SocketPoller"/>. It knows when there is nothing to receive, so that a request costs one
-/// call to the system. One reader at a time, which goes on on the poller's thread.
+/// The receiving side of a socket registered with a <see cref="SocketPoller"/>. It tracks whether the socket is drained, so that receiving
+/// a request takes one system call. Supports one reader at a time, which resumes on the poller's thread.
 /// </summary>
 public sealed class PolledSocket : IValueTaskSource, IDisposable
 {
@@ -31,7 +31,7 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
         Tag = tag;
     }
 
-    /// <summary>Fires, on the thread pool, when the peer has closed or is lost, and has left nothing to receive.</summary>
+    /// <summary>Cancelled, on the thread pool, once the peer has disconnected and no data is left to receive.</summary>
     public CancellationToken Gone
     {
         get
@@ -44,22 +44,22 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
 
     internal ulong Tag { get; }
 
-    /// <summary>Completes when <see cref="TryReceive"/> is worth a try.</summary>
+    /// <summary>Completes when <see cref="TryReceive"/> may find data.</summary>
     public ValueTask WaitAsync()
     {
         _arrival.Reset();
         return Interlocked.CompareExchange(ref _state, Awaited, Empty) == Empty ? new ValueTask(this, _arrival.Version) : default;
     }
 
-    /// <summary>Takes what has arrived; false when there is nothing.</summary>
-    /// <param name="count">0 at the end.</param>
+    /// <summary>Receives the available data. Returns false if there is none.</summary>
+    /// <param name="count">Bytes received; 0 at EOF.</param>
     /// <exception cref="SocketException">The connection is broken.</exception>
     public bool TryReceive(Span<byte> room, out int count)
     {
-        // Before the call, so that nothing which arrives behind it is forgotten.
+        // Reset the state before receiving, so that data arriving afterwards is not missed.
         Interlocked.Exchange(ref _state, Empty);
         count = _socket.Receive(room, SocketFlags.None, out SocketError error);
-        // Neither the rest nor the end is announced again.
+        // Edge-triggered epoll does not signal the remaining data or EOF again.
         if (count == room.Length || _hasEnded) Volatile.Write(ref _state, Readable);
         return error switch
         {
@@ -69,14 +69,14 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
         };
     }
 
-    /// <summary>Drops what is registered with <see cref="Gone"/>: a connection outlives its requests.</summary>
+    /// <summary>Clears the callbacks registered on <see cref="Gone"/>, because a connection outlives its requests.</summary>
     public void ForgetListeners() => _gone?.TryReset();
 
-    /// <summary>Tells the reader, on the thread pool, that its socket was closed on this side: the poller never hears of that.</summary>
+    /// <summary>Notifies the reader, on the thread pool, that the socket was closed locally, which the poller does not report.</summary>
     public void OnClosed() =>
         ThreadPool.UnsafeQueueUserWorkItem(static polled => polled.OnArrival(hasEnded: true), this, preferLocal: false);
 
-    /// <summary>Leaves the poller; the socket stays open.</summary>
+    /// <summary>Unregisters from the poller. The socket stays open.</summary>
     public void Dispose() => _poller.Remove(this, _socket);
 
     void IValueTaskSource.GetResult(short token) => _arrival.GetResult(token);

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>The first byte of a connection to a server's RPC port: the protocol of the rest.</summary>
+/// <summary>The first byte of a connection to a server's RPC port, which selects the protocol.</summary>
 public enum ProtocolMode : byte
 {
     /// <summary>Requests and responses directly on the connection.</summary>
@@ -8,10 +8,10 @@ public enum ProtocolMode : byte
 
     Raft = 1,
 
-    /// <summary>Retired; always refused.</summary>
+    /// <summary>Obsolete; always rejected.</summary>
     OldMultiplexer = 2,
 
-    /// <summary>A TLS handshake follows, then another mode byte inside.</summary>
+    /// <summary>A TLS handshake follows, then another mode byte inside TLS.</summary>
     Tls = 3,
 
     /// <summary>A yamux session whose streams carry requests and responses.</summary>
@@ -19,10 +19,10 @@ public enum ProtocolMode : byte
 
     Snapshot = 5,
 
-    /// <summary>Gossip over the RPC port; always refused.</summary>
+    /// <summary>Gossip over the RPC port; always rejected.</summary>
     Gossip = 6,
 
-    /// <summary>TLS without a client certificate, then requests of a reduced set of services; no mode byte inside.</summary>
+    /// <summary>TLS without a client certificate, followed by RPCs to a restricted set of services. There is no inner mode byte.</summary>
     TlsInsecure = 7,
 
     Grpc = 8,

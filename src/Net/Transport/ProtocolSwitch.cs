@@ -10,16 +10,16 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// The one port of a server: reads the protocol of a connection from its first byte, wraps it in TLS where asked for, and hands it
-/// to the handler of its mode. Nothing is ever written to a peer that is refused. Thread safe.
+/// Demultiplexes a server's RPC port: reads a connection's first byte, sets up TLS if requested, and passes the connection to the handler
+/// for its mode. Nothing is written to a rejected peer. Thread safe.
 /// </summary>
-/// <param name="handlers">What to do with each mode.</param>
-/// <param name="tls">Certificates and what is demanded of peers; null when none are configured.</param>
-/// <param name="pool">Blocks of the connections; null for the large ones of the process.</param>
+/// <param name="handlers">The handler for each mode.</param>
+/// <param name="tls">Certificates and peer verification settings; null if TLS is not configured.</param>
+/// <param name="pool">The pool for connection buffers; null for the process-wide large pool.</param>
 public sealed class ProtocolSwitch(
     IProtocolHandlers handlers, TlsContext? tls, TimerWheel timers, ILogger logger, MemoryPool<byte>? pool = null) : ITcpServer
 {
-    /// <summary>Above it no mode exists, and a TLS record can begin.</summary>
+    /// <summary>The highest mode byte. A higher first byte may start a TLS record.</summary>
     private const int LastMode = (int)ProtocolMode.Grpc;
 
     private readonly MemoryPool<byte> _pool = pool ?? PinnedBlockPool.Large;
@@ -27,15 +27,15 @@ public sealed class ProtocolSwitch(
     private volatile CloseReason? _over;
 
     /// <summary>
-    /// What a peer has for its mode byte, and once more for a TLS handshake with the byte inside. Zero means for ever. A
-    /// change applies to later connections.
+    /// Timeout for the mode byte, and separately for a TLS handshake with its inner mode byte. Zero means no timeout. Changes apply only to
+    /// new connections.
     /// </summary>
     public TimeSpan HandshakeTimeout { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Decides whether clients are served; Raft always is.</summary>
+    /// <summary>Decides whether enough file descriptors are left to serve clients. Raft is always served.</summary>
     internal OpenFiles Files { get; init; } = OpenFiles.OfProcess;
 
-    /// <summary>Connections that wait for their mode or are with a handler.</summary>
+    /// <summary>Number of connections that are waiting for their mode byte or being handled.</summary>
     public int Connections => _open.Count;
 
     /// <summary>Reads the mode byte off the thread pool, so that Raft peers can connect while the pool is saturated.</summary>
@@ -48,7 +48,7 @@ public sealed class ProtocolSwitch(
         if (_over is { } over) arrival.Abort(over);
         try
         {
-            // The handler runs for as long as the peer likes; what it took to find it is not kept meanwhile.
+            // Await the handler here, so that the classification state is not retained for the connection's lifetime.
             Task? handler = await ClassifyAsync(arrival);
             if (handler is not null) await handler;
         }
@@ -68,14 +68,14 @@ public sealed class ProtocolSwitch(
         }
     }
 
-    /// <summary>Aborts every connection, and those that are still to come.</summary>
+    /// <summary>Aborts all current and future connections.</summary>
     public void AbortAll(CloseReason reason)
     {
         _over = reason;
         foreach (Arrival arrival in _open.Keys) arrival.Abort(reason);
     }
 
-    /// <summary>Starts the handler; null when the connection is to be closed.</summary>
+    /// <summary>Reads the mode and starts its handler. Returns null if the connection should be closed.</summary>
     private async ValueTask<Task?> ClassifyAsync(Arrival arrival)
     {
         arrival.StartDeadline(HandshakeTimeout);
@@ -95,7 +95,7 @@ public sealed class ProtocolSwitch(
         return await StartAsync(arrival, mode, Attach(arrival, new NetworkStream(arrival.Socket, ownsSocket: true), facts: null));
     }
 
-    /// <summary>Byte 3: the deadline covers the handshake and the byte inside.</summary>
+    /// <summary>Handles mode byte 3. The deadline covers the TLS handshake and the inner mode byte.</summary>
     private async ValueTask<Task?> StartInsideAsync(Arrival arrival)
     {
         if (tls is not { HasCertificate: true }) return Refuse(arrival, "no certificate to answer with", ProtocolMode.Tls);
@@ -106,7 +106,7 @@ public sealed class ProtocolSwitch(
         return inner < 0 ? null : await StartAsync(arrival, (ProtocolMode)inner, connection);
     }
 
-    /// <summary>Byte 7: for callers that have no certificate yet; no byte inside.</summary>
+    /// <summary>Handles mode byte 7, for callers that have no certificate yet. There is no inner mode byte.</summary>
     private async ValueTask<Task?> StartInsecureAsync(Arrival arrival)
     {
         if (tls is not { HasCertificate: true }) return Refuse(arrival, "no certificate to answer with", ProtocolMode.TlsInsecure);
@@ -117,7 +117,7 @@ public sealed class ProtocolSwitch(
         return connection is null || !MayServeClient(arrival) ? null : handlers.OnInsecureRpcAsync(connection);
     }
 
-    /// <summary>TLS from the first byte, the mode in its ALPN name.</summary>
+    /// <summary>Handles a connection that starts directly with TLS. ALPN selects the mode.</summary>
     private async ValueTask<Task?> StartNativeAsync(Arrival arrival, TlsContext context)
     {
         TcpConnection? connection = await HandshakeAsync(arrival, context.ForNative(RpcAlpn.Offered));
@@ -172,7 +172,10 @@ public sealed class ProtocolSwitch(
         }
     }
 
-    /// <summary>After an immediate close an agent tries another server; left waiting, it would take this one for slow.</summary>
+    /// <summary>
+    /// Checks the file descriptor reserve. An agent that is disconnected immediately tries another server; if left waiting, it would just
+    /// consider this server slow.
+    /// </summary>
     private bool MayServeClient(Arrival arrival)
     {
         if (Files.MayServeClient(arrival.Socket, logger)) return true;
@@ -180,7 +183,7 @@ public sealed class ProtocolSwitch(
         return false;
     }
 
-    /// <summary>A client agent with a good certificate must not become a voter.</summary>
+    /// <summary>Checks that the peer may use Raft. A client agent must not become a voter, even with a valid certificate.</summary>
     private bool MayRaft(TcpConnection connection) =>
         connection.Tls is not { IsOwnServer: false } || tls is not { DemandsServersForRaft: true };
 

@@ -2,17 +2,17 @@ using System.Net.Security;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>Names that take the place of the mode byte when a connection starts with TLS at once.</summary>
+/// <summary>ALPN names that replace the mode byte when a connection starts directly with TLS.</summary>
 internal static class RpcAlpn
 {
-    /// <summary>Every name a server offers, refused ones included.</summary>
+    /// <summary>All protocols that a server offers, including those it then rejects.</summary>
     public static readonly List<SslApplicationProtocol> Offered =
     [
         new("consul/rpc-single"), new("consul/raft"), new("consul/rpc-multi"), new("consul/rpc-snapshot"),
         new("consul/rpc-gossip"), new("consul/rpc-grpc"), new("consul/wan-gossip/packet"), new("consul/wan-gossip/stream"),
     ];
 
-    /// <summary>False for names without a mode: none, unknown, and those of gossip between datacenters.</summary>
+    /// <summary>Maps an ALPN name to a mode. Returns false for a missing or unknown name, and for the WAN gossip protocols.</summary>
     public static bool TryGetMode(string? name, out ProtocolMode mode)
     {
         mode = name switch

@@ -2,7 +2,7 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>The words that Consul's users know for errors of the network.</summary>
+/// <summary>Network error messages in Go's wording, which Consul users know.</summary>
 internal static class SocketErrorText
 {
     public static string Of(SocketError error) => error switch

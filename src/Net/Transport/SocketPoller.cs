@@ -3,12 +3,12 @@ using System.Net.Sockets;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// A thread that waits for sockets and runs their readers, all that are ready as one <see cref="WorkBatch"/>. The runtime's own loop does
-/// not tell where such a batch ends, nor that a peer has closed without reading from it. Thread safe.
+/// A thread that polls sockets and runs all ready readers as one <see cref="WorkBatch"/>. .NET's own event loop exposes neither the end of
+/// such a batch nor, without a read, that a peer has closed. Thread safe.
 /// </summary>
 public sealed class SocketPoller : IDisposable
 {
-    /// <summary>Sockets of one batch: the first of them waits for the work of the last.</summary>
+    /// <summary>Maximum sockets per batch. This bounds latency, because the first socket waits for the work of the last.</summary>
     private const int BatchMax = 128;
 
     [ThreadStatic]
@@ -18,27 +18,31 @@ public sealed class SocketPoller : IDisposable
     private readonly Epoll _epoll = new(BatchMax);
     private readonly PollerTimers _timers;
 
-    /// <summary>By descriptor.</summary>
+    /// <summary>Registered sockets, indexed by file descriptor.</summary>
     private volatile PolledSocket?[] _sockets = new PolledSocket?[64];
     private List<IThreadPoolWorkItem> _posted = [];
     private List<IThreadPoolWorkItem> _running = [];
     private uint _added;
     private bool _isDisposed;
 
-    /// <param name="name">Of the thread.</param>
-    /// <exception cref="IOException">The process has no descriptors left.</exception>
+    /// <param name="name">The thread name.</param>
+    /// <exception cref="IOException">The process is out of file descriptors.</exception>
     public SocketPoller(string name)
     {
         _timers = new PollerTimers(InterruptWait);
         new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
     }
 
-    /// <summary>The one whose thread this is, or null.</summary>
+    /// <summary>The poller that owns the calling thread, or null.</summary>
     public static SocketPoller? Current => _ofThread;
 
-    /// <summary>Waits for a socket until the result is disposed. The socket stays its owner's, and is non-blocking from here on.</summary>
-    /// <param name="onArrival">For an owner that receives by itself: runs on the poller's thread whenever data arrives.</param>
-    /// <exception cref="IOException">The system watches no more sockets.</exception>
+    /// <summary>
+    /// Registers a socket until the result is disposed. The caller keeps ownership of the socket, which is made non-blocking.
+    /// </summary>
+    /// <param name="onArrival">
+    /// Called on the poller's thread whenever data arrives, for callers that receive from the socket directly.
+    /// </param>
+    /// <exception cref="IOException">The OS cannot watch any more sockets.</exception>
     public PolledSocket Add(Socket socket, Action? onArrival = null)
     {
         ArgumentNullException.ThrowIfNull(socket);
@@ -47,7 +51,7 @@ public sealed class SocketPoller : IDisposable
         lock (_gate)
         {
             ObjectDisposedException.ThrowIf(_isDisposed, this);
-            // An event may come late, when another socket has the descriptor.
+            // Include a counter in the tag, because a late event may arrive after the descriptor has been reused.
             var polled = new PolledSocket(this, socket, ((ulong)++_added << 32) | (uint)descriptor, onArrival);
             if (descriptor >= _sockets.Length) _sockets = [.. _sockets, .. new PolledSocket?[descriptor]];
             _sockets[descriptor] = polled;
@@ -56,7 +60,7 @@ public sealed class SocketPoller : IDisposable
         }
     }
 
-    /// <summary>Runs work in the next batch; on the thread pool once this is disposed.</summary>
+    /// <summary>Runs work in the next batch, or on the thread pool if the poller is disposed.</summary>
     /// <param name="work">Must neither block nor throw.</param>
     public void Post(IThreadPoolWorkItem work)
     {
@@ -77,7 +81,7 @@ public sealed class SocketPoller : IDisposable
     /// <param name="callback">Must neither block nor throw.</param>
     public ITimer CreateTimer(Action callback) => _timers.Create(callback);
 
-    /// <summary>Ends the thread. Sockets that are left are told nothing more.</summary>
+    /// <summary>Stops the thread. Sockets that are still registered receive no further events.</summary>
     public void Dispose()
     {
         lock (_gate)
@@ -128,7 +132,7 @@ public sealed class SocketPoller : IDisposable
         _epoll.Dispose();
     }
 
-    /// <returns>False when no more can come.</returns>
+    /// <returns>False if the poller has been disposed.</returns>
     private bool RunPosted()
     {
         bool goesOn;

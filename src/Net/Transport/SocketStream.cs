@@ -4,17 +4,16 @@ using System.Runtime.CompilerServices;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// A network stream whose zero-byte read means what it says: there are bytes, or the end. The one of the runtime completes
-/// with any event of the socket, also with one whose bytes were read long ago, and TLS above it then takes a buffer and
-/// keeps it for as long as the connection is idle.
+/// A network stream whose zero-byte reads complete only when data or EOF is available. .NET's complete on any socket event, even for data
+/// that was already read, which makes TLS rent a buffer and hold it while the connection is idle.
 /// </summary>
 public sealed class SocketStream : NetworkStream
 {
-    /// <summary>Owns the socket, which stays non-blocking from here on.</summary>
+    /// <summary>Takes ownership of the socket and makes it non-blocking.</summary>
     public SocketStream(Socket socket)
         : base(socket, ownsSocket: true) => socket.Blocking = false;
 
-    /// <summary>The next read brings bytes, the end or an error at once.</summary>
+    /// <summary>True if the next read would return data, EOF or an error immediately.</summary>
     private bool IsReady
     {
         get

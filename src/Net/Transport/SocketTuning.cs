@@ -3,22 +3,22 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>Options of every TCP connection, and the plain form of its addresses.</summary>
+/// <summary>Socket options for all TCP connections, and address normalization.</summary>
 internal static class SocketTuning
 {
     /// <summary>
-    /// Bytes the kernel may hold unsent. With more, a bulk transfer would put megabytes between a small call and the wire,
-    /// where no scheduling of ours can overtake them.
+    /// Maximum unsent bytes in the kernel (<c>TCP_NOTSENT_LOWAT</c>). Without a limit, a bulk transfer would queue megabytes ahead of a
+    /// small RPC, where it cannot be prioritized.
     /// </summary>
     private const int UnsentMax = 128 * 1024;
 
-    /// <summary>A dead peer is found after this silence plus nine unanswered probes as far apart; Consul's figures.</summary>
+    /// <summary>Keepalive idle time and probe interval, as in Consul. A peer is considered dead after nine unanswered probes.</summary>
     private const int KeepAliveSeconds = 15;
 
     private const int ProtocolTcp = 6;
     private const int NotSentLowWater = 25;
 
-    /// <summary>Answers leave at once, dead peers are found. An option the platform lacks is no reason to have no connection.</summary>
+    /// <summary>Disables Nagle's algorithm and enables keepalives. Options that the platform lacks are ignored.</summary>
     public static void Apply(Socket socket)
     {
         try
@@ -31,11 +31,11 @@ internal static class SocketTuning
         }
         catch (SocketException)
         {
-            // The peer may be gone already; reading will tell.
+            // The peer may already have disconnected; the next read will report it.
         }
     }
 
-    /// <summary>IPv4 addresses in IPv6 form are written as what they are.</summary>
+    /// <summary>Converts an IPv4-mapped IPv6 endpoint to IPv4.</summary>
     public static IPEndPoint Plain(EndPoint? endPoint) => endPoint switch
     {
         IPEndPoint { Address.IsIPv4MappedToIPv6: true } mapped => new IPEndPoint(mapped.Address.MapToIPv4(), mapped.Port),

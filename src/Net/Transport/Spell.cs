@@ -1,18 +1,16 @@
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>
-/// Limits a repeated warning to one log line: only the first occurrence counts, until a minute has passed without one. Thread safe.
-/// </summary>
+/// <summary>Suppresses a repeated warning after its first occurrence, until a minute has passed without any. Thread safe.</summary>
 public sealed class Spell(TimeProvider? time = null)
 {
     private static readonly TimeSpan Rest = TimeSpan.FromMinutes(1);
 
     private readonly TimeProvider _time = time ?? TimeProvider.System;
 
-    /// <summary>Timestamp of the latest one; zero before the first.</summary>
+    /// <summary>Timestamp of the latest occurrence; zero before the first.</summary>
     private long _latest;
 
-    /// <summary>To be called at each; true at the first.</summary>
+    /// <summary>Records an occurrence. Returns true if it is the first of a series and should be logged.</summary>
     public bool Begins()
     {
         long now = _time.GetTimestamp();

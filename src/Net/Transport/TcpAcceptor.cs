@@ -10,20 +10,20 @@ public interface ITcpServer
     /// <summary>The queue that calls <see cref="ServeAsync"/>; null for the thread pool.</summary>
     WorkQueue? StartQueue => null;
 
-    /// <summary>Owns the socket and completes when the connection is over. Does not throw.</summary>
+    /// <summary>Takes ownership of the socket and completes when the connection has ended. Does not throw.</summary>
     Task ServeAsync(Socket socket);
 
-    /// <summary>Aborts every connection, and those that are still to come.</summary>
+    /// <summary>Aborts all current and future connections.</summary>
     void AbortAll(CloseReason reason);
 }
 
 /// <summary>
-/// Listens on one address, bounds the connections of each source, and hands the others to a server. Accepting outlives
-/// errors of single connections and a shortage of file descriptors.
+/// Listens on one address, enforces the per-source connection limit, and passes admitted connections to a server. The accept loop survives
+/// per-connection errors and file descriptor exhaustion.
 /// </summary>
 public sealed class TcpAcceptor : IAsyncDisposable
 {
-    /// <summary>What waits between two turns of the accept loop; the kernel's own cap (somaxconn) usually lies below.</summary>
+    /// <summary>The listen backlog. The kernel's cap (somaxconn) is usually lower.</summary>
     private const int Backlog = 4096;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(5);
@@ -40,7 +40,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly TaskCompletionSource _idle = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Connections, and one for the accept loop: zero means that nothing will come any more.</summary>
+    /// <summary>Open connections plus one for the accept loop. Zero means that the acceptor is fully drained.</summary>
     private int _running = 1;
     private int _connections;
 
@@ -63,20 +63,20 @@ public sealed class TcpAcceptor : IAsyncDisposable
         LocalEndPoint = SocketTuning.Plain(listener.LocalEndPoint);
     }
 
-    /// <summary>Where connections are accepted, with the port that port 0 became.</summary>
+    /// <summary>The listen address, with the OS-assigned port if port 0 was requested.</summary>
     public IPEndPoint LocalEndPoint { get; }
 
-    /// <summary>Connections that are served now.</summary>
+    /// <summary>Number of connections being served.</summary>
     public int Connections => Volatile.Read(ref _connections);
 
-    /// <summary>Starts to accept.</summary>
-    /// <param name="use">For whom, when there are few file descriptors left.</param>
-    /// <exception cref="IOException">The address cannot be listened on; the message names it and the cause.</exception>
+    /// <summary>Binds the address and starts accepting.</summary>
+    /// <param name="use">The kind of traffic, which sets the priority when file descriptors are scarce.</param>
+    /// <exception cref="IOException">Listening failed. The message includes the address and the cause.</exception>
     public static TcpAcceptor Listen(
         IPEndPoint endPoint, ITcpServer server, ConnectionLimiter limiter, ILogger logger, ConnectionUse use = ConnectionUse.Cluster) =>
         Listen(endPoint, server, limiter, logger, files: null, use: use);
 
-    /// <summary>For tests: asks <paramref name="files"/> before it accepts through <paramref name="accept"/>.</summary>
+    /// <summary>Test overload that checks <paramref name="files"/> before accepting through <paramref name="accept"/>.</summary>
     internal static TcpAcceptor Listen(
         IPEndPoint endPoint,
         ITcpServer server,
@@ -93,7 +93,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
         return acceptor;
     }
 
-    /// <summary>Accepts no more; connections go on.</summary>
+    /// <summary>Stops accepting. Existing connections stay open.</summary>
     public void Stop()
     {
         if (_stop.IsCancellationRequested) return;
@@ -101,7 +101,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
         _listener.Dispose();
     }
 
-    /// <summary>Stops, and waits until all connections have ended. After the limit the rest is aborted; false then.</summary>
+    /// <summary>Stops accepting and waits for all connections to end. If the timeout expires, aborts the rest and returns false.</summary>
     public async Task<bool> DrainAsync(TimeSpan limit)
     {
         Stop();
@@ -159,11 +159,11 @@ public sealed class TcpAcceptor : IAsyncDisposable
             }
             catch (SocketException gone) when (gone.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset)
             {
-                // The peer gave up while it waited; the next one is not concerned.
+                // The peer disconnected while in the backlog, which does not affect other connections.
             }
             catch (Exception exception)
             {
-                // The system has run out of something: accepting again at once would only burn a core.
+                // The OS is out of some resource, so back off instead of spinning.
                 if (_failures.Begins()) TransportLog.AcceptFailed(_logger, LocalEndPoint, exception.Message);
                 await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
@@ -195,7 +195,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
         if (Interlocked.Decrement(ref _running) == 0) _idle.SetResult();
     }
 
-    /// <summary>Starts serving away from the accept loop, which must not run what a connection has to say.</summary>
+    /// <summary>Serves a connection off the accept loop, which must not run connection handlers.</summary>
     private sealed class Work(TcpAcceptor acceptor, Socket socket, IPAddress source) : IThreadPoolWorkItem
     {
         public void Execute() => _ = RunAsync();

@@ -7,17 +7,15 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Net.Transport;
 
-/// <summary>
-/// One TCP connection, plain or inside TLS. Idle, it holds no buffer.
-/// </summary>
+/// <summary>A plaintext or TLS connection. Holds no buffers while idle.</summary>
 /// <remarks>
-/// One reader of <see cref="Input"/> and one writer (of <see cref="Output"/>, or of <see cref="Stream"/> itself) at a
-/// time. <see cref="Abort"/> may be called from any thread; everything else belongs to the owner. A broken connection shows as an
-/// exception of reading or writing that <see cref="Transport.CloseReason.IsLoss"/> knows.
+/// Supports one reader of <see cref="Input"/> and one writer (of <see cref="Output"/> or <see cref="Stream"/>) at a time.
+/// <see cref="Abort"/> is thread safe; all other members are for the owner only. On a broken connection, reads and writes throw an
+/// exception that <see cref="Transport.CloseReason.IsLoss"/> recognizes.
 /// </remarks>
 public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 {
-    /// <summary>Tells the writer to drop what it has instead of writing it to a connection that is gone.</summary>
+    /// <summary>Completing the writer with this exception makes it discard its buffer instead of flushing to a closed connection.</summary>
     private static readonly IOException Gone = new("connection closed");
 
     private readonly Socket _socket;
@@ -27,10 +25,10 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     private bool _sendShut;
     private int _disposed;
 
-    /// <summary>Takes over a connected socket and the stream above it; both are closed with the connection.</summary>
+    /// <summary>Takes ownership of a connected socket and its stream. Both are closed with the connection.</summary>
     /// <param name="stream">A network stream that owns the socket, or an authenticated TLS stream over one.</param>
-    /// <param name="tls">What the TLS handshake found; null in the clear.</param>
-    /// <param name="pool">Blocks for reading and writing; the block size is what one system call moves.</param>
+    /// <param name="tls">The TLS handshake results; null for plaintext.</param>
+    /// <param name="pool">The pool for read and write buffers. Its block size is the amount transferred per system call.</param>
     public TcpConnection(Stream stream, Socket socket, TlsFacts? tls, MemoryPool<byte> pool)
     {
         ArgumentNullException.ThrowIfNull(socket);
@@ -56,23 +54,25 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 
     public PipeReader Input { get; }
 
-    /// <summary>For protocols with one writer; made on first use. Not to be mixed with writes to <see cref="Stream"/>.</summary>
+    /// <summary>
+    /// A lazily created writer, for protocols with a single writer. Must not be mixed with writes to <see cref="Stream"/>.
+    /// </summary>
     public PipeWriter Output => _output ??= PipeWriter.Create(Stream, new StreamPipeWriterOptions(_pool, BlockSize, leaveOpen: true));
 
     /// <summary>Why the connection ended; null while it is open.</summary>
     public CloseReason? CloseReason => Volatile.Read(ref _closeReason);
 
-    /// <summary>How long a close waits for a peer that takes no data.</summary>
+    /// <summary>How long a close waits for a peer that is not reading.</summary>
     internal TimeSpan CloseLimit { get; set; } = TimeSpan.FromSeconds(5);
 
     private int BlockSize => Math.Min(_pool.MaxBufferSize, Buffers.PinnedBlockPool.LargeBlock);
 
-    /// <summary>Whether the peer sees a reset, instead of an orderly end, should this process be killed.</summary>
+    /// <summary>Sets whether the peer sees a reset instead of a graceful close if this process is killed.</summary>
     public void ResetIfKilled(bool reset) => _socket.LingerState = new LingerOption(reset, 0);
 
     /// <summary>
-    /// Half close: after what was written the peer reads the end, while we go on reading. A connection that breaks here is
-    /// aborted with the reason.
+    /// Half-closes the connection: the peer reads EOF after the written data, and reading can continue. If the connection fails, it is
+    /// aborted with that reason.
     /// </summary>
     public async ValueTask ShutdownSendAsync()
     {
@@ -91,8 +91,8 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     }
 
     /// <summary>
-    /// Ends the connection at once: what was not sent is dropped, pending reads and writes end, the peer sees a reset. The
-    /// first reason is kept. The owner still disposes.
+    /// Aborts the connection: unsent data is discarded, pending reads and writes end, and the peer sees a reset. The first reason wins. The
+    /// owner must still dispose the connection.
     /// </summary>
     public void Abort(CloseReason reason)
     {
@@ -101,8 +101,8 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
     }
 
     /// <summary>
-    /// Orderly close: sends what is written, sends TLS's close notification, frees everything. Waits a bounded time for a peer that
-    /// takes no data. The loops over <see cref="Input"/> and <see cref="Output"/> must have ended.
+    /// Closes gracefully: flushes written data, sends TLS close_notify and releases all resources. Waits a bounded time for a peer that is
+    /// not reading. All use of <see cref="Input"/> and <see cref="Output"/> must have ended.
     /// </summary>
     public async ValueTask DisposeAsync()
     {
@@ -117,7 +117,7 @@ public sealed class TcpConnection : IDuplexPipe, IAsyncDisposable
 
     private async Task FinishAsync()
     {
-        // In the clear the close itself is the farewell.
+        // Only TLS needs a close notification; for plaintext, closing the socket is enough.
         Task farewell = Stream is SslStream ? ShutdownSendAsync().AsTask() : FlushAsync();
         try
         {

@@ -7,25 +7,25 @@ using Consul.Fast.Net.Tls;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// Opens connections to servers: TCP, TLS when the certificates' settings say so, and the mode byte. Thread safe. Failures
-/// of the network and of TLS are results, never exceptions.
+/// Dials servers: connects, sets up TLS if configured, and sends the mode byte. Thread safe. Network and TLS failures are returned as
+/// results, never thrown.
 /// </summary>
-/// <param name="tls">Decides alone whether dials use TLS; null for never.</param>
-/// <param name="source">Address to dial from; null for the system's choice.</param>
-/// <param name="pool">Blocks of the connections; null for the large ones of the process.</param>
+/// <param name="tls">Solely determines whether dials use TLS; null disables TLS.</param>
+/// <param name="source">The source address; null lets the OS choose.</param>
+/// <param name="pool">The pool for connection buffers; null for the process-wide large pool.</param>
 public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, MemoryPool<byte>? pool = null)
 {
     private readonly MemoryPool<byte> _pool = pool ?? PinnedBlockPool.Large;
 
-    /// <summary>Limit of the connect, and once more of the TLS handshake.</summary>
+    /// <summary>Timeout for connecting, and separately for the TLS handshake.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// Connects and announces the mode. <see cref="ProtocolMode.TlsInsecure"/> is TLS in any case and has no byte inside; the
-    /// other modes are spoken in the clear or after <see cref="ProtocolMode.Tls"/>.
+    /// Connects and sends the mode byte. <see cref="ProtocolMode.TlsInsecure"/> always uses TLS and has no inner mode byte; other modes are
+    /// sent in plaintext or inside <see cref="ProtocolMode.Tls"/>.
     /// </summary>
-    /// <param name="datacenter">Where the server belongs to; part of the name its certificate must carry.</param>
-    /// <returns>The texts are Consul's: what TLS found wrong stands without the address.</returns>
+    /// <param name="datacenter">The server's datacenter, which is part of the name that its certificate must have.</param>
+    /// <returns>The connection or an error in Consul's wording. TLS errors do not include the address.</returns>
     public async ValueTask<DialResult> DialAsync(
         IPEndPoint endPoint, string datacenter, ProtocolMode mode, CancellationToken cancellation = default)
     {
@@ -58,7 +58,7 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
         }
     }
 
-    /// <summary>Connects in the clear and announces nothing: for protocols with a port of their own.</summary>
+    /// <summary>Connects in plaintext without a mode byte, for protocols that have their own port.</summary>
     public async ValueTask<DialResult> DialPlainAsync(IPEndPoint endPoint, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(endPoint);
@@ -113,7 +113,7 @@ public sealed class TcpDialer(TlsContext? tls = null, IPAddress? source = null, 
     private static async ValueTask SendAsync(Socket socket, ProtocolMode mode, CancellationToken cancellation) =>
         await socket.SendAsync(new[] { (byte)mode }, SocketFlags.None, cancellation);
 
-    /// <summary>A source of ours is named too, without a port, as Consul's users know it.</summary>
+    /// <summary>Returns the error prefix. As in Consul, it includes the configured source address, with port 0.</summary>
     private string Prefix(IPEndPoint endPoint) =>
         source is null ? $"dial tcp {endPoint}: " : $"dial tcp {new IPEndPoint(source, 0)}->{endPoint}: ";
 

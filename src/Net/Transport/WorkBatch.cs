@@ -1,8 +1,8 @@
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>
-/// The requests that a thread serves in one go. What they have in common, a write to a connection or a round of Raft, is put off to
-/// the end of the batch and done once, on the same thread. A batch inside another is a part of it. Never open across an await.
+/// A batch of requests that one thread handles together. Shared work, such as a connection write or a Raft round, is deferred to the end of
+/// the batch and runs once on the same thread. Nested batches join the outer batch. Must not stay open across an await.
 /// </summary>
 public readonly ref struct WorkBatch
 {
@@ -13,7 +13,7 @@ public readonly ref struct WorkBatch
 
     private WorkBatch(State state) => _state = state;
 
-    /// <summary>Opens a batch on this thread, until it is disposed.</summary>
+    /// <summary>Opens a batch on this thread. Disposing it ends the batch.</summary>
     public static WorkBatch Begin()
     {
         State state = _ofThread ??= new State();
@@ -21,9 +21,9 @@ public readonly ref struct WorkBatch
         return new WorkBatch(state);
     }
 
-    /// <summary>Puts work off to the end of this thread's batch, unless it waits there already.</summary>
+    /// <summary>Defers work to the end of this thread's batch, unless it is already deferred.</summary>
     /// <param name="work">Must neither block nor throw.</param>
-    /// <returns>False when the thread is in no batch.</returns>
+    /// <returns>False if the thread has no open batch.</returns>
     public static bool TryDefer(IThreadPoolWorkItem work)
     {
         if (_ofThread is not { Depth: > 0 } state) return false;
@@ -31,7 +31,9 @@ public readonly ref struct WorkBatch
         return true;
     }
 
-    /// <summary>Runs work soon, but not now: at the end of this thread's batch, or else on the thread pool.</summary>
+    /// <summary>
+    /// Schedules work for the end of this thread's batch, or on the thread pool if there is no batch. Never runs it inline.
+    /// </summary>
     /// <param name="work">Must neither block nor throw.</param>
     public static void Schedule(IThreadPoolWorkItem work)
     {
@@ -49,7 +51,7 @@ public readonly ref struct WorkBatch
         _state.Deferred.Enqueue(work);
     }
 
-    /// <summary>Does what was put off, and what that puts off in turn.</summary>
+    /// <summary>Runs the deferred work, including any work that it defers in turn.</summary>
     public void Dispose()
     {
         try
@@ -70,7 +72,7 @@ public readonly ref struct WorkBatch
     }
 }
 
-/// <summary>A method as a piece of work; made once, it is queued without an allocation.</summary>
+/// <summary>Wraps a delegate as a reusable work item, so that queueing it does not allocate.</summary>
 public sealed class WorkItem(Action action) : IThreadPoolWorkItem
 {
     public void Execute() => action();

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Net.Yamux;
 
-/// <summary>What a frame is; the numbers are on the wire.</summary>
+/// <summary>The frame type. The values are part of the wire format.</summary>
 internal enum FrameType : byte
 {
     Data = 0,
@@ -11,7 +11,7 @@ internal enum FrameType : byte
     GoAway = 3,
 }
 
-/// <summary>What a frame does to its stream besides its type; the bits are on the wire. Unknown bits are ignored.</summary>
+/// <summary>Frame flags. The bits are part of the wire format; unknown bits are ignored.</summary>
 [Flags]
 internal enum FrameFlags : ushort
 {
@@ -22,7 +22,7 @@ internal enum FrameFlags : ushort
     Rst = 8,
 }
 
-/// <summary>Why a side refuses to go on; the numbers are on the wire.</summary>
+/// <summary>The reason code of a GoAway frame. The values are part of the wire format.</summary>
 internal enum GoAwayCode : uint
 {
     Normal = 0,
@@ -30,11 +30,11 @@ internal enum GoAwayCode : uint
     InternalError = 2,
 }
 
-/// <summary>The 12 bytes in front of every frame, big-endian: version, type, flags, stream id, length.</summary>
-/// <param name="Version">0 is the only version there is.</param>
-/// <param name="Type">As read, so possibly none of the named ones.</param>
+/// <summary>The 12-byte big-endian frame header: version, type, flags, stream ID, length.</summary>
+/// <param name="Version">The protocol version; 0 is the only valid value.</param>
+/// <param name="Type">The unvalidated frame type, which may be undefined.</param>
 /// <param name="StreamId">0 on Ping and GoAway.</param>
-/// <param name="Length">Payload bytes of Data, credit of WindowUpdate, number of Ping, code of GoAway.</param>
+/// <param name="Length">The payload size for Data, the credit for WindowUpdate, the ping ID for Ping, or the code for GoAway.</param>
 internal readonly record struct FrameHeader(byte Version, FrameType Type, FrameFlags Flags, uint StreamId, uint Length)
 {
     public const int Size = 12;
@@ -46,7 +46,7 @@ internal readonly record struct FrameHeader(byte Version, FrameType Type, FrameF
 
     public bool Has(FrameFlags flag) => (Flags & flag) != 0;
 
-    /// <summary>Reads the first <see cref="Size"/> bytes; any bytes give a header, which the session then validates.</summary>
+    /// <summary>Decodes the first <see cref="Size"/> bytes without validation. The session validates the header.</summary>
     public static FrameHeader Read(ReadOnlySpan<byte> source)
     {
         source = source[..Size];

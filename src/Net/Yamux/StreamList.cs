@@ -1,17 +1,16 @@
 namespace Consul.Fast.Net.Yamux;
 
 /// <summary>
-/// A first-in first-out list of streams through links inside them; a stream stands in at most one list of each kind. Not
-/// thread safe; the session's gate guards it.
+/// An intrusive FIFO list of streams. A stream is in at most one list of each kind. Not thread safe; guarded by the session's lock.
 /// </summary>
-/// <param name="timed">Which pair of links is used: that of the lists of deadlines or that of the lists of senders.</param>
+/// <param name="timed">True to use the streams' deadline links, false to use their send links.</param>
 internal sealed class StreamList(bool timed)
 {
     private YamuxStream? _last;
 
     public YamuxStream? First { get; private set; }
 
-    /// <summary>Puts a stream at the end, after taking it out of the list of the same kind it stands in.</summary>
+    /// <summary>Appends a stream, first removing it from any list of the same kind.</summary>
     public void Append(YamuxStream stream)
     {
         ref StreamLink link = ref Link(stream);
@@ -23,7 +22,7 @@ internal sealed class StreamList(bool timed)
         _last = stream;
     }
 
-    /// <summary>Takes out a stream that stands in this list.</summary>
+    /// <summary>Removes a stream, which must be in this list.</summary>
     public void Remove(YamuxStream stream)
     {
         ref StreamLink link = ref Link(stream);
@@ -37,7 +36,7 @@ internal sealed class StreamList(bool timed)
     private ref StreamLink Link(YamuxStream stream) => ref timed ? ref stream.TimedLink : ref stream.SendLink;
 }
 
-/// <summary>A stream's place in a <see cref="StreamList"/>.</summary>
+/// <summary>A stream's links in a <see cref="StreamList"/>.</summary>
 internal struct StreamLink
 {
     public StreamList? List;

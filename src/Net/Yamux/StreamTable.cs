@@ -1,11 +1,13 @@
 namespace Consul.Fast.Net.Yamux;
 
-/// <summary>Open streams by id: open addressing, no boxing, no virtual calls. Not thread safe; the session's gate guards it.</summary>
+/// <summary>
+/// An open-addressing table of open streams by ID, without boxing or virtual calls. Not thread safe; guarded by the session's lock.
+/// </summary>
 internal sealed class StreamTable
 {
     private const int SlotsMin = 4;
 
-    // Ids are the peer's choice. A multiplier it cannot know keeps it from aiming them all at one slot.
+    // The peer chooses stream IDs, so a random multiplier prevents it from forcing hash collisions.
     private static readonly ulong s_multiplier = (ulong)Random.Shared.NextInt64() | 1;
 
     private Slot[] _slots = new Slot[SlotsMin];
@@ -24,7 +26,7 @@ internal sealed class StreamTable
         }
     }
 
-    /// <summary>Adds a stream whose id is not in the table.</summary>
+    /// <summary>Adds a stream whose ID is not in the table.</summary>
     public void Add(uint id, YamuxStream stream)
     {
         if ((Count + 1) * 4 > _slots.Length * 3) Resize(_slots.Length * 2);
@@ -48,7 +50,7 @@ internal sealed class StreamTable
         return true;
     }
 
-    /// <summary>Takes every stream out.</summary>
+    /// <summary>Removes and returns all streams.</summary>
     public YamuxStream[] Drain()
     {
         var streams = new YamuxStream[Count];
@@ -65,7 +67,7 @@ internal sealed class StreamTable
 
     private int SlotOf(uint id) => (int)((id * s_multiplier) >> _shift);
 
-    /// <summary>Entries behind a removed one move up unless that would put them before their own slot.</summary>
+    /// <summary>Backward-shift deletion: moves later entries into the gap, unless that would put them before their home slot.</summary>
     private void CloseGap(int gap, int mask)
     {
         for (int at = (gap + 1) & mask; _slots[at].Stream is not null; at = (at + 1) & mask)

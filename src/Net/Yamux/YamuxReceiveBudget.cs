@@ -1,29 +1,31 @@
 namespace Consul.Fast.Net.Yamux;
 
 /// <summary>
-/// Bounds the received bytes that are not read yet, over many sessions. Counted in whole blocks per stream, because one unread byte
-/// holds a block. Thread safe.
+/// Limits unread received data across sessions. Usage is counted in whole blocks per stream, because a single unread byte holds a block.
+/// Thread safe.
 /// </summary>
-/// <param name="bytesMax">Most bytes held at once. The last quarter is kept for sessions that hold little, so that a few peers that
-/// hold much cannot cause resets of other streams.</param>
+/// <param name="bytesMax">
+/// Maximum bytes held. The last quarter is reserved for sessions with low usage, so that a few peers with high usage cannot cause resets of
+/// other peers' streams.
+/// </param>
 public sealed class YamuxReceiveBudget(long bytesMax)
 {
-    /// <summary>What a session may always hold while the common part lasts: four streams with full windows.</summary>
+    /// <summary>The usage up to which a session may draw on the reserve: four streams with full windows.</summary>
     private const long SmallSession = 1 << 20;
 
     private long _used;
 
-    /// <summary>The budget of the whole process: 256 MiB.</summary>
+    /// <summary>The process-wide budget of 256 MiB.</summary>
     public static YamuxReceiveBudget Process { get; } = new(256L << 20);
 
-    /// <summary>Bytes held now.</summary>
+    /// <summary>Bytes currently held.</summary>
     public long Used => Volatile.Read(ref _used);
 
     public long BytesMax { get; } = bytesMax;
 
     internal void Add(long bytes) => Interlocked.Add(ref _used, bytes);
 
-    /// <summary>True when a session that holds this many bytes may not add to them.</summary>
+    /// <summary>Returns true if a session that holds this many bytes may not buffer more.</summary>
     internal bool IsExceeded(long sessionBytes)
     {
         long used = Used;

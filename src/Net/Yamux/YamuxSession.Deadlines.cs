@@ -1,14 +1,14 @@
 namespace Consul.Fast.Net.Yamux;
 
-/// <content>All waiting with a limit, on one timer entry: pings, hanging writes, streams that open or close too slowly.</content>
+/// <content>All session timeouts, driven by one timer entry: pings, stalled writes, and streams that open or close too slowly.</content>
 public sealed partial class YamuxSession
 {
     private readonly YamuxTimer _timer;
 
-    /// <summary>Announced streams without an answer, the oldest first.</summary>
+    /// <summary>Streams whose SYN has not been acknowledged, oldest first.</summary>
     private readonly StreamList _opening = new(timed: true);
 
-    /// <summary>Streams we have closed and the peer has not, the oldest first.</summary>
+    /// <summary>Streams closed locally but not yet by the peer, oldest first.</summary>
     private readonly StreamList _closing = new(timed: true);
 
     private long _timerDue = long.MaxValue;
@@ -17,7 +17,7 @@ public sealed partial class YamuxSession
     private long _writeDue = long.MaxValue;
     private uint _pingNumber;
 
-    /// <summary>Something arrived since the last look.</summary>
+    /// <summary>True if data has arrived since the last check.</summary>
     private volatile bool _heard;
 
     /// <summary>Called on the thread pool when the earliest deadline may have passed.</summary>
@@ -71,7 +71,7 @@ public sealed partial class YamuxSession
 
     private long Stamps(TimeSpan span) => (long)(span.TotalSeconds * _timers.Time.TimestampFrequency);
 
-    /// <summary>The first deadline that was missed, as the text the session ends with.</summary>
+    /// <summary>Returns the error for the first missed session deadline, or null if there is none.</summary>
     private string? OverdueLocked(long now)
     {
         if (now >= _pongDue)
@@ -90,7 +90,7 @@ public sealed partial class YamuxSession
         End(text);
     }
 
-    /// <summary>A stream the peer has not closed in time: forgotten here, reset there.</summary>
+    /// <summary>Removes and resets a stream that the peer has not closed in time.</summary>
     private YamuxStream? TakeLateLocked(long now)
     {
         if (_closing.First is not { } stream || now < stream.Deadline) return null;
@@ -114,7 +114,7 @@ public sealed partial class YamuxSession
         _pongDue = now + Stamps(_settings.PingTimeout ?? _settings.WriteTimeout);
     }
 
-    /// <summary>A reply with another number is not the one waited for and means nothing.</summary>
+    /// <summary>Handles a ping reply. Replies with an unexpected ping ID are ignored.</summary>
     private void PingAnsweredLocked(uint number)
     {
         if (_pongDue == long.MaxValue || number != _pingNumber) return;
@@ -145,7 +145,9 @@ public sealed partial class YamuxSession
         Arm(stream.Deadline);
     }
 
-    /// <summary>Only a write that does not complete at once gets here, and only the first within a limit moves the timer.</summary>
+    /// <summary>
+    /// Starts the deadline of a write that did not complete synchronously. Rearms the timer only if it would otherwise fire too late.
+    /// </summary>
     private void StartWriteDeadline()
     {
         long due = Now + Stamps(_settings.WriteTimeout);

@@ -5,12 +5,12 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Yamux;
 
-/// <content>The read loop: takes frames apart wherever they are split and applies them.</content>
+/// <content>The read loop, which parses and applies frames regardless of how reads split them.</content>
 public sealed partial class YamuxSession
 {
     /// <summary>
-    /// Control frames that may wait for the connection before reading pauses: a peer that asks and never reads the answers
-    /// is held by its own connection, not by our memory.
+    /// Reading pauses while more than this many control bytes are unsent, so a peer that never reads its replies gets backpressure instead
+    /// of consuming memory.
     /// </summary>
     private const int ControlMax = 64 * 1024;
 
@@ -20,12 +20,12 @@ public sealed partial class YamuxSession
     private uint _payloadId;
     private bool _payloadFin;
 
-    /// <summary>Where the payload goes; null when it is dropped.</summary>
+    /// <summary>The stream that receives the current payload; null if the payload is discarded.</summary>
     private YamuxStream? _payloadStream;
 
     /// <summary>
-    /// The read loop; call it once. Completes when the session is over and no write is under way; never throws for what the
-    /// peer or the connection does.
+    /// Runs the read loop; call only once. Completes when the session has ended and no write is in flight. Peer and connection errors never
+    /// throw.
     /// </summary>
     public async Task RunAsync()
     {
@@ -60,23 +60,25 @@ public sealed partial class YamuxSession
     private static bool IsConnectionError(Exception e) =>
         e is IOException or SocketException or ObjectDisposedException or OperationCanceledException;
 
-    /// <summary>Handles what one read brought; answers given meanwhile leave in one write. False when the session is over.</summary>
+    /// <summary>
+    /// Handles the data from one read. Replies produced meanwhile are sent in one write. Returns false if the session has ended.
+    /// </summary>
     private bool HandleBatch(in ReadOnlySequence<byte> buffer)
     {
         using WorkBatch batch = WorkBatch.Begin();
-        // Pings and credit make work, too.
+        // Pings and window updates can also make frames ready to send.
         batch.Defer(_writeHeld);
         foreach (ReadOnlyMemory<byte> part in buffer)
         {
             if (!Feed(part.Span)) return false;
         }
 
-        // The rest of the frame may take long; its reader gets what there is.
+        // Deliver the partial payload now, because the rest of the frame may take a while.
         if (_payloadStream is not null) Deliver(_payloadStream, _payloadId);
         return !_ended;
     }
 
-    /// <summary>Consumes every byte: parts of a header are kept here, parts of a payload go to its stream.</summary>
+    /// <summary>Consumes all input. Partial headers are buffered here, and partial payloads go to their stream.</summary>
     private bool Feed(ReadOnlySpan<byte> input)
     {
         while (!input.IsEmpty)
@@ -174,7 +176,7 @@ public sealed partial class YamuxSession
         return true;
     }
 
-    /// <summary>Flags first, then the payload's size or the credit. Returns the text of a protocol error, or null.</summary>
+    /// <summary>Applies a frame's flags, then its payload size or window credit. Returns a protocol error message, or null.</summary>
     private string? ApplyLocked(YamuxStream stream, in FrameHeader header)
     {
         if (header.Has(FrameFlags.Ack)) AcknowledgeLocked(stream);
@@ -212,7 +214,9 @@ public sealed partial class YamuxSession
         Deliver(stream, _payloadId);
     }
 
-    /// <summary>Lets the owner read; what it leaves is charged, and resets the stream when it is too much.</summary>
+    /// <summary>
+    /// Wakes the stream's reader. Data left unread is charged to the budget, and the stream is reset if that exceeds the limit.
+    /// </summary>
     private void Deliver(YamuxStream stream, uint id)
     {
         stream.Reader.Notify(id);
@@ -254,7 +258,7 @@ public sealed partial class YamuxSession
         }
     }
 
-    /// <summary>Ends the session without a word to the peer.</summary>
+    /// <summary>Ends the session without notifying the peer.</summary>
     private bool Refuse(string text)
     {
         YamuxLog.Refused(_logger, _peer, text);
@@ -262,7 +266,7 @@ public sealed partial class YamuxSession
         return false;
     }
 
-    /// <summary>Ends the session, with a GoAway frame when the connection takes it at once.</summary>
+    /// <summary>Ends the session, sending a GoAway frame if that is possible without waiting.</summary>
     private bool ProtocolError(string text)
     {
         bool claimed;

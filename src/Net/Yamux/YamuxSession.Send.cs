@@ -7,27 +7,29 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Net.Yamux;
 
 /// <content>
-/// The combining writer. Control frames go first; then streams that have just become ready with little to send, one frame
-/// each, so that a small call passes every transfer; then the others in turn.
+/// The combining writer. Control frames are sent first. Next come newly ready streams with little data, one frame each, so that small RPCs
+/// overtake bulk transfers. The remaining streams are served round-robin.
 /// </content>
 public sealed partial class YamuxSession : IThreadPoolWorkItem
 {
-    /// <summary>Most payload of a frame; with its header it is a quarter of an output block.</summary>
+    /// <summary>Maximum frame payload. With its header, a frame fills a quarter of an output block.</summary>
     private const int PayloadMax = (PinnedBlockPool.LargeBlock / 4) - FrameHeader.Size;
 
-    /// <summary>A smaller piece of a larger queue is not worth a header at the end of a block.</summary>
+    /// <summary>Minimum size of a partial frame that is worth adding at the end of a block.</summary>
     private const int PieceMin = 1024;
 
-    /// <summary>A flush waits while a stream has this much queued, until half of it has left.</summary>
+    /// <summary>A flush waits when a stream has this much queued, until the queue drops to half of this.</summary>
     private const int QueueMark = 64 * 1024;
 
-    /// <summary>Bytes that a batch may gather before they are written although the batch is not at its end.</summary>
+    /// <summary>Maximum bytes that a work batch may accumulate before they are written early.</summary>
     private const int HoldMax = 64 * 1024;
 
-    /// <summary>Blocks written on the thread that started it; the rest is for the thread pool, so that a caller goes on.</summary>
+    /// <summary>
+    /// Maximum blocks written on the calling thread. The rest are written on the thread pool, so that the caller can continue.
+    /// </summary>
     private const int BlocksInline = 4;
 
-    /// <summary>A stream that becomes ready with at most this much goes before the transfers.</summary>
+    /// <summary>A stream that becomes ready with at most this much data is sent before bulk transfers.</summary>
     private const int SmallMax = 4096;
 
     private static readonly FlushResult s_over = new(isCanceled: false, isCompleted: true);
@@ -39,12 +41,12 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     private readonly BlockBuffer _control;
 
     /// <summary>
-    /// Streams that have become ready with little to send. After its frame a stream goes to the end of the round even if
-    /// nothing is left, and leaves the round at its turn: so it passes the others at most once per round.
+    /// Newly ready streams with little data. After its frame, a stream joins the round-robin list even if it is empty, and stays there
+    /// until its turn, so it overtakes the others at most once per round.
     /// </summary>
     private readonly StreamList _small = new(timed: false);
 
-    /// <summary>Streams that take turns.</summary>
+    /// <summary>Streams served round-robin.</summary>
     private readonly StreamList _round = new(timed: false);
 
     private long _queuedBytes;
@@ -56,8 +58,8 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
     private TaskCompletionSource? _controlWait;
 
     /// <summary>
-    /// Completes when nothing is queued that could be sent now and no write is under way; at once on a session that is over
-    /// and quiet. For an orderly end: GoAway, wait for the calls, wait for this, close.
+    /// Completes when nothing sendable is queued and no write is in flight, and immediately if the session has ended and is idle. To shut
+    /// down gracefully: send GoAway, wait for the RPCs, await this, then close.
     /// </summary>
     public Task WhenWrittenAsync()
     {
@@ -71,7 +73,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => Pump();
 
-    /// <summary>Takes over what the owner has written. See <see cref="YamuxStream.Output"/> for when it completes.</summary>
+    /// <summary>Queues the data written to the stream. See <see cref="YamuxStream.Output"/> for when the flush completes.</summary>
     internal ValueTask<FlushResult> Flush(YamuxStream stream, CancellationToken cancellation)
     {
         bool claimed;
@@ -98,7 +100,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         lock (Gate) stream.Writer.Wake(new FlushResult(isCanceled: true, isCompleted: false));
     }
 
-    /// <summary>Gives the peer credit for what the owner has read.</summary>
+    /// <summary>Sends a window update for data that has been read.</summary>
     internal void GrantWindow(YamuxStream stream, uint id, uint credit)
     {
         bool claimed;
@@ -130,7 +132,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         return new ValueTask<FlushResult>(stream.Writer, version);
     }
 
-    /// <summary>False when the stream takes nothing any more; the bytes are dropped.</summary>
+    /// <summary>Moves the stream's written data to its send queue. Returns false and discards the data if the stream is closed.</summary>
     private bool QueueLocked(YamuxStream stream)
     {
         BlockBuffer pending = stream.Writer.Pending;
@@ -161,8 +163,10 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         (stream.Queued.Length <= SmallMax ? _small : _round).Append(stream);
     }
 
-    /// <summary>True when the caller has to write; it then calls <see cref="Pump"/> without the gate.</summary>
-    /// <param name="held">What a thread sends within a <see cref="WorkBatch"/> leaves with one write at its end.</param>
+    /// <summary>Returns true if the caller has become the writer. It must then call <see cref="Pump"/> without holding the lock.</summary>
+    /// <param name="held">
+    /// Whether to defer to the end of the current <see cref="WorkBatch"/>, so that the batch's frames are sent in one write.
+    /// </param>
     private bool ClaimWriter(bool held = true)
     {
         if (_writing || _ended) return false;
@@ -193,7 +197,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         }
     }
 
-    /// <summary>Writes until nothing is left. The caller must have claimed the writing.</summary>
+    /// <summary>Writes until nothing is queued. The caller must have claimed the writer role.</summary>
     private void Pump()
     {
         try
@@ -258,10 +262,12 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         lock (Gate) StopWriting();
     }
 
-    /// <summary>The session ended while a write hangs; only closing the connection ends the write.</summary>
+    /// <summary>Aborts a stalled write after the session has ended. Closing the connection is the only way to do so.</summary>
     private void BreakWrite() => _stream.Dispose();
 
-    /// <summary>Puts frames into the output block. 0 when there are none; then writing has stopped.</summary>
+    /// <summary>
+    /// Fills the output block with frames and returns its length. Returns 0 and releases the writer role if there are no frames.
+    /// </summary>
     private int FillBlock()
     {
         lock (Gate)
@@ -289,7 +295,9 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         _writtenWait = null;
     }
 
-    /// <summary>Little traffic stays in a small block, which is warm; a write that hangs then holds little, too.</summary>
+    /// <summary>
+    /// Rents the output block. Light traffic uses a small block, which is cache-hot and ties up little memory if the write stalls.
+    /// </summary>
     private void RentBlock()
     {
         bool small = _queuedBytes + _control.Length <= PinnedBlockPool.SmallBlock / 2;
@@ -333,7 +341,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
         return count;
     }
 
-    /// <summary>One turn of a stream: a data frame, or the announcement or the end of a stream without data.</summary>
+    /// <summary>Writes one frame for a stream: a data frame, or a SYN or FIN without data.</summary>
     private int Emit(YamuxStream stream, int sendable, Span<byte> target)
     {
         var flags = FrameFlags.None;
@@ -355,7 +363,7 @@ public sealed partial class YamuxSession : IThreadPoolWorkItem
             return FrameHeader.Size + count;
         }
 
-        // Never on the last data frame: the reference reports the end to a waiting reader before that frame's payload.
+        // Never set FIN on the last data frame: Go's yamux would report EOF to a waiting reader before that frame's payload.
         if (stream.IsFinQueued)
         {
             flags |= FrameFlags.Fin;

@@ -1,11 +1,11 @@
 namespace Consul.Fast.Net.Yamux;
 
-/// <content>Opening, accepting, closing and forgetting streams. Methods that end in Locked need the gate.</content>
+/// <content>Opening, accepting, closing and removing streams. Methods whose names end in Locked require the lock.</content>
 public sealed partial class YamuxSession
 {
     /// <summary>
-    /// Opens a stream without waiting. The SYN goes out with the first flush. False when the session is over, the peer accepts no
-    /// more, ids are used up (see <see cref="OpenFailure"/>), or 256 streams are unacknowledged.
+    /// Opens a stream without waiting. The SYN is sent with the first flush. Returns false if the session has ended, the peer accepts no
+    /// more streams, stream IDs are exhausted (see <see cref="OpenFailure"/>), or 256 streams are unacknowledged.
     /// </summary>
     public bool TryOpenStream(out YamuxStream? stream)
     {
@@ -13,7 +13,9 @@ public sealed partial class YamuxSession
         return stream is not null;
     }
 
-    /// <summary>Like <see cref="TryOpenStream"/>, but waits while too many are unacknowledged; null for the other reasons.</summary>
+    /// <summary>
+    /// Like <see cref="TryOpenStream"/>, but waits while too many streams are unacknowledged. Returns null for the other failures.
+    /// </summary>
     public ValueTask<YamuxStream?> OpenStreamAsync(CancellationToken cancellation) =>
         TryOpenStream(out YamuxStream? stream) || OpenFailure is not null
             ? new ValueTask<YamuxStream?>(stream)
@@ -88,7 +90,7 @@ public sealed partial class YamuxSession
     {
         if (OpenFailure is not null || _unacknowledged >= _settings.AcceptBacklog) return null;
 
-        // The receiver of a SYN does not check who may use which ids, so the peer may have taken one of ours.
+        // The ID parity of incoming SYNs is not checked, so the peer may be using one of this side's IDs.
         while (_nextId < IdMax && _table.Find(_nextId) is not null) _nextId += 2;
         if (_nextId >= IdMax) return null;
         YamuxStream stream = RentStream();
@@ -99,7 +101,7 @@ public sealed partial class YamuxSession
         return stream;
     }
 
-    /// <summary>A SYN came. Returns the text of a protocol error, or null; the stream is null when it was refused.</summary>
+    /// <summary>Handles a SYN. Returns a protocol error message, or null. The stream is null if it was rejected.</summary>
     private string? AdmitLocked(uint id, out YamuxStream? stream)
     {
         stream = null;
@@ -126,13 +128,13 @@ public sealed partial class YamuxSession
         return null;
     }
 
-    /// <summary>Queues the end of our direction. True when no frame of the stream was sent yet; the stream is gone then.</summary>
+    /// <summary>Queues a FIN. Returns true if the stream never sent a frame, in which case it is removed instead.</summary>
     private bool CloseLocked(YamuxStream stream)
     {
         stream.IsFinQueued = true;
         if (stream.IsSynPending && stream.Queued.IsEmpty)
         {
-            // Consul's server closes the whole connection for a stream without a byte, so it had better not see one.
+            // A Consul server closes the whole connection if a stream ends without data, so never announce such a stream.
             stream.Failure = YamuxStream.StreamClosed;
             Remove(stream);
             return true;
@@ -154,16 +156,14 @@ public sealed partial class YamuxSession
         _openWait = null;
     }
 
-    /// <summary>
-    /// Removes a stream that ends other than by closing, and wakes its writer. The caller wakes the reader, without the gate.
-    /// </summary>
+    /// <summary>Removes a stream that ended abnormally and wakes its writer. The caller must wake the reader, outside the lock.</summary>
     private void Fail(YamuxStream stream, string failure)
     {
         stream.Failure = failure;
         Remove(stream);
     }
 
-    /// <summary>Forgets an id: later frames for it find nothing.</summary>
+    /// <summary>Removes a stream from the session. Later frames for its ID are ignored.</summary>
     private void Remove(YamuxStream stream)
     {
         _table.Remove(stream.Id);
@@ -187,7 +187,8 @@ public sealed partial class YamuxSession
     }
 
     /// <summary>
-    /// A stream that is removed and released. Only here a peer gets its place back: resetting does not end the owner's work.
+    /// Recycles a stream that has been removed and released. Only this frees the peer's stream slot, because a reset does not stop the
+    /// handler's work.
     /// </summary>
     private void Recycle(YamuxStream stream)
     {
