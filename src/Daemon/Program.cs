@@ -5,6 +5,6 @@ using Consul.Fast.Net.Transport;
 
 StandardStreams.ReplaceClosed();
 OpenFiles.RaiseLimit();
-// Before the runtime handles signals: it would keep those ignored that the parent process ignored.
+// Must run before the runtime sets up signal handling, which would keep ignoring the signals that the parent process ignored.
 SignalActions.StopIgnoring(OwnProcess.EndSignal);
 return await new CommandDispatcher(CommandList.All()).RunAsync(args, CommandContext.ForProcess());

@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// A connection on which a peer asks: reads requests and hands them on one after the other without waiting for their
-/// answers, so that one write to the disk serves several; the answers leave in order.
+/// An incoming Raft connection. Reads requests and dispatches them in order without waiting for their replies, so that one disk write can
+/// cover several requests. Replies are sent in request order.
 /// </summary>
 internal sealed class RaftConnection
 {
@@ -26,7 +26,7 @@ internal sealed class RaftConnection
     private bool _readerIsLent;
     private string _served = "";
 
-    /// <summary>The peer has sent this cluster's ID, or its address has passed the policy.</summary>
+    /// <summary>True once the peer has sent this cluster's ID, or its address has passed the peer policy.</summary>
     private bool _isPeerAccepted;
 
     public RaftConnection(TcpConnection connection, IRaftInbox inbox, RaftTransportSettings settings)
@@ -52,13 +52,13 @@ internal sealed class RaftConnection
             }
             else
             {
-                // Peers never close one direction alone, so pending answers are not needed any more.
+                // Peers never half-close a connection, so pending replies are not needed.
                 _answers.Break();
             }
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
-            // The peer disconnected, or this server stops: the answer has no receiver.
+            // The peer disconnected or this server is shutting down, so replies cannot be delivered.
             Abort(CloseReason.FromException(exception));
         }
         finally
@@ -68,7 +68,7 @@ internal sealed class RaftConnection
         }
     }
 
-    /// <summary>Ends the connection from any thread.</summary>
+    /// <summary>Aborts the connection. May be called from any thread.</summary>
     public void Abort(CloseReason reason)
     {
         _connection.Abort(reason);
@@ -76,7 +76,7 @@ internal sealed class RaftConnection
         _aborted.TrySetResult();
     }
 
-    /// <summary>Null at the end of the peer's requests, otherwise what is wrong with the last one.</summary>
+    /// <summary>Reads requests. Returns null at the end of the stream, otherwise the error in the last request.</summary>
     private async Task<string?> ReadRequestsAsync()
     {
         while (true)
@@ -112,7 +112,9 @@ internal sealed class RaftConnection
         }
     }
 
-    /// <summary>The peer named its cluster once, at the beginning: when the own one is another by now it has to do so again.</summary>
+    /// <summary>
+    /// Returns true if the local cluster ID has changed. The peer sends its cluster ID only when it connects, so it must then reconnect.
+    /// </summary>
     private bool HasClusterChanged()
     {
         string own = _peers.Cluster;
@@ -122,7 +124,7 @@ internal sealed class RaftConnection
         return hadOther;
     }
 
-    /// <summary>Null if the request may reach Raft, otherwise the error for the peer.</summary>
+    /// <summary>Returns null if the request may be passed to Raft, otherwise the error for the peer.</summary>
     private string? CheckPeer(RaftRequest request)
     {
         if (_peers.FenceReason is { } fenced) return fenced;
@@ -133,7 +135,7 @@ internal sealed class RaftConnection
         return error;
     }
 
-    /// <summary>The error for a request of an unsupported version, which is how a peer sends its cluster ID.</summary>
+    /// <summary>Returns the error for a request with an unsupported protocol version, which is how a peer sends its cluster ID.</summary>
     private string Greet(string? named)
     {
         string own = _peers.Cluster;
@@ -145,8 +147,8 @@ internal sealed class RaftConnection
         return error;
     }
 
-    /// <summary>All bytes of the state are taken before the answer, also when it is a refusal.</summary>
-    /// <returns>False when nothing can be made of the request.</returns>
+    /// <summary>Receives a snapshot. The whole state is consumed before the reply is sent, even if the snapshot is rejected.</summary>
+    /// <returns>False if the request is invalid.</returns>
     private async Task<bool> ReceiveSnapshotAsync(WireRequest wire, ReplySlot slot, string? rejection)
     {
         var request = (InstallSnapshotRequest)wire.Request;
@@ -162,7 +164,7 @@ internal sealed class RaftConnection
         }
         else if (!wire.HasConfiguration)
         {
-            // Terms only grow, so an old request is refused without a look at its content.
+            // Terms only increase, so a stale request is rejected without inspecting its content.
             if (request.Term >= _inbox.Term) return false;
             answer = (new InstallSnapshotResponse(_inbox.Term, Success: false), null);
         }
@@ -181,7 +183,7 @@ internal sealed class RaftConnection
         SnapshotReply reply = new();
         _readerIsLent = true;
         _inbox.OnSnapshot(request, state, reply);
-        // A node that stops may leave the request unanswered, with the stream still in its hands.
+        // A node that is shutting down may never reply, and may still hold the stream.
         await Task.WhenAny(reply.Task, _aborted.Task).ConfigureAwait(false);
         if (!reply.Task.IsCompleted) throw new IOException("connection closed");
         _readerIsLent = false;

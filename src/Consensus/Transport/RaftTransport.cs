@@ -7,8 +7,8 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// Raft over TCP, compatible with Consul's servers: sends requests on connections that it dials and answers on those that it
-/// accepts. Made before the node that uses it, disposed after it. Thread safe.
+/// Raft over TCP, compatible with Consul servers. Sends requests on outgoing connections and replies on incoming connections. Create it
+/// before the node that uses it, and dispose it after the node. Thread safe.
 /// </summary>
 public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
 {
@@ -29,8 +29,8 @@ public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
     }
 
     /// <summary>
-    /// Serves a connection that has announced Raft, until it ends; one that comes before the node waits for it. The caller closes
-    /// the connection afterwards.
+    /// Serves an incoming Raft connection until it ends. A connection that arrives before the node has started waits for the node. The
+    /// caller closes the connection afterwards.
     /// </summary>
     public async Task ServeAsync(TcpConnection connection)
     {
@@ -50,7 +50,7 @@ public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
         }
     }
 
-    /// <summary>Ends every connection; requests that are outstanding fail.</summary>
+    /// <summary>Closes all connections. Outstanding requests fail.</summary>
     public ValueTask DisposeAsync()
     {
         if (_stopping) return ValueTask.CompletedTask;
@@ -81,7 +81,7 @@ public sealed class RaftTransport : IRaftTransport, IAsyncDisposable
         return _links.GetOrAdd(peerId, new PeerLink(peerId, _settings, _dialer, inbox));
     }
 
-    /// <summary>Closes idle connections, in long intervals.</summary>
+    /// <summary>Periodically closes idle connections.</summary>
     private sealed class Sweep(RaftTransport transport) : TimerEntry
     {
         protected override void OnTimer()

@@ -5,24 +5,24 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>What a <see cref="RaftTransport"/> works with.</summary>
+/// <summary>Settings and dependencies of a <see cref="RaftTransport"/>.</summary>
 public sealed record RaftTransportSettings
 {
-    /// <summary>Where entries are that Raft has no longer in memory.</summary>
+    /// <summary>The log store, for reading entries that are no longer in memory.</summary>
     public required ILogStore Log { get; init; }
 
-    /// <summary>Where the snapshots are that peers are sent.</summary>
+    /// <summary>The snapshot store, for sending snapshots to peers.</summary>
     public required ISnapshotStore Snapshots { get; init; }
 
-    /// <summary>Decides on TLS and on the local address.</summary>
+    /// <summary>The dialer, which determines TLS use and the source address.</summary>
     public required TcpDialer Dialer { get; init; }
 
-    /// <summary>The own datacenter, part of the name that a peer's certificate must carry.</summary>
+    /// <summary>The local datacenter, which is part of the server name required in a peer's certificate.</summary>
     public required string Datacenter { get; init; }
 
     /// <summary>
-    /// The present <c>ip:port</c> of the server with a Raft id; null when unknown: then the configuration's address is dialled.
-    /// Called for each request, from any thread; must not block.
+    /// Returns the current <c>ip:port</c> for a Raft server ID, or null if unknown, in which case the address from the configuration is
+    /// dialed. Called for each request, from any thread; must not block.
     /// </summary>
     public Func<string, string?> AddressOf { get; init; } = static _ => null;
 
@@ -35,11 +35,10 @@ public sealed record RaftTransportSettings
     public IMetrics Metrics { get; init; } = NoMetrics.Instance;
 
     /// <summary>
-    /// Limit of an exchange, and of each write and each wait for an answer of a pipeline. A snapshot has that much for each
-    /// 256 KiB.
+    /// Timeout for a round trip, and for each write and each reply in a pipeline. A snapshot gets this much time per 256 KiB.
     /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a connection without use is kept.</summary>
+    /// <summary>How long an idle connection stays open.</summary>
     public TimeSpan IdleLimit { get; init; } = TimeSpan.FromSeconds(30);
 }

@@ -3,21 +3,21 @@ using Consul.Fast.Consensus.Node;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>The place of one request among the answers of its connection.</summary>
+/// <summary>The slot for one request's reply in its connection's reply queue.</summary>
 internal sealed class ReplySlot(AnswerQueue queue) : IRaftReply
 {
     public RaftResponse? Response { get; private set; }
 
     public string? Error { get; private set; }
 
-    /// <summary>Bytes of the request, which are in memory until it is answered.</summary>
+    /// <summary>Size of the request in bytes. The request stays in memory until the reply is sent.</summary>
     public long Bytes { get; set; }
 
     public bool IsAnswered { get; private set; }
 
     void IRaftReply.Reply(RaftResponse response, string? error) => queue.Answer(this, response, error);
 
-    /// <summary>Under the lock of the queue.</summary>
+    /// <summary>Stores the reply. Requires the queue's lock.</summary>
     public void Fill(RaftResponse? response, string? error)
     {
         Response = response;
@@ -25,7 +25,7 @@ internal sealed class ReplySlot(AnswerQueue queue) : IRaftReply
         IsAnswered = true;
     }
 
-    /// <summary>Makes the slot ready for another request.</summary>
+    /// <summary>Resets the slot for reuse.</summary>
     public void Clear()
     {
         Response = null;

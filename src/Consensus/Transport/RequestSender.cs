@@ -5,9 +5,9 @@ namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>Sends the requests of a connection that has one request in flight at a time. A failed send aborts the connection.</summary>
 /// <remarks>
-/// A request leaves at the end of the caller's <see cref="WorkBatch"/>, when the caller already awaits the reply. If the reply
-/// arrived while an <c>await</c> was still registering, the runtime would resume the caller on the thread pool, and a saturated pool
-/// would stop all heartbeats to that peer.
+/// A request is sent at the end of the caller's <see cref="WorkBatch"/>, when the caller is already awaiting the reply. If the reply
+/// arrived while an <c>await</c> was still registering, the runtime would resume the caller on the thread pool, and a saturated pool would
+/// stop all heartbeats to that peer.
 /// </remarks>
 internal sealed class RequestSender(TcpConnection connection) : IThreadPoolWorkItem
 {

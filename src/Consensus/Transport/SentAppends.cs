@@ -4,19 +4,21 @@ using Consul.Fast.Consensus.Core;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// The requests of one pipeline that have no answer yet, oldest first, and the time limit of the oldest: it counts from when the
-/// request is written to its end. Thread safe.
+/// Tracks a pipeline's in-flight requests, oldest first, and the timeout of the oldest request, which starts once the request is fully
+/// written. Thread safe.
 /// </summary>
-/// <param name="timeout">Limit of a small request.</param>
+/// <param name="timeout">The timeout for a small request.</param>
 internal sealed class SentAppends(TimeSpan timeout)
 {
-    /// <summary>Bytes of entries that a peer has another time-out for: it writes them to its disk before it answers.</summary>
+    /// <summary>
+    /// The timeout is extended once for this many bytes of entries, because the peer writes them to disk before it replies.
+    /// </summary>
     private const long BytesPerTimeout = 8 << 20;
 
     private readonly Lock _gate = new();
     private readonly Queue<Sent> _sent = new();
 
-    /// <summary>How many are written to their end.</summary>
+    /// <summary>Number of requests that are fully written.</summary>
     private int _complete;
 
     public int Count
@@ -27,21 +29,21 @@ internal sealed class SentAppends(TimeSpan timeout)
         }
     }
 
-    /// <summary>A request is about to be written.</summary>
-    /// <param name="bytes">Bytes of its entries.</param>
+    /// <summary>Records a request that is about to be written.</summary>
+    /// <param name="bytes">Size of the request's entries in bytes.</param>
     public void Begin(AppendRequest request, long bytes)
     {
         Sent sent = new(request, Stopwatch.GetTimestamp(), timeout * (1 + (bytes / BytesPerTimeout)));
         lock (_gate) _sent.Enqueue(sent);
     }
 
-    /// <summary>The newest one is written.</summary>
+    /// <summary>Marks the newest request as fully written.</summary>
     public void Complete()
     {
         lock (_gate) _complete++;
     }
 
-    /// <summary>What is written has left: begins to wait for the oldest answer.</summary>
+    /// <summary>Starts the reply timeout for the oldest request, after a flush.</summary>
     public void Await(PeerConnection connection)
     {
         lock (_gate)
@@ -50,8 +52,10 @@ internal sealed class SentAppends(TimeSpan timeout)
         }
     }
 
-    /// <summary>Takes the request out that an answer belongs to, and begins to wait for the next; null when there is none.</summary>
-    /// <param name="at">When it was sent, by <see cref="Stopwatch.GetTimestamp"/>.</param>
+    /// <summary>
+    /// Removes the request that a reply belongs to and starts the timeout for the next request. Returns null if no request is outstanding.
+    /// </summary>
+    /// <param name="at">The request's send time, from <see cref="Stopwatch.GetTimestamp"/>.</param>
     public AppendRequest? TakeAnswered(PeerConnection connection, out long at)
     {
         at = 0;
@@ -66,7 +70,7 @@ internal sealed class SentAppends(TimeSpan timeout)
         }
     }
 
-    /// <summary>Takes all out: their connection is gone.</summary>
+    /// <summary>Removes and returns all requests after their connection has closed.</summary>
     public List<AppendRequest> TakeAll()
     {
         lock (_gate)

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Node;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>Takes the answer to a snapshot, which leaves only after the rest of the state was skipped.</summary>
+/// <summary>Holds the reply to a snapshot request, which is sent only after the rest of the state has been skipped.</summary>
 internal sealed class SnapshotReply : IRaftReply
 {
     private readonly TaskCompletionSource<(RaftResponse Response, string? Error)> _answer =

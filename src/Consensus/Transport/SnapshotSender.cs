@@ -6,17 +6,17 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Transport;
 
-/// <summary>Sends snapshots, each on a connection of its own, straight from the store.</summary>
+/// <summary>Streams snapshots directly from the store, each on a dedicated connection.</summary>
 internal sealed class SnapshotSender(RaftTransportSettings settings, PeerDialer dialer)
 {
-    /// <summary>Bytes that a peer has one time-out for.</summary>
+    /// <summary>The peer gets one timeout period for this many bytes.</summary>
     private const long BytesPerTimeout = 256 * 1024;
 
     private const int PieceBytes = 64 * 1024;
 
     private readonly WorkQueue _files = new("raft-snapshot-sender");
 
-    /// <summary>Never throws for what the network does, or the disk.</summary>
+    /// <summary>Sends a snapshot. Never throws on network or disk errors.</summary>
     public async ValueTask<CallResult> RunAsync(InstallSnapshotRequest request, DialAddress address)
     {
         IReadOnlyList<SnapshotMeta> all = await _files.RunAsync(settings.Snapshots.List).ConfigureAwait(false);

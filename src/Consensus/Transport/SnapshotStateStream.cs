@@ -6,12 +6,12 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// The raw bytes behind a snapshot request: exactly as many as were announced, read from the connection as they are asked
-/// for. One reader at a time.
+/// The raw bytes that follow a snapshot request. Yields exactly the announced number of bytes, read from the connection on demand. Supports
+/// one reader at a time.
 /// </summary>
 internal sealed class SnapshotStateStream : Stream
 {
-    /// <summary>A leader that sends nothing for this long while it is waited for is gone.</summary>
+    /// <summary>The leader is considered gone if a read receives nothing for this long.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
     private readonly TcpConnection _connection;
@@ -61,7 +61,7 @@ internal sealed class SnapshotStateStream : Stream
     public override int Read(byte[] buffer, int offset, int count) =>
         ReadAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
 
-    /// <summary>Skips what is left.</summary>
+    /// <summary>Discards the remaining bytes.</summary>
     /// <exception cref="IOException">The connection broke, or ended before the last byte.</exception>
     public async Task SkipAsync()
     {
@@ -74,7 +74,7 @@ internal sealed class SnapshotStateStream : Stream
 
     public override void Flush()
     {
-        // Nothing is ever written.
+        // The stream is read-only.
     }
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();

@@ -5,8 +5,9 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Consensus.Transport;
 
 /// <summary>
-/// Wakes one loop: a signal that comes while the loop runs is kept, several are one. Signalling allocates nothing and returns
-/// before the loop goes on: at the end of the caller's <see cref="WorkBatch"/>, or else on the <see cref="RaftThread"/>.
+/// An auto-reset event for a single loop. A signal sent while the loop is running is retained, and multiple signals coalesce. Signaling
+/// does not allocate and returns before the loop resumes, which happens at the end of the caller's <see cref="WorkBatch"/> or otherwise on
+/// the <see cref="RaftThread"/>.
 /// </summary>
 internal sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem
 {
@@ -28,7 +29,7 @@ internal sealed class WakeSignal : IValueTaskSource, IThreadPoolWorkItem
     }
 
     /// <summary>
-    /// Completes after the next signal, or at once when there was one. One waiter, which then looks for its reason itself.
+    /// Completes after the next signal, or immediately if a signal is pending. Supports one waiter, which must then recheck its condition.
     /// </summary>
     public ValueTask WaitAsync()
     {

@@ -2,7 +2,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Consensus.Wire;
 
-/// <summary>The form of a log entry in AppendEntries.</summary>
+/// <summary>Encodes and decodes log entries in AppendEntries requests.</summary>
 internal static class LogEntryCodec
 {
     public static void Write(MsgPackWriter writer, LogEntry entry)
@@ -12,19 +12,19 @@ internal static class LogEntryCodec
         WriteTail(writer, entry);
     }
 
-    /// <summary>The part before the payload, whose bytes must follow.</summary>
+    /// <summary>Writes the part before the payload. The payload bytes must follow.</summary>
     public static void WriteHead(MsgPackWriter writer, LogEntry entry)
     {
         writer.WriteMapHeader(6);
         writer.WriteKey("AppendedAt"u8);
         writer.WriteTime(entry.AppendedAt);
         writer.WriteKey("Data"u8);
-        // No payload and one without bytes mean the same; peers write the first.
+        // A nil payload and an empty payload are equivalent; peers write nil.
         if (entry.Data.IsEmpty) writer.WriteNil();
         else writer.WriteBytesHeader(entry.Data.Length);
     }
 
-    /// <summary>The part after the payload.</summary>
+    /// <summary>Writes the part after the payload.</summary>
     public static void WriteTail(MsgPackWriter writer, LogEntry entry)
     {
         writer.WriteKey("Extensions"u8);
@@ -38,7 +38,7 @@ internal static class LogEntryCodec
         writer.WriteUInt64((byte)entry.Type);
     }
 
-    /// <summary>Reads an entry into memory of its own. A fault shows in the reader.</summary>
+    /// <summary>Decodes an entry, copying its data. Errors are reported through the reader.</summary>
     public static LogEntry Read(ref MsgPackReader reader)
     {
         DateTime appendedAt = default;

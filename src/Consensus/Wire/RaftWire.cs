@@ -8,28 +8,30 @@ internal static class RaftWire
     /// <summary>The version that every message carries.</summary>
     public const int ProtocolVersion = 3;
 
-    /// <summary>The oldest version that is answered.</summary>
+    /// <summary>The oldest supported protocol version.</summary>
     public const int ProtocolVersionMin = 2;
 
-    /// <summary>The newest form of <see cref="RaftRpc.InstallSnapshot"/>: with a configuration; 0 has a list of addresses.</summary>
+    /// <summary>
+    /// The newest <see cref="RaftRpc.InstallSnapshot"/> format, which has a configuration. Version 0 has a list of addresses.
+    /// </summary>
     public const int SnapshotVersion = 1;
 
     /// <summary>
-    /// Longest AppendEntries taken: what an array holds. What a leader has in its log every follower has to take, or nothing is
-    /// committed any more, and there may be entries from before commands had a limit, or of peers that have none.
+    /// Maximum size of an AppendEntries request: the maximum array length. Followers must accept anything in the leader's log, or commits
+    /// would stop, and the log may contain entries that predate the command size limit or that come from peers without one.
     /// </summary>
     public static int AppendBytesMax => Array.MaxLength;
 
-    /// <summary>Longest request of any other kind; the largest holds the configuration twice.</summary>
+    /// <summary>Maximum size of any other request. The largest request contains the configuration twice.</summary>
     public const int RequestBytesMax = 1 << 20;
 
-    /// <summary>Longest error text and longest answer.</summary>
+    /// <summary>Maximum size of an error message or a reply.</summary>
     public const int AnswerBytesMax = 64 << 10;
 
-    /// <summary>Entries in one AppendEntries; peers send 64.</summary>
+    /// <summary>Maximum number of entries in one AppendEntries request; peers send up to 64.</summary>
     public const int EntriesMax = 4096;
 
-    /// <summary>The answer to a header that is not acceptable.</summary>
+    /// <summary>The error for a request with an unsupported protocol version.</summary>
     public const string UnsupportedProtocol = "operation not supported with current protocol version";
 
     private const string WrongClusterPrefix = "part of wrong cluster '";
@@ -39,12 +41,12 @@ internal static class RaftWire
     public static string WrongCluster(string cluster, string expected) =>
         $"{WrongClusterPrefix}{cluster}{ExpectedPrefix}{expected}{ExpectedSuffix}";
 
-    /// <summary>The peer's own cluster ID out of a <see cref="WrongCluster"/> error; null for any other error.</summary>
+    /// <summary>Extracts the peer's cluster ID from a <see cref="WrongCluster"/> error. Returns null for any other error.</summary>
     public static string? ReadExpectedCluster(string error) =>
         error.StartsWith(WrongClusterPrefix, StringComparison.Ordinal) && error.Split(ExpectedPrefix) is [_, var rest]
             && rest.EndsWith(ExpectedSuffix, StringComparison.Ordinal) ? rest[..^ExpectedSuffix.Length] : null;
 
-    /// <summary>The <c>ip:port</c> that a request names as its sender; null for the one type that names none.</summary>
+    /// <summary>Returns the sender's <c>ip:port</c> from a request, or null for TimeoutNow, which has no sender field.</summary>
     public static string? SenderOf(RaftRequest request) => request switch
     {
         AppendRequest append => append.Leader,

@@ -5,11 +5,11 @@ using Consul.Fast.Net.MsgPack;
 namespace Consul.Fast.Consensus.Wire;
 
 /// <summary>
-/// Reads the requests of peers. What comes is never trusted: a fault is a false, and memory is taken for bytes that are there.
+/// Decodes requests from peers. Input is untrusted: errors return false, and memory is allocated only for bytes that are actually present.
 /// </summary>
 internal static class RequestDecoder
 {
-    /// <summary>False when the type is unknown or the bytes are no such request.</summary>
+    /// <summary>Decodes a request. Returns false if the type is unknown or the body is invalid for that type.</summary>
     public static bool TryRead(RaftRpc rpc, ReadOnlySpan<byte> body, out WireRequest request)
     {
         var reader = new MsgPackReader(body);
@@ -87,7 +87,7 @@ internal static class RequestDecoder
         return new WireRequest(new VoteRequest(term, candidate, lastLogIndex, lastLogTerm, transfer), version) { Cluster = cluster };
     }
 
-    /// <summary>It has the fields of a vote without the one of a hand-over.</summary>
+    /// <summary>Decodes a pre-vote, which has the fields of a vote request except <c>LeadershipTransfer</c>.</summary>
     private static WireRequest ReadPreVote(ref MsgPackReader reader)
     {
         WireRequest vote = ReadVote(ref reader);
@@ -145,7 +145,7 @@ internal static class RequestDecoder
         return wire with { Request = request, ProtocolVersion = version, HasConfiguration = decoded && servers.Servers.Count > 0 };
     }
 
-    /// <summary>An address is text, but travels as bytes.</summary>
+    /// <summary>Reads an address, which is text encoded as a byte string.</summary>
     private static string ReadAddress(ref MsgPackReader reader) =>
         Encoding.UTF8.GetString(reader.ReadBytesInPlace(out _));
 }

@@ -4,16 +4,16 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Consensus.Wire;
 
-/// <summary>Writes requests with their type byte, keys in the order of their bytes as peers write them.</summary>
+/// <summary>Encodes requests with their type byte. Map keys are written in byte order, as peers write them.</summary>
 internal static class RequestEncoder
 {
     /// <summary>
-    /// A request without any effect that each peer answers with <see cref="RaftWire.UnsupportedProtocol"/>: a vote in a version
-    /// that does not exist.
+    /// Writes a no-op request that every peer rejects with <see cref="RaftWire.UnsupportedProtocol"/>: a vote request with a nonexistent
+    /// protocol version.
     /// </summary>
     public static void WriteProbe(IBufferWriter<byte> output) => WriteVote(output, new VoteRequest(0, "", 0, 0), protocolVersion: 0);
 
-    /// <summary>The same request with the id of the own cluster, which peers compare with theirs.</summary>
+    /// <summary>Writes a probe request that carries the local cluster ID, which the peer compares with its own.</summary>
     public static void WriteGreeting(IBufferWriter<byte> output, string cluster)
     {
         MsgPackWriter writer = Begin(output, RaftRpc.RequestVote, 2);
@@ -46,8 +46,8 @@ internal static class RequestEncoder
         }
     }
 
-    /// <summary>The part of AppendEntries before its entries.</summary>
-    /// <param name="count">Number of entries that follow, null for no list at all.</param>
+    /// <summary>Writes the part of an AppendEntries request before its entries.</summary>
+    /// <param name="count">Number of entries that follow, or null to write a nil list.</param>
     public static void WriteAppendHead(IBufferWriter<byte> output, int? count)
     {
         MsgPackWriter writer = Begin(output, RaftRpc.AppendEntries, 7);
@@ -56,7 +56,7 @@ internal static class RequestEncoder
         else writer.WriteNil();
     }
 
-    /// <summary>The part of AppendEntries after its entries.</summary>
+    /// <summary>Writes the part of an AppendEntries request after its entries.</summary>
     public static void WriteAppendTail(IBufferWriter<byte> output, AppendRequest request)
     {
         var writer = new MsgPackWriter(output);
@@ -72,7 +72,7 @@ internal static class RequestEncoder
         WriteTerm(writer, request.Term);
     }
 
-    /// <summary>The announcement of a snapshot; <paramref name="size"/> raw bytes must follow.</summary>
+    /// <summary>Writes an InstallSnapshot request; <paramref name="size"/> raw bytes must follow.</summary>
     public static void WriteSnapshot(IBufferWriter<byte> output, InstallSnapshotRequest request, long size)
     {
         MsgPackWriter writer = Begin(output, RaftRpc.InstallSnapshot, 10);

@@ -4,10 +4,10 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Consensus.Wire;
 
-/// <summary>Answers: an error text, empty for none, and an object, nil for none.</summary>
+/// <summary>Encodes and decodes Raft replies: an error string (empty for none) followed by a body (nil for none).</summary>
 internal static class ResponseCodec
 {
-    /// <summary>What the peers' answers to InstallSnapshot and TimeoutNow say; they never fill the field in.</summary>
+    /// <summary>The protocol version in InstallSnapshot and TimeoutNow replies; peers leave the field unset.</summary>
     private const int NoVersion = 0;
 
     public static void Write(IBufferWriter<byte> output, RaftResponse? response, string? error)
@@ -58,7 +58,7 @@ internal static class ResponseCodec
         }
     }
 
-    /// <summary>Reads the error text of an answer; false when the bytes are malformed.</summary>
+    /// <summary>Decodes a reply's error string. Returns false if the data is malformed.</summary>
     public static bool TryReadError(ReadOnlySpan<byte> encoded, out string error)
     {
         var reader = new MsgPackReader(encoded);
@@ -67,8 +67,8 @@ internal static class ResponseCodec
     }
 
     /// <summary>
-    /// Reads the object of an answer; false when the bytes are malformed. Nil gives an object of zero values, as it does at the
-    /// peers; the version is not looked at.
+    /// Decodes a reply's body. Returns false if the data is malformed. Nil decodes to zero values, as it does on peers. The protocol
+    /// version is ignored.
     /// </summary>
     public static bool TryRead(RaftRpc rpc, ReadOnlySpan<byte> encoded, out RaftResponse response)
     {

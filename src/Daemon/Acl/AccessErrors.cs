@@ -1,27 +1,27 @@
 namespace Consul.Fast.Daemon.Acl;
 
 /// <summary>
-/// Error texts of access control. Clients, agents and servers know refusals by these words, wherever they stand in a text, and HTTP
-/// answers them with 403; so they never change, and no other error may contain them.
+/// ACL error messages. Clients, agents and servers recognize ACL errors by these substrings, and the HTTP API maps them to 403. They must
+/// never change, and no other error may contain them.
 /// </summary>
 internal static class AccessErrors
 {
-    /// <summary>The token is known and lacks the right.</summary>
+    /// <summary>The token is valid but lacks the permission.</summary>
     public const string PermissionDenied = RpcErrors.PermissionDenied;
 
-    /// <summary>The token is unknown, expired or deleted; also for tokens and policies that are read and do not exist.</summary>
+    /// <summary>The token is unknown, expired or deleted. Also returned when reading a token or policy that does not exist.</summary>
     public const string NotFound = RpcErrors.TokenNotFound;
 
-    /// <summary>The secret is the name of a fixed authorizer.</summary>
+    /// <summary>The secret is the name of a built-in authorizer.</summary>
     public const string ReservedSecret = "Cannot resolve root ACL";
 
-    /// <summary>Access control is off.</summary>
+    /// <summary>ACLs are disabled.</summary>
     public const string Disabled = "ACL support disabled";
 
-    /// <summary>Such secrets name fixed authorizers and never belong to a token.</summary>
+    /// <summary>Returns true for secrets that name built-in authorizers and never belong to a token.</summary>
     public static bool IsReserved(string secret) => secret is "allow" or "deny" or "manage";
 
-    /// <param name="level"><c>service:write</c>.</param>
+    /// <param name="level">The missing permission, for example <c>service:write</c>.</param>
     public static string Missing(string level, string name) => $"{PermissionDenied}: Missing {level} on {name}";
 
     public static bool IsRefusal(string error) =>

@@ -2,27 +2,28 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>Rules with the place where they come from.</summary>
-/// <param name="Origin">What people call it.</param>
+/// <summary>A set of ACL rules and where they come from.</summary>
+/// <param name="Origin">A human-readable name for the source.</param>
 internal sealed record RuleSource(string Origin, AccessRules Rules);
 
-/// <summary>A rule that had a say, as it would be written.</summary>
+/// <summary>A rule that determined a decision, in policy syntax.</summary>
 internal sealed record DecidingRule(string Text, string Origin);
 
-/// <summary>Why something is allowed or not.</summary>
-/// <param name="Rules">Those that decided; none when no rule matches and the default policy did.</param>
+/// <summary>Explains why a request is allowed or denied.</summary>
+/// <param name="Rules">The deciding rules; empty if no rule matched and the default policy applied.</param>
 /// <param name="Remedy">
-/// A rule that would allow it, added to any policy of the token; null when it is allowed or a denial stands against it.
+/// A rule that would allow the request if added to any of the token's policies. Null if the request is allowed or a deny rule would
+/// override it.
 /// </param>
 internal sealed record AccessExplanation(bool IsAllowed, IReadOnlyList<DecidingRule> Rules, string? Remedy);
 
 /// <summary>
-/// Says which rules decide a question. Whether it is allowed is left to the <see cref="Authorizer"/>, so that both never differ.
+/// Finds the rules that determine an ACL decision. The decision itself comes from the <see cref="Authorizer"/>, so the two never disagree.
 /// </summary>
-/// <param name="fallback">What counts where no rule matches.</param>
+/// <param name="fallback">The authorizer that applies when no rule matches.</param>
 internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authorizer fallback)
 {
-    /// <param name="wanted">To read, to write, or for keys to list.</param>
+    /// <param name="wanted">The requested access: read, write or, for keys, list.</param>
     public AccessExplanation Explain(AccessResource resource, AccessLevel wanted, string name)
     {
         bool isAllowed = IsAllowed(sources.Select(static source => source.Rules), resource, wanted, name);
@@ -30,7 +31,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
         return new AccessExplanation(isAllowed, deciding, isAllowed ? null : Remedy(resource, wanted, name));
     }
 
-    /// <summary>The resources without names.</summary>
+    /// <summary>Returns true for resources whose rules have no name.</summary>
     private static bool IsPlain(AccessResource resource) =>
         resource is AccessResource.Acl or AccessResource.Keyring or AccessResource.Operator;
 
@@ -61,7 +62,9 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
         _ => rules.Operator,
     };
 
-    /// <summary>The rule for this very name, otherwise the longest that it begins with; from every policy that has it and counts.</summary>
+    /// <summary>
+    /// Returns the effective rules from all policies: the exact match for the name, otherwise the longest matching prefix.
+    /// </summary>
     private IEnumerable<DecidingRule> Matching(AccessResource resource, AccessLevel wanted, string name, bool isAllowed)
     {
         AccessResource written = resource == AccessResource.Intention ? AccessResource.Service : resource;
@@ -69,7 +72,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
         [
             .. from source in sources from rule in source.Rules.Named where rule.Resource == written select (rule, source.Origin),
         ];
-        // A question about all services is decided by any rule that grants, or refuses.
+        // For the wildcard service, any rule that grants or denies access can be the deciding rule.
         IEnumerable<(AccessRule Rule, string Origin)> matching = resource == AccessResource.Intention && name == "*"
             ? all.Where(found => IntentionsOf(found.Rule).Grants(wanted) == isAllowed)
             : Nearest(all, name);
@@ -95,7 +98,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
     private static AccessLevel IntentionsOf(AccessRule rule) =>
         rule.Intentions != AccessLevel.None ? rule.Intentions : rule.ImpliesIntentions ? AccessLevel.Read : AccessLevel.Deny;
 
-    /// <summary>The plainest rule that would allow it, if one more rule can.</summary>
+    /// <summary>Returns the simplest rule that would allow the request, or null if adding one rule is not enough.</summary>
     private string? Remedy(AccessResource resource, AccessLevel wanted, string name)
     {
         AccessRules added = resource switch
@@ -123,7 +126,7 @@ internal sealed class AccessExplainer(IReadOnlyList<RuleSource> sources, Authori
         return $"{block} {GoText.Quote(rule.Name)} {{ policy = \"{Word(rule.Level)}\"{intentions} }}";
     }
 
-    /// <summary>As rules write it.</summary>
+    /// <summary>Formats an enum value as it is written in rules.</summary>
     private static string Word<T>(T value)
         where T : struct, Enum => value.ToString().ToLowerInvariant();
 }

@@ -1,16 +1,16 @@
 namespace Consul.Fast.Daemon.Acl;
 
 /// <summary>
-/// What a rule grants. A level grants those below it, and <see cref="Deny"/> nothing. Where several rules speak of the same name the
-/// greatest counts.
+/// The access that a rule grants. Each level includes the levels below it, except <see cref="Deny"/>, which grants nothing. If several
+/// rules apply to the same name, the highest value takes precedence.
 /// </summary>
 internal enum AccessLevel : byte
 {
-    /// <summary>No rule says anything.</summary>
+    /// <summary>No rule applies.</summary>
     None,
     Read,
 
-    /// <summary>Keys alone know it: listing below a prefix.</summary>
+    /// <summary>Allows listing the keys under a prefix. Valid only for keys.</summary>
     List,
     Write,
     Deny,
@@ -18,7 +18,7 @@ internal enum AccessLevel : byte
 
 internal static class AccessLevels
 {
-    /// <summary>Without regard to case.</summary>
+    /// <summary>Parses a level, ignoring case.</summary>
     public static AccessLevel Parse(string text) => text.ToLowerInvariant() switch
     {
         "read" => AccessLevel.Read,
@@ -30,6 +30,6 @@ internal static class AccessLevels
 
     public static bool Grants(this AccessLevel level, AccessLevel wanted) => level >= wanted && level != AccessLevel.Deny;
 
-    /// <summary>Of two rules for the same name the one that counts.</summary>
+    /// <summary>Returns the level that takes precedence when two rules apply to the same name.</summary>
     public static AccessLevel Stronger(AccessLevel left, AccessLevel right) => left > right ? left : right;
 }

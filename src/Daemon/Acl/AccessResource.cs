@@ -1,44 +1,44 @@
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>What rules speak of. The name that is asked for stands behind each.</summary>
+/// <summary>The resource types in ACL rules. Each member documents the name to check permissions against.</summary>
 internal enum AccessResource
 {
-    /// <summary>Tokens, policies, roles, auth methods, binding rules. No name.</summary>
+    /// <summary>Tokens, policies, roles, auth methods and binding rules. Has no name.</summary>
     Acl,
 
-    /// <summary>The agent's own endpoints: its node name.</summary>
+    /// <summary>The agent's local endpoints, by node name.</summary>
     Agent,
 
-    /// <summary>User events: the event's name.</summary>
+    /// <summary>User events, by event name.</summary>
     Event,
 
-    /// <summary>The key. Ask with its bytes where there are some.</summary>
+    /// <summary>KV entries, by key. Prefer the byte overloads when the key is available as bytes.</summary>
     Key,
 
-    /// <summary>The keys of the gossip pools. No name.</summary>
+    /// <summary>The gossip encryption keys. Has no name.</summary>
     Keyring,
 
-    /// <summary>Mesh-wide and gateway config entries. No name; follows <see cref="Operator"/> unless it is denied.</summary>
+    /// <summary>Mesh-wide and gateway config entries. Has no name; follows <see cref="Operator"/> unless explicitly denied.</summary>
     Mesh,
 
-    /// <summary>The node's name.</summary>
+    /// <summary>Nodes, by node name.</summary>
     Node,
 
-    /// <summary>Raft, the autopilot, the certificate authority. No name.</summary>
+    /// <summary>Raft, Autopilot and the CA. Has no name.</summary>
     Operator,
 
-    /// <summary>Prepared queries: the query's name.</summary>
+    /// <summary>Prepared queries, by query name.</summary>
     Query,
 
-    /// <summary>The service's name, never its id.</summary>
+    /// <summary>Services, by service name, never by ID.</summary>
     Service,
 
-    /// <summary>Intentions: the name of a service, or <c>*</c> for all of them.</summary>
+    /// <summary>Intentions, by service name, or <c>*</c> for all services.</summary>
     Intention,
 
-    /// <summary>The name of the session's node.</summary>
+    /// <summary>Sessions, by the name of the session's node.</summary>
     Session,
 
-    /// <summary>Archives of the whole state. No name; to read is to write.</summary>
+    /// <summary>Snapshots of the cluster state. Has no name; reading requires the same permission as writing.</summary>
     Snapshot,
 }

@@ -3,18 +3,18 @@ using System.Text;
 namespace Consul.Fast.Daemon.Acl;
 
 /// <summary>
-/// Answers what the bearer of a token may do: the merged rules of its policies, and behind them the default policy. Immutable, made
-/// once for each set of policies and shared by all requests. Asking allocates nothing.
+/// Checks a token's permissions against the merged rules of its policies, falling back to the default policy. Immutable, built once per set
+/// of policies and shared by all requests. Checks do not allocate.
 /// </summary>
 internal sealed class Authorizer
 {
-    /// <summary>Longer names than any that are asked for as text and matched as bytes go to the heap.</summary>
+    /// <summary>Size of the stack buffer for encoding a name as UTF-8. Longer names use the heap.</summary>
     private const int StackBytes = 256;
 
-    /// <summary>Everything. Also the answer where access control is off.</summary>
+    /// <summary>Allows everything. Also used when ACLs are disabled.</summary>
     public static readonly Authorizer ManageAll = new(isOpen: true, manages: true);
 
-    /// <summary>The default policy <c>allow</c>: everything but access control itself and snapshots.</summary>
+    /// <summary>The default policy <c>allow</c>: allows everything except ACL management and snapshots.</summary>
     public static readonly Authorizer AllowAll = new(isOpen: true, manages: false);
 
     /// <summary>The default policy <c>deny</c>.</summary>
@@ -51,22 +51,22 @@ internal sealed class Authorizer
         ReadsKeys = MayReadAll(AccessResource.Key);
     }
 
-    /// <summary>Every node may be read, so that lists of them need no filter.</summary>
+    /// <summary>True if every node is readable, so node lists need no filtering.</summary>
     public bool ReadsNodes { get; }
 
-    /// <summary>Every service may be read.</summary>
+    /// <summary>True if every service is readable.</summary>
     public bool ReadsServices { get; }
 
-    /// <summary>Every key may be read.</summary>
+    /// <summary>True if every key is readable.</summary>
     public bool ReadsKeys { get; }
 
     public bool ReadsCatalog => ReadsNodes && ReadsServices;
 
-    /// <summary>What becomes of a connection that no intention speaks of. Rules have no say in it.</summary>
+    /// <summary>Whether a connection that matches no intention is allowed. Depends only on the default policy, not on rules.</summary>
     public bool AllowsByDefault => _isOpen;
 
-    /// <param name="policies">Those of the token, in any order. They stay as they are.</param>
-    /// <param name="fallback">What counts where no rule matches: one of the three fixed ones.</param>
+    /// <param name="policies">The token's policies, in any order. They are not modified.</param>
+    /// <param name="fallback">The authorizer that applies when no rule matches; one of the three built-in authorizers.</param>
     public static Authorizer Create(IEnumerable<AccessRules> policies, Authorizer fallback)
     {
         var merged = new RuleMerger();
@@ -74,10 +74,10 @@ internal sealed class Authorizer
         return merged.IsEmpty ? fallback : new Authorizer(merged, fallback);
     }
 
-    /// <summary>By the name that a default policy has in configurations: <c>allow</c> or <c>deny</c>.</summary>
+    /// <summary>Returns the authorizer for a configured default policy: <c>allow</c> or <c>deny</c>.</summary>
     public static Authorizer OfDefaultPolicy(string name) => name == "allow" ? AllowAll : DenyAll;
 
-    /// <summary>A copy for one request, which notes what it refuses.</summary>
+    /// <summary>Returns a per-request copy that records denied permissions.</summary>
     public Authorizer Telling(Denial denial)
     {
         if (ReferenceEquals(this, ManageAll)) return this;
@@ -86,7 +86,7 @@ internal sealed class Authorizer
         return copy;
     }
 
-    /// <param name="name">As <see cref="AccessResource"/> says; compared byte by byte.</param>
+    /// <param name="name">The resource name, as documented on <see cref="AccessResource"/>; compared byte by byte.</param>
     public bool MayRead(AccessResource resource, ReadOnlySpan<char> name = default) => May(resource, name, AccessLevel.Read);
 
     /// <inheritdoc cref="MayRead(AccessResource, ReadOnlySpan{char})"/>
@@ -96,19 +96,21 @@ internal sealed class Authorizer
 
     public bool MayWriteKey(ReadOnlySpan<byte> key) => MayKey(key, AccessLevel.Write);
 
-    /// <summary>Asked of the very prefix of a request, where the servers want a permission of its own for lists.</summary>
+    /// <summary>
+    /// Checks the list permission on a request's prefix. Used when the servers require a separate permission for listing keys.
+    /// </summary>
     public bool MayListKeys(ReadOnlySpan<byte> prefix) => MayKey(prefix, AccessLevel.List);
 
-    /// <summary>Whether all keys with the prefix may be written, those included that do not exist.</summary>
+    /// <summary>Returns whether all keys with the prefix are writable, including keys that do not exist.</summary>
     public bool MayWriteKeys(ReadOnlySpan<byte> prefix) =>
         Decide(_keys?.FindWriteBelow(prefix) ?? AccessLevel.None, AccessLevel.Write) || RefuseKey(prefix, AccessLevel.Write);
 
-    /// <summary>Whether nothing of the kind is hidden: one refusal for any name is enough to say no.</summary>
+    /// <summary>Returns whether every resource of this type is readable. A denial for any name makes the result false.</summary>
     public bool MayReadAll(AccessResource resource) => resource == AccessResource.Key
         ? _keys?.GrantsAll(AccessLevel.Read) ?? _isOpen
         : _tables[(int)resource]?.GrantsAll(AccessLevel.Read) ?? _isOpen;
 
-    /// <summary>Whether some node, service or session may be writable. False means that none is.</summary>
+    /// <summary>Returns whether any node, service or session might be writable. False means that none is.</summary>
     public bool MayWriteAny(AccessResource resource) => _isOpen || _tables[(int)resource]?.GrantsAny(AccessLevel.Write) == true;
 
     private bool May(AccessResource resource, ReadOnlySpan<char> name, AccessLevel wanted)
@@ -134,7 +136,10 @@ internal sealed class Authorizer
         }
     }
 
-    /// <summary>To read intentions of all services one that may be read is enough; to write them none may be refused.</summary>
+    /// <summary>
+    /// Checks wildcard intentions. Reading requires read access to at least one service's intentions; writing requires write access to all
+    /// of them.
+    /// </summary>
     private bool MayAllIntentions(AccessLevel wanted)
     {
         RuleTable<char>? rules = _tables[(int)AccessResource.Intention];

@@ -20,7 +20,9 @@ internal sealed class DeliveryAuthorizer(ITokenResolver tokens, string datacente
     /// <summary>For an agent without ACLs.</summary>
     public static readonly DeliveryAuthorizer Open = new(OpenAccess.Instance, "", deniesWhenDown: false, TimeProvider.System);
 
-    /// <summary>The secrets whose resolution has exceeded <see cref="WaitMax"/> and is still in flight. Deliveries skip it.</summary>
+    /// <summary>
+    /// The secrets whose resolution has exceeded <see cref="WaitMax"/> and is still in flight. Deliveries do not wait for them.
+    /// </summary>
     private readonly ConcurrentDictionary<string, bool> _overdue = new(StringComparer.Ordinal);
 
     /// <summary>
@@ -32,7 +34,7 @@ internal sealed class DeliveryAuthorizer(ITokenResolver tokens, string datacente
     {
         if (!tokens.IsEnabled) return null;
         ResolvedToken? caller = await ResolveInTimeAsync(secret);
-        // Another datacenter authorizes the request of a local token as anonymous.
+        // Other datacenters treat a request with a local token as anonymous.
         bool isAnonymous = caller?.Token is { Local: true } && target.Length > 0 && target != datacenter;
         return isAnonymous ? await ResolveInTimeAsync("") : caller;
     }

@@ -2,10 +2,10 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>The last right that one request asked for in vain, for a refusal that names it. Not thread safe.</summary>
+/// <summary>Records the last permission denied during one request, so that the error can name it. Not thread safe.</summary>
 internal sealed class Denial
 {
-    /// <summary>Carries the explanation over HTTP, where the body stays the short one that clients of Consul 1.10 know.</summary>
+    /// <summary>The HTTP header that carries the explanation. The body keeps the short message that Consul 1.10 clients expect.</summary>
     public const string Header = "X-Consul-Denied";
 
     private const string Named = ": token with AccessorID ";
@@ -14,7 +14,7 @@ internal sealed class Denial
 
     private (AccessResource Resource, string Name, AccessLevel Level)? _last;
 
-    /// <summary>The refusal of a caller for whom <paramref name="allows"/> has said no; it is asked once more.</summary>
+    /// <summary>Builds the error for a caller that <paramref name="allows"/> has denied, by running the check again.</summary>
     public static string Of<T>(ResolvedToken caller, T argument, Func<Authorizer, T, bool> allows)
     {
         var denial = new Denial();
@@ -22,7 +22,7 @@ internal sealed class Denial
         return denial.TextFor(caller);
     }
 
-    /// <summary>An error without its explanation, and that; null when it has none.</summary>
+    /// <summary>Splits an error into the short message and the explanation, which is null if there is none.</summary>
     public static (string Error, string? Explanation) Split(string error)
     {
         int at = error.IndexOf(AccessErrors.PermissionDenied + Named, StringComparison.Ordinal);
@@ -46,7 +46,9 @@ internal sealed class Denial
             : $"{Named}'{caller.AccessorId}' lacks {right}");
     }
 
-    /// <summary>Without blanks: errors are told apart by phrases anywhere in them, and a name must not be taken for one.</summary>
+    /// <summary>
+    /// Quotes a name and escapes its spaces. Errors are recognized by substring, so a name must not be able to match an error phrase.
+    /// </summary>
     private static string Quote(string name) =>
         GoText.Quote(name.Length > NameLengthMax ? name[..NameLengthMax] + "..." : name).Replace(" ", @"\x20", StringComparison.Ordinal);
 }

@@ -2,44 +2,47 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>Finds out what the bearer of a secret may do.</summary>
+/// <summary>Resolves token secrets to permissions.</summary>
 internal interface ITokenResolver
 {
-    /// <summary>Without access control everybody may do everything, and no secret is looked at.</summary>
+    /// <summary>Whether ACLs are enabled. If not, everything is allowed and secrets are ignored.</summary>
     bool IsEnabled { get; }
 
-    /// <summary>Completes in place and allocates nothing when the token is at hand. Never throws for a secret of any form.</summary>
+    /// <summary>
+    /// Resolves a secret. Completes synchronously without allocating if the token is available locally. Never throws for a malformed
+    /// secret.
+    /// </summary>
     /// <param name="secret">Empty for the anonymous token.</param>
     ValueTask<ResolvedToken> ResolveAsync(string secret);
 }
 
 internal static class TokenResolvers
 {
-    /// <summary>The name of a token in logs, which never show secrets; empty when nobody knows it.</summary>
+    /// <summary>Returns a token's accessor ID for logs, which never contain secrets. Empty if the token is unknown.</summary>
     public static async ValueTask<string> AccessorOfAsync(this ITokenResolver tokens, string secret) =>
         (await tokens.ResolveAsync(secret)).AccessorId;
 }
 
-/// <summary>What a secret stands for. Immutable and shared.</summary>
+/// <summary>The result of resolving a secret. Immutable and shared.</summary>
 internal sealed class ResolvedToken
 {
-    /// <summary>Where access control is off.</summary>
+    /// <summary>The result when ACLs are disabled.</summary>
     public static readonly ResolvedToken Unchecked = new() { Authorizer = Authorizer.ManageAll, PermissionsVersion = "disabled" };
 
     public static readonly ResolvedToken NotFound = Fail(AccessErrors.NotFound);
 
     public static readonly ResolvedToken Reserved = Fail(AccessErrors.ReservedSecret);
 
-    /// <summary>Refuses everything when there is an error.</summary>
+    /// <summary>The token's authorizer. Denies everything if resolution failed.</summary>
     public required Authorizer Authorizer { get; init; }
 
-    /// <summary>Why the secret is no good; null when it is. Requests that ask for no right may ignore it.</summary>
+    /// <summary>The resolution error, or null on success. Requests that need no permission may ignore it.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The token itself; null for errors, agent master tokens, and where access control is off.</summary>
+    /// <summary>The token; null on errors, for agent master tokens, and when ACLs are disabled.</summary>
     public AclToken? Token { get; init; }
 
-    /// <summary>Names the bearer in logs, which never show secrets.</summary>
+    /// <summary>Identifies the token in logs, which never contain secrets.</summary>
     public string AccessorId { get; init; } = "";
 
     /// <summary>
@@ -53,18 +56,20 @@ internal sealed class ResolvedToken
 
     public bool IsAnonymous => Token?.SecretId == AclToken.AnonymousSecret;
 
-    /// <summary>The same caller for one request, whose refusals are noted.</summary>
+    /// <summary>Returns a per-request copy that records denied permissions.</summary>
     public ResolvedToken Telling(Denial denial) =>
         new() { Authorizer = Authorizer.Telling(denial), Error = Error, Token = Token, AccessorId = AccessorId };
 
-    /// <summary>A token is dead the moment its time has passed, wherever it is still kept.</summary>
+    /// <summary>
+    /// Returns whether the token has expired. An expired token is invalid immediately, even if it is still cached or stored.
+    /// </summary>
     public bool IsExpired(TimeProvider time) =>
         Token is { ExpirationTime: { IsZero: false } end } && end.ToUtc() <= time.GetUtcNow().UtcDateTime;
 
     public static ResolvedToken Fail(string error) => new() { Authorizer = Authorizer.DenyAll, Error = error, PermissionsVersion = error };
 }
 
-/// <summary>Access control that is off.</summary>
+/// <summary>The resolver used when ACLs are disabled.</summary>
 internal sealed class OpenAccess : ITokenResolver
 {
     public static readonly OpenAccess Instance = new();

@@ -2,20 +2,22 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>What identities grant, as the rules that they stand for, and where.</summary>
+/// <summary>The synthetic rules of service and node identities, and their datacenter scope.</summary>
 internal static class IdentityRules
 {
-    /// <summary>An instance registers itself and its proxy, and finds all others.</summary>
+    /// <summary>
+    /// Returns the rules for a service identity: register the service and its sidecar proxy, and discover all services and nodes.
+    /// </summary>
     public static AccessRules OfService(string name) => Of(
         Writes(AccessResource.Service, name),
         Writes(AccessResource.Service, name + "-sidecar-proxy"),
         ReadsAll(AccessResource.Service),
         ReadsAll(AccessResource.Node));
 
-    /// <summary>An agent registers its node, and finds all services.</summary>
+    /// <summary>Returns the rules for a node identity: register the node and discover all services.</summary>
     public static AccessRules OfNode(string name) => Of(Writes(AccessResource.Node, name), ReadsAll(AccessResource.Service));
 
-    /// <summary>The rules of all that are good in a datacenter.</summary>
+    /// <summary>Returns the rules of all identities that are valid in a datacenter.</summary>
     public static IEnumerable<AccessRules> Of(
         IReadOnlyList<AclServiceIdentity>? services, IReadOnlyList<AclNodeIdentity>? nodes, string datacenter) =>
     [
@@ -24,7 +26,7 @@ internal static class IdentityRules
         .. (nodes ?? []).Where(node => node.Datacenter == datacenter).Select(static node => OfNode(node.NodeName)),
     ];
 
-    /// <param name="datacenters">Those of a policy or an identity; none means all.</param>
+    /// <param name="datacenters">The datacenters that a policy or identity is scoped to; null or empty means all.</param>
     public static bool IsGoodIn(IReadOnlyList<string>? datacenters, string datacenter) =>
         datacenters is not { Count: > 0 } || datacenters.Contains(datacenter);
 

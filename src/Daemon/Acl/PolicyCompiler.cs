@@ -6,22 +6,24 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Acl;
 
 /// <summary>
-/// What tokens grant: the rules of their policies and roles, of their identities, and for tokens of the old system their own. Rules are
-/// read once for each version of a policy. Thread safe.
+/// Compiles a token's permissions from its policies, roles and identities or, for a legacy token, its embedded rules. Each version of a
+/// policy is parsed once. Thread safe.
 /// </summary>
-/// <param name="datacenter">Where it is decided: what is not good there does not count.</param>
-/// <param name="node">The agent that decides.</param>
+/// <param name="datacenter">The local datacenter. Policies and identities that are not valid in it are ignored.</param>
+/// <param name="node">The local agent's node name.</param>
 internal sealed class PolicyCompiler(string datacenter, string node, Authorizer fallback)
 {
-    /// <summary>Rules kept at once; beyond it all are forgotten, and those in use are read again.</summary>
+    /// <summary>
+    /// Maximum number of cached parsed policies. At the limit the cache is cleared, and policies in use are parsed again.
+    /// </summary>
     private const int ParsedMax = 512;
 
     private static readonly ConcurrentDictionary<AclPolicy, Parsed> s_parsed = new(ReferenceEqualityComparer.Instance);
 
-    /// <summary>Where no rule matches.</summary>
+    /// <summary>The authorizer that applies when no rule matches.</summary>
     public Authorizer Fallback => fallback;
 
-    /// <summary>Who opens this agent without the servers.</summary>
+    /// <summary>The agent master token, which grants access to this agent without contacting the servers.</summary>
     public ResolvedToken Master { get; } = new()
     {
         AccessorId = $"agent-master:{node}",
@@ -39,12 +41,12 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
             Authorizer.DenyAll),
     };
 
-    /// <summary>Whether the secret is that of the agent master token, in a time that tells nothing about it.</summary>
+    /// <summary>Returns whether the secret is the agent master token, using a constant-time comparison.</summary>
     public static bool IsMaster(string secret, string master) => master.Length > 0 && CryptographicOperations.FixedTimeEquals(
         MemoryMarshal.AsBytes(secret.AsSpan()), MemoryMarshal.AsBytes(master.AsSpan()));
 
-    /// <param name="roles">Those that the token links and that exist.</param>
-    /// <param name="policies">Those that the token and its roles link and that exist, each once.</param>
+    /// <param name="roles">The existing roles that the token links to.</param>
+    /// <param name="policies">The existing policies that the token and its roles link to, without duplicates.</param>
     public ResolvedToken Resolve(AclToken token, IReadOnlyList<AclRole> roles, IReadOnlyList<AclPolicy> policies)
     {
         string version = FormatPermissionsVersion(token, roles, policies);
@@ -69,7 +71,7 @@ internal sealed class PolicyCompiler(string datacenter, string node, Authorizer 
         return Result(token, Authorizer.Create(all, fallback), version);
     }
 
-    /// <summary>Whether the token grants anything in the manner of today; otherwise its own rules count.</summary>
+    /// <summary>Returns whether the token has policies, roles or identities. If not, its legacy rules apply.</summary>
     private static bool HasLinks(AclToken token) => token.Policies is { Count: > 0 } || token.Roles is { Count: > 0 }
         || token.ServiceIdentities is { Count: > 0 } || token.NodeIdentities is { Count: > 0 };
 

@@ -3,12 +3,10 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>
-/// Unites the rules of several policies. It keeps levels of its own and never touches the policies, which other tokens use too.
-/// </summary>
+/// <summary>Merges the rules of several policies. Never modifies the policies, which other tokens share.</summary>
 internal sealed class RuleMerger
 {
-    /// <summary>The resources with names that are texts, intentions among them, which follow from the rules for services.</summary>
+    /// <summary>The resources with string names. Includes intentions, which are derived from the service rules.</summary>
     public static readonly IReadOnlyList<AccessResource> NamedByText =
     [
         AccessResource.Agent, AccessResource.Event, AccessResource.Node, AccessResource.Query, AccessResource.Service,
@@ -17,7 +15,7 @@ internal sealed class RuleMerger
 
     private readonly Dictionary<(AccessResource Resource, string Name), Levels> _named = [];
 
-    /// <summary>Services and intentions have the same names.</summary>
+    /// <summary>Shares name arrays between tables, because services and intentions have the same names.</summary>
     private readonly Dictionary<string, char[]> _names = new(StringComparer.Ordinal);
 
     public AccessLevel Acl { get; private set; }
@@ -45,7 +43,7 @@ internal sealed class RuleMerger
         }
     }
 
-    /// <summary>Null when nothing is said about the resource.</summary>
+    /// <summary>Builds the rule table for a resource. Returns null if there are no rules for it.</summary>
     public RuleTable<char>? Table(AccessResource resource)
     {
         bool intentions = resource == AccessResource.Intention;
@@ -71,7 +69,7 @@ internal sealed class RuleMerger
     private (string Name, Levels Levels)[] Of(AccessResource resource) =>
         [.. _named.Where(rule => rule.Key.Resource == resource).Select(static rule => (rule.Key.Name, rule.Value))];
 
-    /// <summary>What is said about one name, and about all that begin with it.</summary>
+    /// <summary>The merged exact rule and prefix rule for one name.</summary>
     private struct Levels
     {
         public MergedRule Exact;
@@ -93,7 +91,9 @@ internal sealed class RuleMerger
             _intentions = AccessLevels.Stronger(_intentions, rule.Intentions);
         }
 
-        /// <summary>Intentions about which nothing is said follow from the merged level.</summary>
+        /// <summary>
+        /// Returns the policy level or the intentions level. An unset intentions level is derived from the merged policy level.
+        /// </summary>
         public readonly AccessLevel Of(bool intentions)
         {
             if (!intentions || Policy == AccessLevel.None) return Policy;

@@ -1,16 +1,16 @@
 namespace Consul.Fast.Daemon.Acl;
 
 /// <summary>
-/// The merged rules for the names of one resource. Names stand in order, each knowing the longest prefix rule that it begins with, so
-/// that one search and a few steps up find the rule for any name. Immutable; asking allocates nothing.
+/// The merged rules for one resource type. Rows are sorted by name and each links to its longest matching prefix rule, so a lookup is one
+/// binary search plus a few parent links. Immutable; lookups do not allocate.
 /// </summary>
-/// <typeparam name="T">Bytes for names that are bytes, otherwise characters.</typeparam>
+/// <typeparam name="T"><c>byte</c> for binary names, otherwise <c>char</c>.</typeparam>
 internal sealed class RuleTable<T>
     where T : unmanaged, IComparable<T>, IEquatable<T>
 {
     private readonly Row[] _rows;
 
-    /// <param name="rules">Names with the levels of their exact and their prefix rule.</param>
+    /// <param name="rules">Each name with the levels of its exact rule and its prefix rule.</param>
     public RuleTable(IEnumerable<(T[] Name, AccessLevel Exact, AccessLevel Prefix)> rules)
     {
         _rows = [.. rules.Select(static rule => new Row(rule.Name, rule.Exact, rule.Prefix, Parent: -1))];
@@ -18,7 +18,7 @@ internal sealed class RuleTable<T>
         for (int i = 1; i < _rows.Length; i++) _rows[i] = _rows[i] with { Parent = PrefixRuleOf(_rows[i].Name, i - 1) };
     }
 
-    /// <summary>What rules say about the name: the exact one, otherwise the longest that it begins with.</summary>
+    /// <summary>Returns the level for a name: from the exact rule, otherwise from the longest matching prefix rule.</summary>
     public AccessLevel Find(ReadOnlySpan<T> name)
     {
         int at = LastUpTo(name);
@@ -26,7 +26,7 @@ internal sealed class RuleTable<T>
         return PrefixLevel(PrefixRuleOf(name, at));
     }
 
-    /// <summary>What rules say about everything that begins with the prefix at once, to be written.</summary>
+    /// <summary>Returns the effective level for writing every name under a prefix.</summary>
     public AccessLevel FindWriteBelow(ReadOnlySpan<T> prefix)
     {
         int at = LastUpTo(prefix);
@@ -41,16 +41,16 @@ internal sealed class RuleTable<T>
         return above;
     }
 
-    /// <summary>Whether all names are granted: no rule refuses, and the rule for every name grants.</summary>
-    /// <returns>Null when there is no rule for every name and none refuses.</returns>
+    /// <summary>Returns whether access to all names is granted: no rule denies it, and the empty-prefix rule grants it.</summary>
+    /// <returns>Null if there is no empty-prefix rule and no rule denies access.</returns>
     public bool? GrantsAll(AccessLevel wanted)
     {
         if (Array.Exists(_rows, row => !row.IsNoneOr(wanted))) return false;
         return PrefixLevel(PrefixRuleOf([], LastUpTo([]))) == AccessLevel.None ? null : true;
     }
 
-    /// <summary>Whether any name is granted by a rule.</summary>
-    /// <returns>Null when there is no rule for every name and none grants.</returns>
+    /// <summary>Returns whether any rule grants access to some name.</summary>
+    /// <returns>Null if there is no empty-prefix rule and no rule grants access.</returns>
     public bool? GrantsAny(AccessLevel wanted)
     {
         if (Array.Exists(_rows, row => row.Exact.Grants(wanted) || row.Prefix.Grants(wanted))) return true;
@@ -59,7 +59,7 @@ internal sealed class RuleTable<T>
 
     private AccessLevel PrefixLevel(int row) => row < 0 ? AccessLevel.None : _rows[row].Prefix;
 
-    /// <summary>The greatest name that is not behind this one, or -1.</summary>
+    /// <summary>Returns the index of the last row that sorts at or before the name, or -1.</summary>
     private int LastUpTo(ReadOnlySpan<T> name)
     {
         int low = 0;
@@ -75,8 +75,8 @@ internal sealed class RuleTable<T>
     }
 
     /// <summary>
-    /// The longest prefix rule that the name begins with, or -1. All between that rule and the name in order begin with the rule's
-    /// name too, so the way up from the last of them passes it.
+    /// Returns the index of the longest prefix rule that matches the name, or -1. All rows between that rule and the name share the rule's
+    /// prefix, so following parent links from the last of them reaches the rule.
     /// </summary>
     private int PrefixRuleOf(ReadOnlySpan<T> name, int from)
     {
@@ -85,7 +85,7 @@ internal sealed class RuleTable<T>
         return at;
     }
 
-    /// <param name="Parent">The longest prefix rule that this name begins with and is longer than, or -1.</param>
+    /// <param name="Parent">Index of the longest prefix rule that is a proper prefix of this name, or -1.</param>
     private readonly record struct Row(T[] Name, AccessLevel Exact, AccessLevel Prefix, int Parent)
     {
         public bool IsNoneOr(AccessLevel wanted) =>

@@ -3,7 +3,9 @@ using Consul.Fast.Daemon.Acl.Rules;
 
 namespace Consul.Fast.Daemon.Acl;
 
-/// <summary>The mistakes in a rules text that a write rejects or warns about. Stored rules are used in spite of them.</summary>
+/// <summary>
+/// The problems in ACL rules that a write rejects or warns about. Rules that are already stored remain in effect despite such problems.
+/// </summary>
 internal sealed class RulesReview
 {
     /// <summary>The HTTP response header that carries the warnings of a write, one value each.</summary>
@@ -19,13 +21,13 @@ internal sealed class RulesReview
     /// <summary>The error to reject the write with, or null.</summary>
     public string? Error { get; private set; }
 
-    /// <summary>The parts of the text that have no effect. The number and length of the warnings are bounded.</summary>
+    /// <summary>Warnings about the parts of the rules that have no effect. The number and length of the warnings are bounded.</summary>
     public IReadOnlyList<string> Warnings => _omitted == 0 ? _warnings : [.. _warnings, $"{_omitted} more warnings are not shown"];
 
     private bool AllowsDuplicates { get; init; }
 
     /// <param name="syntax"><see cref="AccessRules.CurrentSyntax"/> or <see cref="AccessRules.OldSyntax"/>.</param>
-    /// <param name="isStored">The text is stored already, so a duplicate key is only a warning.</param>
+    /// <param name="isStored">True if the rules are already stored, in which case a duplicate key is only a warning.</param>
     public static RulesReview Of(string text, int syntax, bool isStored)
     {
         var review = new RulesReview { AllowsDuplicates = isStored };

@@ -3,24 +3,24 @@ namespace Consul.Fast.Daemon.Agent;
 /// <summary>The agent's configuration for registering services and checks.</summary>
 internal sealed record AgentSettings
 {
-    /// <summary>Script checks from configuration files may run.</summary>
+    /// <summary>Whether script checks from configuration files may run.</summary>
     public bool EnableLocalScripts { get; init; }
 
-    /// <summary>Script checks from the HTTP API may run.</summary>
+    /// <summary>Whether script checks from the HTTP API may run.</summary>
     public bool EnableRemoteScripts { get; init; }
 
-    /// <summary>The first port that a sidecar can get; below 1 when they get none.</summary>
+    /// <summary>The first port for automatic sidecar port assignment; below 1 to disable assignment.</summary>
     public int SidecarPortMin { get; init; }
 
-    /// <summary>The last of them.</summary>
+    /// <summary>The last port for automatic sidecar port assignment, inclusive.</summary>
     public int SidecarPortMax { get; init; }
 
-    /// <summary>The first port through which a check can go past the mesh.</summary>
+    /// <summary>The first port for exposing checks through a proxy.</summary>
     public int ExposePortMin { get; init; }
 
-    /// <summary>The one after the last of them.</summary>
+    /// <summary>The end of the port range for exposed checks, exclusive.</summary>
     public int ExposePortMax { get; init; }
 
-    /// <summary>Shortest time for which a check must be critical before its service is removed.</summary>
+    /// <summary>Minimum time that a check must be critical before its service is deregistered.</summary>
     public TimeSpan DeregisterIntervalMin { get; init; } = TimeSpan.FromMinutes(1);
 }

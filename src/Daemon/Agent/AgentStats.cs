@@ -5,10 +5,10 @@ using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>The figures that the agent shows of itself.</summary>
+/// <summary>The stats that the agent reports about itself.</summary>
 internal static class AgentStats
 {
-    /// <summary>The agent's own groups together with those of its parts, ordered by name.</summary>
+    /// <summary>Returns the stat groups of the agent and its components, sorted by name.</summary>
     public static async Task<IReadOnlyList<StatGroup>> AllAsync(LocalAgent agent, IAgentControl control) =>
     [
         .. (await control.StatsAsync()).Append(Agent(agent)).Append(Build()).Append(Runtime()).Concat(Refused(agent))
@@ -23,7 +23,7 @@ internal static class AgentStats
         new("services", Text(agent.State.Services().Count)),
     ]);
 
-    /// <summary>There is no such group while the catalog takes everything.</summary>
+    /// <summary>Returns the group of registrations that the catalog rejects. The group is omitted if there are none.</summary>
     private static StatGroup[] Refused(LocalAgent agent)
     {
         List<KeyValuePair<string, string>> refusals = agent.State.Refusals();

@@ -8,8 +8,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>
-/// The certificates of an agent: those for the servers' port, calls and checks, and those of its HTTPS interface, which may be others.
-/// Both change together or not at all. Thread safe.
+/// An agent's TLS contexts: one for the server RPC port, outgoing RPCs and checks, and one for the HTTPS API, which may use different
+/// certificates. Both are reloaded atomically. Thread safe.
 /// </summary>
 internal sealed class AgentTls
 {
@@ -24,7 +24,7 @@ internal sealed class AgentTls
         Https = https;
     }
 
-    /// <summary>For servers among themselves, and for what this agent dials.</summary>
+    /// <summary>The context for server-to-server traffic and this agent's outgoing connections.</summary>
     public TlsContext Cluster { get; }
 
     public TlsContext Https { get; }
@@ -33,20 +33,20 @@ internal sealed class AgentTls
     public static AgentTls Load(AgentConfig config, ILogger logger)
     {
         TlsContext cluster = TlsContext.TryLoad(ClusterSettings(config), logger, out string? error) ?? throw new ConfigException(error!);
-        // Without a port the settings are checked, and nobody needs to hear of them.
+        // Without an HTTPS port, the settings are validated but not logged.
         ILogger httpsLogger = config.HasHttpsPort ? logger : NullLogger.Instance;
         return new AgentTls(
             cluster, TlsContext.TryLoad(HttpsSettings(config), httpsLogger, out error) ?? throw new ConfigException(error!));
     }
 
-    /// <summary>Takes over the settings and the files as they are now; gives the text of the fault when the old ones stay.</summary>
+    /// <summary>Reloads the settings and the files. On failure, keeps the old configuration and returns the error.</summary>
     public string? Reload(AgentConfig config)
     {
         lock (_gate) return Reload(ClusterSettings(config), HttpsSettings(config));
     }
 
-    /// <summary>Uses what came from the cluster from now on; gives the text of the fault when the old stays.</summary>
-    /// <param name="verifiesNames">The servers' names are to be checked.</param>
+    /// <summary>Switches to certificates issued by the cluster. On failure, keeps the old configuration and returns the error.</summary>
+    /// <param name="verifiesNames">Whether to verify server hostnames.</param>
     public string? Take(AutoConfigCertificates given, bool verifiesNames)
     {
         lock (_gate)
@@ -66,8 +66,8 @@ internal sealed class AgentTls
         lock (_gate) return Reload(Cluster.Settings, Https.Settings);
     }
 
-    /// <summary>Whether files are no longer those in use. Reads them.</summary>
-    /// <param name="fingerprint">Stands for the content of all of them.</param>
+    /// <summary>Reads the files and returns whether they differ from the loaded versions.</summary>
+    /// <param name="fingerprint">A fingerprint of the contents of all files.</param>
     public bool HaveFilesChanged(out string fingerprint)
     {
         bool changed = Cluster.HaveFilesChanged(out string cluster) | Https.HaveFilesChanged(out string https);
@@ -75,7 +75,7 @@ internal sealed class AgentTls
         return changed;
     }
 
-    /// <summary>Under the lock.</summary>
+    /// <summary>Requires the lock.</summary>
     private string? Reload(TlsSettings cluster, TlsSettings https)
     {
         if (_given is not null)
@@ -86,7 +86,7 @@ internal sealed class AgentTls
                 VerifyOutgoing = cluster.VerifyOutgoing || _given.Certificate.Length > 0,
                 VerifyServerHostname = cluster.VerifyServerHostname || _verifiesNames,
             };
-            // Only the agent's own certificate: who may call the HTTPS interface is for its files to say.
+            // Use only the agent's certificate. The HTTPS CA files alone determine which clients are trusted.
             if (_given.Certificate.Length > 0 && https.CertFile.Length == 0) https = https with { Given = _given };
         }
 

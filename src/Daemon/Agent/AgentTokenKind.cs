@@ -2,16 +2,16 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>One of the tokens that an agent has of its own.</summary>
-/// <param name="Name">In the API and in the file of tokens.</param>
-/// <param name="OldName">Another name that the API takes.</param>
-/// <param name="LaterName">What Consul has called it since, in both places; empty when nothing changed.</param>
-/// <param name="DecidesSync">The catalog is compared anew when it changes.</param>
+/// <summary>One of the agent's configured token types.</summary>
+/// <param name="Name">The name in the API and in the token file.</param>
+/// <param name="OldName">A legacy name that the API also accepts.</param>
+/// <param name="LaterName">The name used by later Consul versions in the API and the token file; empty if unchanged.</param>
+/// <param name="DecidesSync">Whether a change to the token triggers a full sync with the catalog.</param>
 internal sealed record AgentTokenKind(
     string Name, string OldName, Func<AclTokens, string> Get, Func<AclTokens, string, AclTokens> With, bool DecidesSync = false,
     string LaterName = "")
 {
-    /// <summary>All that can change while the agent runs, in the order of the file.</summary>
+    /// <summary>All token types that can be changed at runtime, in token file order.</summary>
     public static readonly IReadOnlyList<AgentTokenKind> All =
     [
         new("replication", "acl_replication_token", static t => t.Replication, static (t, text) => t with { Replication = text }),

@@ -8,17 +8,21 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>
-/// Takes over certificates that were replaced on disk, and warns before one expires. What cannot be used is reported once, and the old
-/// certificates stay.
+/// Reloads certificates that were replaced on disk, and warns before a certificate expires. Invalid files are reported once, and the old
+/// certificates stay in use.
 /// </summary>
 internal sealed class CertificateWatch : IDisposable
 {
     /// <summary>
-    /// New files are in use after three of these at most: they must look the same twice, for a key follows its certificate.
+    /// The polling interval. New files are loaded within three intervals: they must be unchanged across two polls, because the key and the
+    /// certificate are not replaced atomically.
     /// </summary>
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
 
-    /// <summary>Consul's bounds: this long before the end, or at this part of the whole time, whichever is later.</summary>
+    /// <summary>
+    /// Consul's thresholds: warn when the remaining validity is below both this duration and the given fraction of the certificate's
+    /// lifetime.
+    /// </summary>
     private static readonly TimeSpan WarningTime = TimeSpan.FromDays(28);
     private const double WarningShare = 0.4;
 
@@ -35,7 +39,7 @@ internal sealed class CertificateWatch : IDisposable
     private string _seen = "";
     private string _refused = "";
 
-    /// <param name="onTakenOver">Called when new files are in use.</param>
+    /// <param name="onTakenOver">Called after new files are loaded.</param>
     public CertificateWatch(AgentTls tls, IMetrics metrics, TimeProvider time, ILogger logger, Action onTakenOver)
     {
         _tls = tls;

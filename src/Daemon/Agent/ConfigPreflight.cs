@@ -7,9 +7,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>What the agent, the catalog or the CA would reject later in a configuration that loads.</summary>
+/// <summary>Problems in a loadable configuration that the agent, the catalog or the CA would reject later.</summary>
 /// <param name="Errors">Problems that keep the agent from starting, or that Consul's validation rejects too.</param>
-/// <param name="Warnings">Problems that the agent starts with, as Consul does.</param>
+/// <param name="Warnings">Problems that do not prevent startup, as in Consul.</param>
 internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings)
 {
     /// <exception cref="ConfigException">The CA's cluster ID is invalid.</exception>
@@ -29,7 +29,7 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
         return new ConfigPreflight(errors, warnings);
     }
 
-    /// <summary>The services, each followed by the sidecar that the agent would make for it.</summary>
+    /// <summary>Returns the services, each followed by the sidecar that the agent would create for it.</summary>
     private static List<ServiceDefinition> WithSidecars(AgentConfig config, List<string> errors, List<string> warnings)
     {
         var ports = new AgentSettings { SidecarPortMin = config.Ports.SidecarMin, SidecarPortMax = config.Ports.SidecarMax };

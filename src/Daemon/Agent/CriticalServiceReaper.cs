@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>Removes services whose checks have been critical for longer than they allow.</summary>
+/// <summary>Deregisters services whose checks have been critical for longer than <c>DeregisterCriticalServiceAfter</c>.</summary>
 internal sealed class CriticalServiceReaper(LocalAgent agent, TimerWheel wheel, TimeSpan interval, ILogger logger) : TimerEntry
 {
     private volatile bool _stopped;

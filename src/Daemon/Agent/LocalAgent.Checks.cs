@@ -18,10 +18,10 @@ internal sealed partial class LocalAgent
     /// <summary>Separate from <see cref="Changes"/>, so that TTL updates do not wait for a backlog of registrations.</summary>
     private readonly WorkQueue _ttlWrites = new("agent-ttl");
 
-    /// <summary>Makes TTL results reach the queue in the order in which they took effect.</summary>
+    /// <summary>Ensures that TTL results are queued for persistence in the order in which they took effect.</summary>
     private readonly Lock _ttlOrder = new();
 
-    /// <summary>Adds or replaces a check of the node or of a service. One that exists keeps its result.</summary>
+    /// <summary>Adds or replaces a node or service check. An existing check keeps its status and output.</summary>
     public string? AddCheck(CheckType definition, string token, DefinitionSource source, bool persist)
     {
         lock (_gate)
@@ -41,7 +41,7 @@ internal sealed partial class LocalAgent
                 Output = previous?.Output ?? "",
                 Notes = definition.Notes,
                 ServiceId = definition.ServiceId,
-                // Checks of the node that come from files have never shown a type.
+                // Node checks from config files report no type.
                 Type = source == DefinitionSource.Remote ? definition.TypeName : "",
                 Interval = GoDuration.Format(definition.IntervalNs),
                 Timeout = GoDuration.Format(definition.TimeoutNs),
@@ -53,7 +53,7 @@ internal sealed partial class LocalAgent
         }
     }
 
-    /// <summary>Removes a check. An unknown one is no fault.</summary>
+    /// <summary>Removes a check. An unknown check is not an error.</summary>
     public string? RemoveCheck(string checkId)
     {
         lock (_gate) return RemoveCheckInTurn(checkId);
@@ -71,7 +71,7 @@ internal sealed partial class LocalAgent
             lock (_ttlOrder)
             {
                 string kept = ttl.SetStatus(status, output);
-                // A check that was replaced meanwhile, or put aside by a reload, has dropped the result.
+                // Retry if the check was replaced or unloaded by a reload in the meantime, because the result was then lost.
                 if (checks.Ttl(checkId) != ttl || Volatile.Read(ref _reloads) != reloads) continue;
                 if (store is null) return null;
                 string serviceId = state.Check(checkId)?.ServiceId ?? "";
@@ -84,7 +84,9 @@ internal sealed partial class LocalAgent
         }
     }
 
-    /// <summary>Services with a check that has been critical for longer than it allows, each with that check.</summary>
+    /// <summary>
+    /// Returns the services that have a check that has been critical past its deregistration timeout, each with that check.
+    /// </summary>
     internal IReadOnlyList<(string ServiceId, string CheckId)> ServicesToReap()
     {
         lock (_gate)
@@ -110,8 +112,8 @@ internal sealed partial class LocalAgent
     }
 
     /// <summary>
-    /// The fault of an id that belongs to a check of another service or of the node, or null: a service that lost its check to
-    /// another would count as healthy from then on.
+    /// Returns an error if the check ID belongs to another service or to the node, otherwise null. A service that lost its check to another
+    /// owner would be reported as healthy from then on.
     /// </summary>
     private string? OwnerFault(string checkId, string serviceId)
     {
@@ -120,8 +122,8 @@ internal sealed partial class LocalAgent
     }
 
     /// <summary>
-    /// Gives checks from files ids of their own where others have theirs already: a file must not keep the agent down, and no
-    /// service may lose its check to another.
+    /// Assigns unique IDs to checks from config files whose IDs are already taken. A config file must not prevent startup, and no service
+    /// may lose its check to another service.
     /// </summary>
     private List<CheckType> WithOwnIds(string serviceId, IReadOnlyList<CheckType> definitions)
     {
@@ -137,8 +139,8 @@ internal sealed partial class LocalAgent
     }
 
     /// <summary>
-    /// The same for a registration, which may be the next instance of a service whose checks have fixed ids. Only checks that the
-    /// agent runs can change their id: the results of a TTL come by it, and would go to the other.
+    /// Assigns unique IDs to conflicting checks in an API registration, which may be another instance of a service with fixed check IDs.
+    /// TTL checks are not renamed, because their updates are addressed by ID and would reach the other check.
     /// </summary>
     private List<CheckType> WithOwnIdsIfRun(string serviceId, IReadOnlyList<CheckType> definitions) =>
     [
@@ -148,7 +150,7 @@ internal sealed partial class LocalAgent
 
     private static string OtherId(string id, string serviceId) => $"{id}@{(serviceId.Length > 0 ? serviceId : "node")}";
 
-    /// <summary>A check that has got the id it asked for no longer runs under the one it had instead.</summary>
+    /// <summary>Removes the renamed copy of each check that has obtained its requested ID.</summary>
     private void DropOtherIds(string serviceId, IReadOnlyList<CheckType> definitions)
     {
         foreach (CheckType definition in definitions)
@@ -160,7 +162,7 @@ internal sealed partial class LocalAgent
         }
     }
 
-    /// <summary>An id as it is, or the first that is free when another service, the node or another check has it.</summary>
+    /// <summary>Returns the ID unchanged, or the first free alternative if another service, the node or another check uses it.</summary>
     private string OwnId(string id, string serviceId, Func<string, bool> isTaken)
     {
         string? fault = OwnerFault(id, serviceId);
@@ -168,12 +170,12 @@ internal sealed partial class LocalAgent
         string first = OtherId(id, serviceId);
         string renamed = first;
         for (int number = 2; OwnerFault(renamed, serviceId) is not null || isTaken(renamed); number++) renamed = $"{first}:{number}";
-        // Clients register again and again.
+        // Log only once, because clients re-register repeatedly.
         if (state.Check(renamed) is null) logger.CheckRenamed(id, renamed, fault ?? "another check of the service has this ID");
         return renamed;
     }
 
-    /// <param name="definition">How to run it; null for a check that has its result for good.</param>
+    /// <param name="definition">How to run the check; null for a check with a fixed status.</param>
     private string? RegisterCheck(HealthCheck check, CheckType? definition, string token, DefinitionSource source, bool persist)
     {
         if (check.ServiceId.Length > 0)
@@ -191,14 +193,15 @@ internal sealed partial class LocalAgent
     }
 
     /// <summary>
-    /// A TTL check goes on with the last result of the former process, as long as that counts. What this process knows is newer.
+    /// Restores a TTL check's persisted result from the previous process, if it is still valid. A result known to this process is newer and
+    /// takes precedence.
     /// </summary>
     private HealthCheck WithSavedResult(HealthCheck check, CheckType? definition) =>
         definition is { TtlNs: > 0 } && Previous(check.CheckId, check.ServiceId) is null
         && store?.LoadTtl(check.CheckId, check.ServiceId) is { } saved
             ? check with { Status = saved.Status, Output = saved.Output } : check;
 
-    /// <summary>Starts a check that is in the state already, critical until its first result.</summary>
+    /// <summary>Starts a check that is already in the local state. The check keeps its current status until its first result.</summary>
     private void Run(HealthCheck check, CheckType? definition)
     {
         if (definition is null) return;

@@ -3,18 +3,18 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <content>Checks that reach their service through its proxy, because it listens to nobody else.</content>
+/// <content>Exposed checks, which reach their service through its proxy because the service accepts no other connections.</content>
 internal sealed partial class LocalAgent
 {
-    /// <summary>The addresses of proxies that let checks through, by the service they stand before.</summary>
+    /// <summary>The addresses of proxies that expose checks, by destination service ID.</summary>
     private readonly Dictionary<string, string> _exposing = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>The checks that go through a proxy: its port, and how they were defined.</summary>
+    /// <summary>The exposed checks by ID, with the proxy port and the original definition.</summary>
     private readonly Dictionary<string, (int Port, CheckType Own)> _exposed = new(StringComparer.Ordinal);
 
     private int ExposedPort(string checkId) => _exposed.GetValueOrDefault(checkId).Port;
 
-    /// <summary>Sends the checks of a proxy's service through it, or directly when it does not want them any more.</summary>
+    /// <summary>Routes the checks of a proxy's service through the proxy, or directly if the proxy does not expose checks.</summary>
     private void ExposeChecks(NodeService proxy)
     {
         if (proxy.Kind != ServiceKinds.ConnectProxy || proxy.Proxy is not { DestinationServiceId: { Length: > 0 } serviceId }) return;
@@ -35,7 +35,7 @@ internal sealed partial class LocalAgent
         if (proxy is { DestinationServiceId: { Length: > 0 } serviceId } && _exposing.Remove(serviceId)) Redirect(serviceId);
     }
 
-    /// <summary>After a reload: some proxies may be gone.</summary>
+    /// <summary>Stops exposing checks through proxies that a reload has removed.</summary>
     private void HideOthers()
     {
         if (_exposing.Count == 0) return;
@@ -50,7 +50,7 @@ internal sealed partial class LocalAgent
         }
     }
 
-    /// <summary>Starts the checks of a service anew, wherever they are to go now.</summary>
+    /// <summary>Restarts a service's checks with their current targets.</summary>
     private void Redirect(string serviceId)
     {
         foreach (HealthCheck check in state.Checks())
@@ -62,7 +62,7 @@ internal sealed partial class LocalAgent
         }
     }
 
-    /// <summary>How a check runs while its service's proxy lets it through, and as defined otherwise.</summary>
+    /// <summary>Returns the definition to run: routed through the service's proxy if it exposes checks, otherwise unchanged.</summary>
     private CheckType ThroughProxy(string serviceId, CheckType own)
     {
         string id = own.CheckId;
@@ -82,7 +82,7 @@ internal sealed partial class LocalAgent
         return own;
     }
 
-    /// <summary>The port that a check has, or the first that is free.</summary>
+    /// <summary>Returns the check's assigned port, or the first free port.</summary>
     private int? PortFor(string checkId)
     {
         if (_exposed.TryGetValue(checkId, out var exposed)) return exposed.Port;

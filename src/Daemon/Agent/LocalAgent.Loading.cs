@@ -4,22 +4,23 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>What the configuration registers.</summary>
+/// <summary>The services, checks and node metadata defined in the configuration.</summary>
 /// <param name="Metadata">The node's metadata.</param>
 internal sealed record ConfiguredDefinitions(
     IReadOnlyList<ServiceDefinition> Services, IReadOnlyList<CheckType> Checks, SortedMap<string> Metadata);
 
-/// <content>Start and reload.</content>
+/// <content>Startup and reload.</content>
 internal sealed partial class LocalAgent
 {
-    /// <summary>What the configuration registers now, to go back to.</summary>
+    /// <summary>The currently loaded definitions, for rolling back a failed reload.</summary>
     private ConfiguredDefinitions? _configured;
 
-    /// <summary>Rises at the start and at the end of each reload, so that it is odd while one is under way.</summary>
+    /// <summary>Incremented at the start and end of each reload, so it is odd during a reload.</summary>
     private int _reloads;
 
     /// <summary>
-    /// Registers the definitions of the configuration, then those kept from the API; of equal ids the configuration wins.
+    /// Registers the definitions from the configuration, then the persisted API registrations. The configuration takes precedence on ID
+    /// conflicts.
     /// </summary>
     public string? Load(ConfiguredDefinitions configured)
     {
@@ -27,8 +28,8 @@ internal sealed partial class LocalAgent
     }
 
     /// <summary>
-    /// Replaces everything by what the configuration and the files now say; when that cannot be registered, all is as before.
-    /// Results of checks are carried over and syncing waits meanwhile, so what has not changed causes no write to the catalog.
+    /// Replaces all registrations with those from the configuration and the persisted files, and rolls back on failure. Check results are
+    /// carried over and syncing is paused, so unchanged registrations cause no catalog writes.
     /// </summary>
     /// <param name="beforeRollback">Restores the settings that the previous checks must run with.</param>
     public string? Reload(ConfiguredDefinitions configured, Action beforeRollback)
@@ -62,7 +63,7 @@ internal sealed partial class LocalAgent
         }
     }
 
-    /// <summary>How many reloads there were, after the one that is under way.</summary>
+    /// <summary>Waits for a running reload to finish and returns the reload counter.</summary>
     private int ReloadsEnded()
     {
         int reloads = Volatile.Read(ref _reloads);
@@ -70,7 +71,7 @@ internal sealed partial class LocalAgent
         lock (_gate) return _reloads;
     }
 
-    /// <summary>Removes everything. The checks run on until it is known which of them are gone for good.</summary>
+    /// <summary>Removes all registrations. Checks keep running until it is known which of them are permanently removed.</summary>
     private void Unload()
     {
         checks.DoubtAll();
@@ -150,7 +151,9 @@ internal sealed partial class LocalAgent
         foreach (string path in store?.LostChecks ?? []) ReplaceLostCheck(path);
     }
 
-    /// <summary>Registers a check from its file. One that may not run stays critical instead of leaving its service without.</summary>
+    /// <summary>
+    /// Registers a persisted check. A check that is not allowed to run stays critical, so that its service is not left without the check.
+    /// </summary>
     private void Restore(PersistedCheck saved)
     {
         string id = saved.Check.CheckId;
@@ -182,7 +185,7 @@ internal sealed partial class LocalAgent
             check with { Status = CheckStatus.Critical, Output = fault }, null, saved.Token, saved.Source, persist: false);
     }
 
-    /// <summary>The configuration has given the id of a check to another owner: the check goes on under an id of its own.</summary>
+    /// <summary>Renames a persisted check whose ID the configuration has assigned to another owner.</summary>
     private PersistedCheck Rename(PersistedCheck saved)
     {
         string id = saved.Check.CheckId;
@@ -198,8 +201,8 @@ internal sealed partial class LocalAgent
     }
 
     /// <summary>
-    /// A check whose file cannot be read. The file's name comes from the check's id, which leads to the service when it is a
-    /// default id; that service is critical until its check is registered again.
+    /// Registers a critical placeholder for a check whose file is unreadable. The file name is derived from the check ID, so a default ID
+    /// identifies the service. That service stays critical until its check is registered again.
     /// </summary>
     private void ReplaceLostCheck(string path)
     {

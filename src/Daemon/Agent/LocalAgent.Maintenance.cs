@@ -6,20 +6,20 @@ namespace Consul.Fast.Daemon.Agent;
 /// <content>Maintenance mode: a critical check that is never run.</content>
 internal sealed partial class LocalAgent
 {
-    /// <summary>Id of the node's maintenance check, and what the ids of those of services begin with.</summary>
+    /// <summary>The ID of the node maintenance check, and the ID prefix of service maintenance checks.</summary>
     public const string NodeMaintenanceCheckId = "_node_maintenance";
 
     public const string ServiceMaintenancePrefix = "_service_maintenance:";
 
     private const string MaintenanceType = "maintenance";
 
-    /// <summary>Puts the node into maintenance; when it is there already the first reason stays.</summary>
+    /// <summary>Puts the node into maintenance mode. If it is already in maintenance mode, the original reason is kept.</summary>
     public string? EnableNodeMaintenance(string reason, string token) =>
         EnableMaintenance(NodeMaintenanceCheckId, "Node Maintenance Mode", "node", null, reason, token);
 
     public string? DisableNodeMaintenance() => DisableMaintenance(NodeMaintenanceCheckId);
 
-    /// <summary>The service must exist.</summary>
+    /// <summary>Puts a service into maintenance mode. The service must exist.</summary>
     public string? EnableServiceMaintenance(string serviceId, string reason, string token) =>
         EnableMaintenance(ServiceMaintenancePrefix + serviceId, "Service Maintenance Mode", "service", serviceId, reason, token);
 

@@ -11,14 +11,14 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>
-/// Registers and removes the services and checks of this agent: the files, the local state and the running checks change
-/// together here and nowhere else, the files first, so that a fault means that nothing was done. Thread safe; operations take
-/// turns. Faults come as texts, null is success.
+/// Registers and deregisters this agent's services and checks. This is the only place that updates the persisted files, the local state and
+/// the running checks together. Files are written first, so an error means that nothing changed. Thread safe; operations are serialized.
+/// Methods return an error message, or null on success.
 /// </summary>
-/// <remarks>The synchronous operations wait for the disk, so the running agent calls them only through <see cref="Changes"/>.</remarks>
-/// <param name="changes">Becomes <see cref="Changes"/>.</param>
-/// <param name="store">Where registrations outlive the process; null in development mode.</param>
-/// <param name="central">What the configuration entries say; null when they are not to count.</param>
+/// <remarks>The synchronous operations block on disk I/O, so the running agent calls them only through <see cref="Changes"/>.</remarks>
+/// <param name="changes">Exposed as <see cref="Changes"/>.</param>
+/// <param name="store">Persists registrations across restarts; null in dev mode.</param>
+/// <param name="central">The central service configuration from config entries; null if disabled.</param>
 internal sealed partial class LocalAgent(
     AgentSettings settings, LocalState state, StateSyncer syncer, CheckSet checks, AgentStore? store, CentralSettings? central,
     WorkQueue changes, ILogger logger)
@@ -26,7 +26,7 @@ internal sealed partial class LocalAgent(
     private readonly Lock _gate = new();
     private readonly Dictionary<string, TimeSpan> _reapAfter = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Checks as they were before a reload; empty otherwise.</summary>
+    /// <summary>During a reload, the checks as they were before it; otherwise empty.</summary>
     private Dictionary<string, HealthCheck> _carriedOver = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>Runs registrations, deregistrations and reloads in order of arrival, off the thread pool.</summary>
@@ -39,9 +39,9 @@ internal sealed partial class LocalAgent(
     public CheckSet RunningChecks => checks;
 
     /// <summary>
-    /// Adds or replaces a service with its checks. Checks of it that are not listed stay, unless they are to be replaced.
+    /// Adds or replaces a service and its checks. Existing checks that are not listed are kept, unless <c>replaceExistingChecks</c> is set.
     /// </summary>
-    /// <param name="persist">Keep it over restarts: right for everything that came through the API.</param>
+    /// <param name="persist">Whether to persist the service across restarts. True for all API registrations.</param>
     public string? AddService(
         NodeService service, IReadOnlyList<CheckType> definitions, string token, DefinitionSource source, bool persist,
         bool replaceExistingChecks = false)
@@ -49,7 +49,7 @@ internal sealed partial class LocalAgent(
         lock (_gate) return AddServiceInTurn(service, definitions, token, source, persist, replaceExistingChecks);
     }
 
-    /// <summary>Finds out what the configuration entries say for the services of a definition, before they are added.</summary>
+    /// <summary>Fetches the central service configuration for a definition's services before they are added.</summary>
     public async ValueTask<string?> AskSettingsAsync(ServiceDefinition definition, string token)
     {
         if (central is null) return null;
@@ -58,7 +58,7 @@ internal sealed partial class LocalAgent(
         return SidecarRegistration.WhoOf(definition, token) is var (sidecar, its) ? await central.AskAsync(sidecar, its) : null;
     }
 
-    /// <summary>Shows a service with the settings that count now.</summary>
+    /// <summary>Updates a service in the local state with its current central configuration.</summary>
     public void UseSettings(string serviceId)
     {
         lock (_gate)
@@ -70,22 +70,22 @@ internal sealed partial class LocalAgent(
         }
     }
 
-    /// <summary>Adds the service of a definition with its checks, and the sidecar that it asks for.</summary>
-    /// <param name="token">What they are synced with, unless the sidecar has its own.</param>
-    /// <param name="persist">Keep them over restarts: right for everything that came through the API.</param>
+    /// <summary>Adds a definition's service with its checks and, if requested, its sidecar.</summary>
+    /// <param name="token">The token used to sync them, unless the sidecar has its own.</param>
+    /// <param name="persist">Whether to persist them across restarts. True for all API registrations.</param>
     public DefinitionFault? AddDefinition(
         ServiceDefinition definition, string token, DefinitionSource source, bool persist, bool replaceExistingChecks = false)
     {
         lock (_gate) return AddDefinitionInTurn(definition, token, source, persist, replaceExistingChecks);
     }
 
-    /// <summary>Removes a service with its checks and its sidecar. An unknown one is no fault.</summary>
+    /// <summary>Removes a service with its checks and its sidecar. An unknown service is not an error.</summary>
     public string? RemoveService(string serviceId)
     {
         lock (_gate) return RemoveServiceInTurn(serviceId);
     }
 
-    /// <summary>Stops all checks; what is registered stays registered.</summary>
+    /// <summary>Stops all checks without deregistering anything.</summary>
     public void StopChecks()
     {
         lock (_gate) checks.StopAll();
@@ -156,7 +156,7 @@ internal sealed partial class LocalAgent(
             foreach (string checkId in its ?? [])
             {
                 StopRunning(checkId);
-                // A file that stays is removed at the next start, which finds no service for it.
+                // A leftover file is deleted on the next start, because its service does not exist.
                 if (DeleteFiles(checkId) is { } left) logger.CheckNotRemoved(checkId, left);
             }
         }
@@ -176,7 +176,10 @@ internal sealed partial class LocalAgent(
         return state.Service(sidecar) is { LocallyRegisteredAsSidecar: true } ? RemoveServiceInTurn(sidecar) : null;
     }
 
-    /// <summary>Maintenance mode belongs to the operator, and stays when a client replaces the checks.</summary>
+    /// <summary>
+    /// Removes the service's unlisted checks. The maintenance check is controlled by the operator, so it is kept when a client replaces the
+    /// checks.
+    /// </summary>
     private void RemoveOtherChecks(string serviceId, HealthCheck[] kept)
     {
         foreach (HealthCheck check in state.Checks())
@@ -187,7 +190,7 @@ internal sealed partial class LocalAgent(
         }
     }
 
-    /// <summary>Ids that differ only in case are one: files and running checks of the former spelling must not stay behind.</summary>
+    /// <summary>IDs are case-insensitive, so this removes the files and running checks left under a differently cased ID.</summary>
     private void DropOtherSpellings(string serviceId, IEnumerable<CheckType> definitions)
     {
         if (state.Service(serviceId) is { } service && service.Id != serviceId
@@ -199,7 +202,7 @@ internal sealed partial class LocalAgent(
         foreach (CheckType definition in definitions) DropOtherSpelling(definition.CheckId);
     }
 
-    /// <summary>The record of a check that was defined inside a service; a check that exists keeps its result.</summary>
+    /// <summary>Builds the health check for a check defined within a service. An existing check keeps its status and output.</summary>
     private HealthCheck CheckOf(CheckType definition, NodeService service)
     {
         HealthCheck? previous = Previous(definition.CheckId, service.Id);
@@ -220,8 +223,8 @@ internal sealed partial class LocalAgent(
     }
 
     /// <summary>
-    /// What is known of a check already, be it under the id it had while another had this one. A check of another service says
-    /// nothing about it.
+    /// Returns the previous state of a check, including under the ID it was renamed to after a conflict. Checks of other services are
+    /// ignored.
     /// </summary>
     private HealthCheck? Previous(string checkId, string serviceId)
     {
@@ -231,7 +234,7 @@ internal sealed partial class LocalAgent(
             && check.ServiceId.Equals(serviceId, StringComparison.OrdinalIgnoreCase) ? check : null;
     }
 
-    /// <summary>Runs a change of files; the file system's fault becomes the operation's.</summary>
+    /// <summary>Runs a file operation and returns the file system error message, or null on success.</summary>
     private static string? Save(Action change)
     {
         try
@@ -246,6 +249,6 @@ internal sealed partial class LocalAgent(
     }
 }
 
-/// <summary>Why a definition was not registered.</summary>
-/// <param name="IsOfSidecar">The fault is in its sidecar, and nothing was registered.</param>
+/// <summary>The reason a definition was not registered.</summary>
+/// <param name="IsOfSidecar">True if the error is in the sidecar definition, in which case nothing was registered.</param>
 internal sealed record DefinitionFault(string Text, bool IsOfSidecar);

@@ -16,12 +16,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>
-/// Builds the parts that look after this agent's services and checks, and runs them: <see cref="Load"/> first, then
-/// <see cref="Start"/> when the RPC services answer.
+/// Builds and runs the components that manage this agent's services and checks. Call <see cref="Load"/> first, then <see cref="Start"/>
+/// once the RPC services are available.
 /// </summary>
 internal sealed class LocalAgentHost : IAsyncDisposable
 {
-    /// <summary>Metadata that every node has.</summary>
+    /// <summary>A metadata key that every node has.</summary>
     private const string SegmentKey = "consul-network-segment";
 
     private readonly CheckEnvironment _environment;
@@ -33,10 +33,10 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     private Task _syncing = Task.CompletedTask;
 
     /// <param name="nodeId">The node's UUID.</param>
-    /// <param name="tokens">The agent's own, with those of the configuration.</param>
-    /// <param name="callers">Finds out what callers may do.</param>
-    /// <param name="tls">The agent's certificates, for checks that are to use them.</param>
-    /// <param name="clusterSize">Members of the LAN pool.</param>
+    /// <param name="tokens">The agent's token store, loaded with the configured tokens.</param>
+    /// <param name="callers">Resolves callers' tokens to permissions.</param>
+    /// <param name="tls">The agent's TLS context, for checks that are configured to use it.</param>
+    /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
     public LocalAgentHost(
         AgentConfig config, string nodeId, TokenStore tokens, ITokenResolver callers, RpcServices services, TlsContext tls,
         Func<int> clusterSize, TimerWheel wheel, IMetrics metrics, ILoggerFactory loggers)
@@ -87,13 +87,13 @@ internal sealed class LocalAgentHost : IAsyncDisposable
 
     public TokenStore Tokens { get; }
 
-    /// <summary>Starts whatever command this agent runs.</summary>
+    /// <summary>Launches all external commands that this agent runs.</summary>
     public ScriptLauncher Scripts => _environment.Scripts;
 
-    /// <summary>Registers what the configuration and the data directory hold; the text of the fault, or null.</summary>
+    /// <summary>Registers the definitions from the configuration and the data directory. Returns an error message, or null.</summary>
     public string? Load() => Agent.Load(Definitions(_config, Tokens.FileRegistration));
 
-    /// <summary>Starts anti-entropy and the removal of services that are critical for too long.</summary>
+    /// <summary>Starts anti-entropy and the critical service reaper.</summary>
     public void Start()
     {
         _reaper.Start();
@@ -110,7 +110,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         return error;
     });
 
-    /// <summary>Stops everything. What is registered stays in the catalog.</summary>
+    /// <summary>Stops all components. Registrations remain in the catalog.</summary>
     public async ValueTask DisposeAsync()
     {
         _reaper.Stop();
@@ -129,7 +129,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         _environment.Tls.UseAgent(NameForChecks(config));
     }
 
-    /// <summary>Null when checks do not use the agent's certificates.</summary>
+    /// <summary>Returns the TLS server name for checks, or null if checks do not use the agent's certificates.</summary>
     private static string? NameForChecks(AgentConfig config)
     {
         if (!config.Checks.EnableAgentTls) return null;
@@ -142,7 +142,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         return own.Length > 0 ? own : Tokens.User;
     }
 
-    /// <param name="token">For definitions that have none of their own.</param>
+    /// <param name="token">The token for definitions that have none.</param>
     private static ConfiguredDefinitions Definitions(AgentConfig config, string token) => new(
         token.Length == 0 ? config.ServiceDefinitions
             : [.. config.ServiceDefinitions.Select(each => each.Token.Length > 0 ? each : each with { Token = token })],

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>Log messages about the agent's own tokens. Ids 5690 to 5699.</summary>
+/// <summary>Log messages about the agent's tokens. Event IDs 5690 to 5699.</summary>
 internal static partial class TokenLog
 {
     [LoggerMessage(5690, LogLevel.Warning,

@@ -8,10 +8,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>What a service definition brings to the agent: its checks with their ids, and what is wrong with it.</summary>
+/// <summary>Derives a service definition's checks and their IDs, and validates the definition.</summary>
 internal static class ServiceRegistration
 {
-    /// <summary>Finds the errors in well-formed definitions from files that keep the agent from starting.</summary>
+    /// <summary>Finds the errors in well-formed config file definitions that prevent the agent from starting.</summary>
     public static IEnumerable<string> FindErrors(IReadOnlyList<ServiceDefinition> services, IReadOnlyList<CheckType> checks)
     {
         foreach (ServiceDefinition service in services)
@@ -26,8 +26,8 @@ internal static class ServiceRegistration
     }
 
     /// <summary>
-    /// Finds the mistakes in definitions from files that the agent starts with: services that the catalog rejects, unknown statuses, and
-    /// checks that run under another ID because theirs is taken.
+    /// Finds the problems in config file definitions that do not prevent startup: services that the catalog rejects, unknown statuses, and
+    /// checks that are renamed because their ID is taken.
     /// </summary>
     public static IEnumerable<string> FindWarnings(IReadOnlyList<ServiceDefinition> services, IReadOnlyList<CheckType> checks)
     {
@@ -52,11 +52,11 @@ internal static class ServiceRegistration
         }
     }
 
-    /// <summary>The ids that checks of a service get when none are given; of numbered ones the first.</summary>
+    /// <summary>Returns a service's default check IDs: the unnumbered ID and the first 16 numbered IDs.</summary>
     public static IEnumerable<string> DefaultCheckIds(string serviceId) =>
         Enumerable.Range(1, 16).Select(number => DefaultCheckId(serviceId, number)).Prepend(DefaultCheckId(serviceId, 0));
 
-    /// <summary>The checks of a service with the ids and names they get when none are given.</summary>
+    /// <summary>Returns a service's checks, with default IDs and names filled in.</summary>
     public static IReadOnlyList<CheckType> ChecksOf(ServiceDefinition definition)
     {
         string serviceId = definition.Id.Length > 0 ? definition.Id : definition.Name;
@@ -74,7 +74,9 @@ internal static class ServiceRegistration
         return given;
     }
 
-    /// <summary>The fault of a check id that belongs to another service or, without one, to the node.</summary>
+    /// <summary>
+    /// Returns the error for a check ID that already belongs to another service or, if the owner ID is empty, to the node.
+    /// </summary>
     public static string SharedIdFault(string checkId, string serviceId, string ownerId)
     {
         return $"CheckID {GoText.Quote(checkId)} of {Name(serviceId)} belongs to {Name(ownerId)} already; "
@@ -83,7 +85,9 @@ internal static class ServiceRegistration
         static string Name(string id) => id.Length > 0 ? $"service {GoText.Quote(id)}" : "the node";
     }
 
-    /// <summary>The fault of different checks of a service with one id, of which only the last would be run, or null.</summary>
+    /// <summary>
+    /// Returns an error if different checks of a service share an ID, because only the last would run. Otherwise returns null.
+    /// </summary>
     public static string? RepeatedIdFault(IReadOnlyList<CheckType> checks)
     {
         for (int i = 1; i < checks.Count; i++)
@@ -100,7 +104,8 @@ internal static class ServiceRegistration
     }
 
     /// <summary>
-    /// The fault of an address that does not have the family in its name, or null. Consul does not check wan_ipv6 either.
+    /// Returns an error if a tagged address does not match the address family in its name, otherwise null. As in Consul, wan_ipv6 is not
+    /// validated.
     /// </summary>
     public static string? TaggedAddressFault(NodeService service)
     {
@@ -126,7 +131,7 @@ internal static class ServiceRegistration
 
     private static string Describe(CheckType check) => $"check {GoText.Quote(check.CheckId.Length > 0 ? check.CheckId : check.Name)}";
 
-    /// <param name="number">From 1 among several checks; 0 for a single one.</param>
+    /// <param name="number">The check's 1-based number among several checks; 0 for a single check.</param>
     private static string DefaultCheckId(string serviceId, int number) =>
         number == 0 ? $"service:{serviceId}" : string.Create(CultureInfo.InvariantCulture, $"service:{serviceId}:{number}");
 }

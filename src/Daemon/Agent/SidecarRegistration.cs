@@ -6,20 +6,20 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Agent;
 
-/// <summary>The sidecar proxy of a service definition, with the defaults that the agent fills in. Pure.</summary>
+/// <summary>The sidecar proxy of a service definition, with the agent's defaults filled in. Has no side effects.</summary>
 internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<CheckType> Checks, string Token)
 {
     private const string Suffix = "-sidecar-proxy";
     private const string LocalAddress = "127.0.0.1";
     private const long CheckIntervalNs = 10_000_000_000;
 
-    /// <summary>What was written of it, with the defaults.</summary>
+    /// <summary>The sidecar's definition with defaults applied.</summary>
     public required ServiceDefinition Definition { get; init; }
 
-    /// <summary>Sidecars go with their services, so their ids follow from those.</summary>
+    /// <summary>Returns the sidecar ID, which is derived from the service ID because a sidecar shares its service's lifecycle.</summary>
     public static string IdOf(string serviceId) => serviceId + Suffix;
 
-    /// <summary>What decides whether a sidecar may be registered: its id, its name, whose proxy it is, and its token.</summary>
+    /// <summary>Returns the fields needed to authorize a sidecar registration: its ID, name, destination service and token.</summary>
     public static (NodeService Service, string Token)? WhoOf(ServiceDefinition definition, string token)
     {
         if (definition.Connect?.SidecarService is not { } asked) return null;
@@ -35,9 +35,11 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
             asked.Token.Length > 0 ? asked.Token : token);
     }
 
-    /// <summary>Null when the definition asks for none, or with the text of the fault.</summary>
-    /// <param name="token">That of the service; a sidecar may have its own.</param>
-    /// <param name="registered">The services that have ports already.</param>
+    /// <summary>
+    /// Builds the sidecar registration. Returns null if the definition has no sidecar, or on error, with the message in <c>fault</c>.
+    /// </summary>
+    /// <param name="token">The service's token, used unless the sidecar has its own.</param>
+    /// <param name="registered">The registered services, whose ports are taken.</param>
     public static SidecarRegistration? Of(
         ServiceDefinition definition, string token, AgentSettings settings, IReadOnlyList<NodeService> registered, out string? fault)
     {
@@ -102,7 +104,7 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
         };
     }
 
-    /// <summary>The port that the sidecar has already, or the first that no service has; 0 for none.</summary>
+    /// <summary>Returns the sidecar's existing port, or the first port that no service uses; 0 if none is available.</summary>
     private static long FreePort(string id, AgentSettings settings, IReadOnlyList<NodeService> registered)
     {
         if (settings.SidecarPortMin < 1) return 0;

@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Agent;
 
 /// <summary>
-/// The agent's own ACL tokens: those of the configuration, and those that were set while it ran and take their place. Thread safe:
-/// readers see one set of tokens, replaced as a whole.
+/// The agent's ACL tokens: the configured tokens, overridden by tokens set at runtime. Thread safe: readers see one set of tokens, which is
+/// replaced atomically.
 /// </summary>
 internal sealed class TokenStore(ILogger? logger = null)
 {
@@ -19,42 +19,42 @@ internal sealed class TokenStore(ILogger? logger = null)
     private readonly WorkQueue _changes = new("agent-tokens");
     private volatile AclTokens _tokens = new();
 
-    // Only those that came through the API.
+    // Only the tokens that were set through the API.
     private AclTokens _set = new();
     private TokenFile? _file;
 
-    /// <summary>Raised when a token changes by which the catalog decides what this agent may see and write.</summary>
+    /// <summary>Raised when a token used for syncing with the catalog changes.</summary>
     public event Action? SyncWanted;
 
-    /// <summary>For requests and syncs that bring none of their own; empty means anonymous.</summary>
+    /// <summary>The token for requests and syncs that have none; empty means anonymous.</summary>
     public string User
     {
         get => _tokens.Default;
         init => _tokens = _tokens with { Default = value };
     }
 
-    /// <summary>For what the agent does on its own account; falls back to the user token.</summary>
+    /// <summary>The token for the agent's internal operations; falls back to the user token.</summary>
     public string Agent
     {
         get => _tokens is { Agent.Length: > 0 } tokens ? tokens.Agent : _tokens.Default;
         init => _tokens = _tokens with { Agent = value };
     }
 
-    /// <summary>For look-ups by DNS; falls back to the user token.</summary>
+    /// <summary>The token for DNS lookups; falls back to the user token.</summary>
     public string Dns => _tokens is { Dns.Length: > 0 } tokens ? tokens.Dns : _tokens.Default;
 
-    /// <summary>For services and checks that come from files and have none; empty for the user token.</summary>
+    /// <summary>The token for services and checks from config files that have none; empty to use the user token.</summary>
     public string FileRegistration => _tokens.FileRegistration;
 
-    /// <summary>Opens this agent without the servers; empty when there is none.</summary>
+    /// <summary>The token that grants access to this agent without contacting the servers; empty if there is none.</summary>
     public string AgentMaster => _tokens.AgentMaster;
 
-    /// <summary>With it a server copies from the primary datacenter; empty when it is not to.</summary>
+    /// <summary>The token that a server uses to replicate from the primary datacenter; empty if it should not replicate.</summary>
     public string Replication => _tokens.Replication;
 
     /// <summary>
-    /// Takes the tokens of a configuration, at the start and at each reload. What the file of tokens has wins; what was set and not
-    /// kept in a file is gone.
+    /// Loads the configured tokens, at startup and on each reload. Persisted tokens take precedence; tokens that were set at runtime but
+    /// not persisted are discarded.
     /// </summary>
     public void Load(AgentConfig config)
     {
@@ -93,8 +93,8 @@ internal sealed class TokenStore(ILogger? logger = null)
     /// <summary>Runs <see cref="Set"/> off the thread pool.</summary>
     public Task<string?> SetAsync(AgentTokenKind kind, string token) => _changes.RunAsync(() => Set(kind, token));
 
-    /// <summary>Replaces a token, or clears it with an empty text. Writes a file.</summary>
-    /// <returns>Null, or why the change will not outlast a restart; it holds all the same.</returns>
+    /// <summary>Replaces a token, or clears it if the value is empty. Writes to disk.</summary>
+    /// <returns>Null, or the error that prevented persisting the change. The change takes effect either way.</returns>
     public string? Set(AgentTokenKind kind, string token)
     {
         bool isNew;
@@ -111,7 +111,7 @@ internal sealed class TokenStore(ILogger? logger = null)
         return fault;
     }
 
-    /// <summary>Lets the next agent token from the servers follow the last, unless the operator has set another.</summary>
+    /// <summary>Replaces the server-issued agent token with its successor, unless the operator has set a different token.</summary>
     public Task ReplaceGivenAsync(string last, string next) => _changes.RunAsync(() => ReplaceGiven(last, next));
 
     private void ReplaceGiven(string last, string next)

@@ -8,17 +8,17 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Cache;
 
 /// <summary>
-/// Answers of the servers that this agent keeps, most of them up to date by blocking queries, so that asking again costs the
-/// servers nothing. One fetch serves all who wait for the same. Thread safe.
+/// The agent cache. Caches RPC results and keeps most of them up to date with blocking queries, so that repeated requests put no load on
+/// the servers. Identical concurrent requests share one fetch. Thread safe.
 /// </summary>
-/// <param name="services">Where answers are fetched.</param>
-/// <param name="authorizer">Checks that a token's permissions are still those that its entry was fetched with.</param>
-/// <param name="datacenter">The agent's own.</param>
+/// <param name="services">The RPC services used to fetch results.</param>
+/// <param name="authorizer">Checks that a token's permissions have not changed since its entry was fetched.</param>
+/// <param name="datacenter">The agent's datacenter.</param>
 internal sealed class AgentCache(
     RpcServices services, DeliveryAuthorizer authorizer, string datacenter, CacheLimits limits, TimeProvider time, IMetrics metrics,
     ILogger logger) : IDisposable
 {
-    /// <summary>How long a request waits that does not say so.</summary>
+    /// <summary>The wait time for a request that does not specify one.</summary>
     private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(10);
@@ -34,7 +34,7 @@ internal sealed class AgentCache(
 
     internal CacheCore Core { get; } = new(limits);
 
-    /// <summary>Guards <see cref="Core"/> with all entries.</summary>
+    /// <summary>Guards <see cref="Core"/> and all entries.</summary>
     internal Lock Gate { get; } = new();
 
     internal CacheMetrics Metrics { get; } = new(metrics);
@@ -47,7 +47,7 @@ internal sealed class AgentCache(
 
     internal TimeSpan Now => time.GetElapsedTime(_start);
 
-    /// <summary>Sets limits that hold for existing entries too.</summary>
+    /// <summary>Sets new limits, which also apply to existing entries.</summary>
     public void Reload(CacheLimits next)
     {
         lock (Gate) Core.Limits = next;
@@ -63,7 +63,7 @@ internal sealed class AgentCache(
             && TryGetCached(type, request, caller, out answer);
     }
 
-    /// <summary>Waits for a result after <see cref="TryGet"/> had none.</summary>
+    /// <summary>Waits for a result after <see cref="TryGet"/> missed.</summary>
     public async ValueTask<CacheResult<TReply>> WaitAsync<TRequest, TReply>(CacheType<TRequest, TReply> type, TRequest request)
         where TRequest : QueryRequest
     {
@@ -80,7 +80,7 @@ internal sealed class AgentCache(
             (request, caller, hasMissed) = ((TRequest)request.CopyWithoutBlocking(), current, true);
         }
 
-        // The servers decide about a token that this agent cannot resolve: it may be local to the target datacenter.
+        // Leave a token that this agent cannot resolve to the servers, because it may be local to the target datacenter.
         var uncached = (TRequest)request.Copy();
         uncached.AllowStale = true;
         return new CacheResult<TReply>(await services.CallAsync(type.Method, uncached), IsHit: false, default);
@@ -92,7 +92,7 @@ internal sealed class AgentCache(
         _stop.Dispose();
     }
 
-    /// <summary>Under <see cref="Gate"/>.</summary>
+    /// <summary>Updates the entry metrics. Requires <see cref="Gate"/>.</summary>
     internal void NoteEntries()
     {
         if (_noted != Core.Count) Metrics.NoteEntries(_noted = Core.Count);
@@ -143,9 +143,9 @@ internal sealed class AgentCache(
             TimeSpan left;
             lock (Gate)
             {
-                // After the first round the caller's permissions may be older than the entry's, so they must not evict it.
+                // After the first iteration, the caller's permissions may be older than the entry's, so they must not evict it.
                 entry = Open(key, type, request, known is null ? caller?.PermissionsVersion : null);
-                // Another fetch may have ended in between.
+                // Another fetch may have completed in the meantime.
                 if (entry.Satisfies(demand, Now)) return new CacheResult<TReply>(entry.Reply, IsHit: false, default);
                 known ??= entry.Index;
                 left = start + IndexRollback.LimitWait(limit, demand.MinIndex, entry.Index, entry.RolledBackFrom) - Now;
@@ -158,7 +158,7 @@ internal sealed class AgentCache(
             (RpcResult<TReply> reply, bool isLost) = await fetched;
             if (isLost && !_stop.IsCancellationRequested) continue;
             if (reply.Error is not null) return OnError(entry, demand, reply);
-            // An index that went back is news too: the servers have another state, restored from a snapshot.
+            // An index that went backwards is also a change: the servers have restored a snapshot.
             if (!type.Rules.Blocks || demand.MinIndex == 0 || reply.Meta.Index > demand.MinIndex || reply.Meta.Index < known)
             {
                 return new CacheResult<TReply>(reply, IsHit: false, default);
@@ -192,7 +192,7 @@ internal sealed class AgentCache(
         }
     }
 
-    /// <summary>A wait without news ends with the last answer.</summary>
+    /// <summary>Returns the last result, if there is one, when a wait times out without a change.</summary>
     private static CacheResult<TReply> OutOfTime<TRequest, TReply>(CachedReply<TRequest, TReply> entry, TimeSpan limit)
         where TRequest : QueryRequest => entry.Value is not null
             ? new CacheResult<TReply>(entry.Reply, IsHit: false, default)

@@ -6,16 +6,16 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>What decides which kept answer belongs to a request, for each kind of request.</summary>
+/// <summary>Builds the cache key for each kind of request.</summary>
 internal static class CacheKeys
 {
-    /// <summary>The same for all tokens, and meant for no datacenter.</summary>
+    /// <summary>Builds a key that is shared by all tokens and datacenters.</summary>
     public static CacheKey OfAll(string type, string datacenter, DatacentersRequest request) => new(type, "", "", "", "");
 
     public static CacheKey OfDatacenter(string type, string datacenter, DcSpecificRequest request) =>
         new(type, datacenter, request.Token, "", Narrowing(request, null));
 
-    /// <summary>Names of services differ in more than case.</summary>
+    /// <summary>Builds a service key. Service names are case-insensitive.</summary>
     public static CacheKey OfService(string type, string datacenter, ServiceSpecificRequest request) =>
         new(type, datacenter, request.Token, request.ServiceName.ToLowerInvariant(), Narrowing(request, null));
 
@@ -26,7 +26,7 @@ internal static class CacheKeys
         return new CacheKey(type, datacenter, request.Token, request.Node.ToLowerInvariant(), text?.ToString() ?? "");
     }
 
-    /// <summary>Who asks may decide on the order of the instances.</summary>
+    /// <summary>Builds a prepared query key. It includes the source, which may determine the order of the instances.</summary>
     public static CacheKey OfQuery(string type, string datacenter, PreparedQueryExecuteRequest request)
     {
         StringBuilder? text = null;
@@ -37,7 +37,7 @@ internal static class CacheKeys
         return new CacheKey(type, datacenter, request.Token, request.QueryIdOrName, text!.ToString());
     }
 
-    /// <summary>The order of the names is that of the answer.</summary>
+    /// <summary>Builds an intention match key. The order of the names matters, because it is the order of the results.</summary>
     public static CacheKey OfIntentions(string type, string datacenter, IntentionQueryRequest request)
     {
         StringBuilder? text = null;
@@ -61,7 +61,7 @@ internal static class CacheKeys
         return new CacheKey(type, datacenter, request.Token, request.Name, text?.ToString() ?? "");
     }
 
-    /// <summary>In which order the upstreams are named makes no difference.</summary>
+    /// <summary>Builds a service config key. The order of the upstreams is ignored.</summary>
     public static CacheKey OfServiceConfig(string type, string datacenter, ServiceConfigRequest request)
     {
         StringBuilder? text = null;
@@ -72,7 +72,7 @@ internal static class CacheKeys
         return new CacheKey(type, datacenter, request.Token, request.Name, text?.ToString() ?? "");
     }
 
-    /// <summary>What of a request picks some instances of its service.</summary>
+    /// <summary>Returns the part of the key that selects a subset of a service's instances.</summary>
     public static string NarrowingOf(ServiceSpecificRequest request) => Narrowing(request, null);
 
     private static string Narrowing(DcSpecificRequest request, StringBuilder? text)
@@ -89,13 +89,13 @@ internal static class CacheKeys
         Add(ref text, 'c', request.Connect ? "1" : "");
         Add(ref text, 'i', request.Ingress ? "1" : "");
         if (request.RequiredTags is not { } tags) return text?.ToString() ?? "";
-        // An empty list of tags is another question than none.
+        // An empty tag list is a different query from no tag list.
         Add(ref text, 'n', tags.Count.ToString(CultureInfo.InvariantCulture));
         foreach (string tag in tags.Order(StringComparer.Ordinal)) Add(ref text, 't', tag, evenEmpty: true);
         return text!.ToString();
     }
 
-    /// <summary>The place that rows are sorted from belongs to it: the answer is kept in its order.</summary>
+    /// <summary>Adds the common query options. The source node is included, because results are cached in their sorted order.</summary>
     private static void AddShared(ref StringBuilder? text, QueryRequest request)
     {
         Add(ref text, 'f', request.Filter);
@@ -108,7 +108,7 @@ internal static class CacheKeys
         }
     }
 
-    /// <summary>With its length, so that no value can look like two.</summary>
+    /// <summary>Appends a length-prefixed value, so that one value cannot be mistaken for two.</summary>
     private static void Add(ref StringBuilder? text, char name, string value, bool evenEmpty = false)
     {
         if (value.Length == 0 && !evenEmpty) return;

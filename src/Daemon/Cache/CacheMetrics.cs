@@ -3,7 +3,7 @@ using Consul.Fast.Net.Metrics;
 
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>What the cache tells about itself. Thread safe.</summary>
+/// <summary>The agent cache's metrics. Thread safe.</summary>
 internal sealed class CacheMetrics(IMetrics metrics)
 {
     private const string Prefix = "consul.cache.";
@@ -21,7 +21,7 @@ internal sealed class CacheMetrics(IMetrics metrics)
         if (count > 0) _expired.Record(count);
     }
 
-    /// <summary>The same for the answers of one type.</summary>
+    /// <summary>The metrics for one cache type.</summary>
     internal sealed class TypeMetrics(IMetrics metrics, string type)
     {
         private readonly IMetricSeries _hit = metrics.Series(MetricKind.Counter, $"{Prefix}{type}.hit");

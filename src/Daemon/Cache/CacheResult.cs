@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>What the cache gave for a request.</summary>
-/// <param name="IsHit">It was at hand; else the request waited for it.</param>
-/// <param name="Age">How old it may be; only for what was at hand.</param>
+/// <summary>The result of a cache request.</summary>
+/// <param name="IsHit">True for a cache hit; false if the request waited for a fetch.</param>
+/// <param name="Age">How stale the result may be. Set only for cache hits.</param>
 internal readonly record struct CacheResult<TReply>(RpcResult<TReply> Result, bool IsHit, TimeSpan Age);

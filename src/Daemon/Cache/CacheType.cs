@@ -3,8 +3,8 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>A read whose answers the agent may keep.</summary>
-/// <param name="keyOf">From the type's name, the datacenter that is asked, and the request.</param>
+/// <summary>A read RPC whose results the agent may cache.</summary>
+/// <param name="keyOf">Builds the cache key from the type name, the target datacenter and the request.</param>
 internal sealed class CacheType<TRequest, TReply>(
     CacheRules rules, ServiceMethod<TRequest, TReply> method, Func<string, string, TRequest, CacheKey> keyOf)
     where TRequest : QueryRequest
@@ -13,7 +13,7 @@ internal sealed class CacheType<TRequest, TReply>(
 
     public ServiceMethod<TRequest, TReply> Method => method;
 
-    /// <param name="ownDatacenter">Meant by requests that name none.</param>
+    /// <param name="ownDatacenter">The datacenter for requests that do not specify one.</param>
     public CacheKey KeyOf(TRequest request, string ownDatacenter) =>
         keyOf(rules.Name, request.Datacenter.Length == 0 ? ownDatacenter : request.Datacenter, request);
 }

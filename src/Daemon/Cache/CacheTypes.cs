@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>The reads that the agent's cache answers, under Consul's names for them.</summary>
+/// <summary>The agent cache's types, under Consul's names.</summary>
 internal static class CacheTypes
 {
     public static readonly CacheType<DcSpecificRequest, IReadOnlyList<ServiceTags>> CatalogListServices = new(

@@ -4,11 +4,11 @@ using Consul.Fast.Daemon.Rpc;
 
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>An entry of the cache with the loop that fetches for it. Whoever waits shares the fetch that goes on.</summary>
+/// <summary>A cache entry and its fetch loop. All waiting requests share the in-flight fetch.</summary>
 internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     where TRequest : QueryRequest
 {
-    /// <summary>How long a server may wait for a change before it answers all the same.</summary>
+    /// <summary>The maximum wait time of a fetch's blocking query.</summary>
     private static readonly TimeSpan BlockingTime = TimeSpan.FromMinutes(10);
 
     private readonly AgentCache _cache;
@@ -19,7 +19,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     private TaskCompletionSource<FetchEnd> _ended = NewEnd();
     private TaskCompletionSource _wanted = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="request">The first request; those that share the entry ask for the same.</param>
+    /// <param name="request">The first request. Requests that share the entry are equivalent to it.</param>
     public CachedReply(AgentCache cache, in CacheKey key, CacheType<TRequest, TReply> type, TRequest request)
         : base(key, type.Rules)
     {
@@ -34,10 +34,10 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
 
     public CacheMetrics.TypeMetrics Metrics { get; }
 
-    /// <summary>The last good answer. Only when there is one, and under the cache's lock.</summary>
+    /// <summary>The last successful reply. Valid only if there is one, and requires the cache's lock.</summary>
     public RpcResult<TReply> Reply => ((Answer)Value!).Reply;
 
-    /// <summary>Makes the next fetch come soon, and tells how it ended. Under the cache's lock.</summary>
+    /// <summary>Triggers the next fetch and returns a task for its outcome. Requires the cache's lock.</summary>
     public Task<FetchEnd> FetchAsync(TimeSpan now)
     {
         if (CacheCore.Want(this, now)) _ = Task.Run(RunAsync);
@@ -64,7 +64,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         while (End(await FetchAsync()));
     }
 
-    /// <summary>Waits for the time of the next fetch, which comes at once when a request needs it.</summary>
+    /// <summary>Waits until the next fetch is due, or until a request needs it.</summary>
     private async Task PauseAsync()
     {
         while (!_stopping.IsCancellationRequested)
@@ -102,7 +102,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         }
         catch (Exception exception)
         {
-            // Whoever waits must learn that there is no answer.
+            // Waiting requests must be notified of the failure.
             CacheLog.FetchBroke(_cache.Logger, exception, _type.Rules.Name);
             return RpcResult<TReply>.Fail($"internal error: {exception.Message}");
         }
@@ -122,8 +122,8 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         return next;
     }
 
-    /// <summary>Notes how a fetch ended and tells all who wait for it.</summary>
-    /// <returns>Whether there is a next one.</returns>
+    /// <summary>Records the outcome of a fetch and notifies all waiting requests.</summary>
+    /// <returns>Whether to fetch again.</returns>
     private bool End(RpcResult<TReply> reply)
     {
         bool isRefused = reply.Error is { } error && AccessErrors.IsRefusal(error);
@@ -151,9 +151,9 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
         return goesOn && !_stopping.IsCancellationRequested;
     }
 
-    /// <summary>How a fetch ended.</summary>
-    /// <param name="Reply">The answer that holds now, or the failure.</param>
-    /// <param name="IsLost">The entry had left the cache: who waits has to ask anew.</param>
+    /// <summary>The outcome of a fetch.</summary>
+    /// <param name="Reply">The current result, or the error.</param>
+    /// <param name="IsLost">True if the entry was evicted, so waiting requests must retry.</param>
     internal readonly record struct FetchEnd(RpcResult<TReply> Reply, bool IsLost);
 
     private sealed class Answer(RpcResult<TReply> reply)

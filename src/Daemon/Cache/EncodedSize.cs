@@ -4,13 +4,13 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>Estimates the memory of an answer by its length on the wire.</summary>
+/// <summary>Estimates a reply's memory usage from its encoded size.</summary>
 internal static class EncodedSize
 {
-    /// <summary>Texts take twice their length on the wire, and objects have heads and references.</summary>
+    /// <summary>Strings take twice their encoded size in memory, and objects add headers and references.</summary>
     private const int MemoryPerByte = 3;
 
-    /// <summary>An entry without its answer: key, request, and what waits for a change on both ends.</summary>
+    /// <summary>The overhead of an entry without its reply: the key, the request, and the blocking query's state on both ends.</summary>
     private const int EntryBytes = 2048;
 
     public static long Of<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, in RpcResult<TReply> reply)
@@ -20,7 +20,7 @@ internal static class EncodedSize
         return EntryBytes + (counter.Written * MemoryPerByte);
     }
 
-    /// <summary>Counts what is written and forgets it.</summary>
+    /// <summary>Counts the bytes written and discards them.</summary>
     private sealed class Counter : IBufferWriter<byte>, IDisposable
     {
         private byte[] _scratch = ArrayPool<byte>.Shared.Rent(4096);

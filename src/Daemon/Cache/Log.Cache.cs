@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache;
 
-/// <summary>Messages of the agent's cache.</summary>
+/// <summary>Log messages of the agent cache.</summary>
 internal static partial class CacheLog
 {
     [LoggerMessage(Level = LogLevel.Error, Message = "A fetch for the cache failed unexpectedly: type={Type}")]

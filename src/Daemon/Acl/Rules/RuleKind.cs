@@ -3,14 +3,14 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Acl.Rules;
 
 /// <summary>A kind of block: <c>key</c>, <c>key_prefix</c> and so on.</summary>
-/// <param name="Word">How it begins.</param>
-/// <param name="Record">The name of its record in error texts, and <paramref name="Label"/> that of its name there.</param>
-/// <param name="HasList">Whether the level <c>list</c> is known.</param>
-/// <param name="IsLong">Whether error texts show one more field.</param>
+/// <param name="Word">The block's keyword.</param>
+/// <param name="Record">The Go struct name used in error messages; <paramref name="Label"/> is the struct's name field.</param>
+/// <param name="HasList">Whether the <c>list</c> level is valid.</param>
+/// <param name="IsLong">Whether error messages include the <c>EnterpriseRule</c> field.</param>
 internal sealed record RuleKind(
     string Word, AccessResource Resource, bool IsPrefix, string Record, string Label, bool HasList = false, bool IsLong = false)
 {
-    /// <summary>In the order in which faults are looked for.</summary>
+    /// <summary>All kinds, in validation order.</summary>
     public static readonly IReadOnlyList<RuleKind> All =
     [
         .. Pair("agent", AccessResource.Agent, "AgentRule", "Node"),
@@ -22,7 +22,7 @@ internal sealed record RuleKind(
         .. Pair("query", AccessResource.Query, "PreparedQueryRule", "Prefix"),
     ];
 
-    /// <summary>The rule as the reference prints its record; tools and people know these texts.</summary>
+    /// <summary>Formats the rule as Consul prints its Go struct, because tools and users rely on these messages.</summary>
     public string Describe(WrittenRule rule)
     {
         string intentions = Resource == AccessResource.Service ? $", Intentions:{GoText.Quote(rule.Intentions)}" : "";

@@ -4,10 +4,10 @@ using System.Text;
 namespace Consul.Fast.Daemon.Acl.Rules;
 
 /// <summary>
-/// Lays HCL out: one item on a line, two blanks of indentation, equals signs in a column where lines follow each other, a blank line
-/// between all others. Each comment stands before or behind what it stood at.
+/// Formats HCL: one item per line, two-space indentation, aligned equals signs on consecutive lines, and a blank line between all other
+/// items. Each comment stays before or after the item it was attached to.
 /// </summary>
-/// <param name="comments">In the order of the text.</param>
+/// <param name="comments">The comments, in source order.</param>
 internal sealed class RulePrinter(IReadOnlyList<RuleComment> comments)
 {
     private readonly StringBuilder _output = new();
@@ -49,11 +49,11 @@ internal sealed class RulePrinter(IReadOnlyList<RuleComment> comments)
         _output.Append(indent).Append("}\n");
     }
 
-    /// <summary>Whether the two are values on neighbouring lines.</summary>
+    /// <summary>Returns whether both items are assignments on consecutive lines.</summary>
     private static bool Follows(PrintedItem first, PrintedItem second) =>
         first.Items is null && second.Items is null && second.Line == first.Line + 1;
 
-    /// <summary>The longest name among the values that stand together with this one.</summary>
+    /// <summary>Returns the length of the longest name in the group of consecutive assignments that contains this item.</summary>
     private static int WidthAt(IReadOnlyList<PrintedItem> items, int at)
     {
         int first = at, last = at;
@@ -62,7 +62,7 @@ internal sealed class RulePrinter(IReadOnlyList<RuleComment> comments)
         return items.Skip(first).Take(last - first + 1).Max(static item => item.Name.Length);
     }
 
-    /// <summary>Ends the line, behind a comment that stood there.</summary>
+    /// <summary>Prints the line's trailing comment, if any, and ends the line.</summary>
     private void PrintCommentBehind(int line)
     {
         if (_nextComment < comments.Count && comments[_nextComment] is { IsBehind: true } comment && comment.Line == line)
@@ -74,7 +74,7 @@ internal sealed class RulePrinter(IReadOnlyList<RuleComment> comments)
         _output.Append('\n');
     }
 
-    /// <param name="isLast">Nothing follows that they could belong to.</param>
+    /// <param name="isLast">True if no item follows that the comments could belong to.</param>
     private void PrintCommentsUpTo(int line, string indent, bool isLast)
     {
         int previous = isLast ? int.MinValue : int.MaxValue;
@@ -90,13 +90,13 @@ internal sealed class RulePrinter(IReadOnlyList<RuleComment> comments)
     private static bool IsBefore(RuleComment comment, int line) => comment.Line < line || (comment.Line == line && !comment.IsBehind);
 }
 
-/// <param name="IsBehind">Something else stands before it on its line.</param>
+/// <param name="IsBehind">True for a trailing comment, which follows other text on its line.</param>
 internal readonly record struct RuleComment(int Line, string Text, bool IsBehind);
 
-/// <summary>Finds the comments of an HCL text, which its reader passes over.</summary>
+/// <summary>Finds the comments in HCL source, which the parser skips.</summary>
 internal static class RuleComments
 {
-    /// <param name="ends">The line in which each block ends, by the place where it begins.</param>
+    /// <param name="ends">The line on which each block ends, keyed by the block's start position.</param>
     public static IReadOnlyList<RuleComment> Of(string text, out Dictionary<string, int> ends)
     {
         var comments = new List<RuleComment>();
@@ -136,7 +136,7 @@ internal static class RuleComments
         return comments;
     }
 
-    /// <summary>The place behind a comment that begins here, or the same place when none does.</summary>
+    /// <summary>Returns the offset after the comment that starts at this offset, or the same offset if no comment starts there.</summary>
     private static int EndOfComment(string text, int at)
     {
         ReadOnlySpan<char> rest = text.AsSpan(at);

@@ -6,20 +6,20 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Acl.Rules;
 
 /// <summary>
-/// Rewrites rules of the old system, whose names are prefixes, in today's words: <c>key</c> becomes <c>key_prefix</c>. Everything else
-/// stays, comments included; what comes out is laid out anew.
+/// Translates legacy rules, whose names are prefixes, to the current syntax: <c>key</c> becomes <c>key_prefix</c>. Everything else is
+/// preserved, including comments, and the output is reformatted.
 /// </summary>
 internal static class RuleTranslator
 {
     private static readonly HashSet<string> s_renamed = ["agent", "key", "node", "query", "service", "session", "event"];
 
-    /// <param name="error">What is wrong with the text; empty on success.</param>
+    /// <param name="error">The error message; empty on success.</param>
     public static bool TryTranslate(string text, out string translated, out string error)
     {
         translated = error = "";
         try
         {
-            // Read as rules first, so that both forms are refused for the same faults in the same words.
+            // Parse as rules first, so that both syntaxes are rejected for the same errors with the same messages.
             IReadOnlyList<RuleItem> items = RulesText.Read(text);
             bool isJson = text.AsSpan().TrimStart().StartsWith('{');
             translated = isJson
@@ -34,7 +34,7 @@ internal static class RuleTranslator
         }
     }
 
-    /// <param name="ends">The line in which each block ends, by the place where it begins.</param>
+    /// <param name="ends">The line on which each block ends, keyed by the block's start position.</param>
     private static PrintedItem[] OfHcl(IReadOnlyList<RuleItem> items, string[] lines, Dictionary<string, int> ends) =>
         [.. items.Select(item => OfHcl(item, lines, ends))];
 
@@ -48,7 +48,7 @@ internal static class RuleTranslator
             : new PrintedItem(line, keys, Literal(item.Value, lines), null);
     }
 
-    /// <summary>A value as it stands in the text.</summary>
+    /// <summary>Formats a value as it appears in the source.</summary>
     private static string Literal(RuleValue value, string[] lines)
     {
         switch (value)
@@ -82,7 +82,10 @@ internal static class RuleTranslator
 
     private static IEnumerable<PrintedItem> OfMember(JsonProperty member) => OfJson([KeyOf(member.Name, isQuoted: true)], member.Value);
 
-    /// <summary>An object in which every member is an object stands for several blocks, each with a member's name behind its own.</summary>
+    /// <summary>
+    /// Converts a JSON value to items. An object whose members are all objects becomes one block per member, with the member's name
+    /// appended to the keys.
+    /// </summary>
     private static IEnumerable<PrintedItem> OfJson(string[] keys, JsonElement value)
     {
         if (value.ValueKind == JsonValueKind.Array && value.EnumerateArray().All(static item => item.ValueKind == JsonValueKind.Object))
@@ -107,10 +110,10 @@ internal static class RuleTranslator
 }
 
 /// <summary>An item to print: a block when it has items, otherwise a value.</summary>
-/// <param name="Line">Where it began; 0 where no comments are.</param>
+/// <param name="Line">The item's starting line in the source; 0 for input that has no comments.</param>
 internal sealed record PrintedItem(int Line, IReadOnlyList<string> Keys, string Value, IReadOnlyList<PrintedItem>? Items)
 {
-    /// <summary>The line in which it ends.</summary>
+    /// <summary>The line on which the item ends.</summary>
     public int End { get; init; } = Line;
 
     public string Name => string.Join(' ', Keys);

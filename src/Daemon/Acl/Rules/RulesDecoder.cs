@@ -4,10 +4,12 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Acl.Rules;
 
 /// <summary>
-/// Turns a parsed text into rules. Unknown and duplicate keys are only reported, because stored policies must stay readable.
+/// Decodes parsed items into rules. Unknown and duplicate keys are only reported, because stored policies must stay readable.
 /// </summary>
-/// <param name="old">The syntax of legacy tokens: there are no <c>acl</c> and <c>_prefix</c> rules, and all names are prefixes.</param>
-/// <param name="review">Receives the mistakes that do not stop decoding; null to ignore them.</param>
+/// <param name="old">
+/// Whether to use the legacy syntax, which has no <c>acl</c> or <c>_prefix</c> rules and treats all names as prefixes.
+/// </param>
+/// <param name="review">Receives non-fatal problems; null to ignore them.</param>
 internal sealed class RulesDecoder(bool old, RulesReview? review = null)
 {
     private const int MaxQuotedLength = 64;
@@ -149,7 +151,7 @@ internal sealed class RulesDecoder(bool old, RulesReview? review = null)
         return rules;
     }
 
-    /// <summary>Blocks without a name of their own: JSON has the names inside, in one object or in several.</summary>
+    /// <summary>Decodes an unlabeled block. In JSON, the names are nested inside it, in one or more objects.</summary>
     private void AddNamed(List<WrittenRule> rules, RuleValue value, RuleKind kind)
     {
         switch (value)

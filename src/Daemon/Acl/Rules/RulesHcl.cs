@@ -5,8 +5,8 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Acl.Rules;
 
 /// <summary>
-/// Reads rules in HCL. Unlike the reader of configuration files it keeps repetitions and places, and says what is wrong in the words
-/// that tools know.
+/// Parses ACL rules in HCL. Unlike the config file parser, it preserves duplicates and positions, and reports errors with the messages that
+/// tools expect.
 /// </summary>
 internal sealed class RulesHcl(string text)
 {
@@ -24,7 +24,7 @@ internal sealed class RulesHcl(string text)
         return items;
     }
 
-    /// <summary>One comma may follow every item, on any level.</summary>
+    /// <summary>Reads one item. An item at any level may be followed by one comma.</summary>
     private RuleItem ReadItem()
     {
         string place = Place(_token);
@@ -89,7 +89,7 @@ internal sealed class RulesHcl(string text)
         Advance();
         while (_token.Kind != HclTokenKind.RightBrace)
         {
-            // The reference looks for the end twice, and each look counts as a column.
+            // Consul's parser reads EOF twice, and each read advances the column.
             if (_token.Kind == HclTokenKind.End)
                 throw RulesException.At(Place(_token, looks: 2), "object expected closing RBRACE got: EOF");
             items.Add(ReadItem());
@@ -140,7 +140,10 @@ internal sealed class RulesHcl(string text)
 
     private RulesException Fault(string reason) => RulesException.At(Place(_token), reason);
 
-    /// <summary>The end behind a word counts as one column further, since the word had to look there for its own end.</summary>
+    /// <summary>
+    /// Formats a token's position. EOF after an identifier is one column further, because scanning the identifier already read past its
+    /// end.
+    /// </summary>
     private string Place(HclToken token, int looks = 1)
     {
         int column = token.Column + looks - 1;

@@ -5,11 +5,12 @@ using Consul.Fast.Net.GoCompat;
 namespace Consul.Fast.Daemon.Acl.Rules;
 
 /// <summary>
-/// Reads rules in JSON. Of equal keys all count, so that no repetition can hide a denial. What follows the object is ignored.
+/// Parses ACL rules in JSON. All duplicate keys are preserved, so that a duplicate cannot hide a deny rule. Text after the object is
+/// ignored.
 /// </summary>
 internal static class RulesJson
 {
-    /// <exception cref="RulesException">The text does not begin with a whole object.</exception>
+    /// <exception cref="RulesException">The text does not start with a complete JSON object.</exception>
     public static IReadOnlyList<RuleItem> Read(string text, out bool hasTrailingText)
     {
         byte[] utf8 = Encoding.UTF8.GetBytes(text);

@@ -9,11 +9,11 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Central;
 
 /// <summary>
-/// Knows what the configuration entries say for the proxies and gateways of this agent, and hears of every change. Thread safe; its lock
-/// is never held while calling out or accessing files.
+/// Tracks the central service configuration from config entries for this agent's proxies and gateways, and watches it for changes. Thread
+/// safe; the lock is never held during callbacks, RPCs or file access.
 /// </summary>
-/// <param name="agentToken">The secret for services that were registered without one.</param>
-/// <param name="store">Keeps the answers, so that a restart needs no server; null in development mode.</param>
+/// <param name="agentToken">Returns the token for services that were registered without one.</param>
+/// <param name="store">Persists the results, so that a restart does not need a server; null in dev mode.</param>
 /// <param name="changes">The agent's queue. <see cref="Apply"/>, <see cref="Forget"/> and <see cref="Changed"/> run on it.</param>
 internal sealed class CentralSettings(
     RpcServices services, string datacenter, Func<string> agentToken, AgentStore? store, WorkQueue changes, TimeProvider time,
@@ -26,15 +26,15 @@ internal sealed class CentralSettings(
     private readonly Lock _gate = new();
     private readonly Dictionary<string, Followed> _followed = new(StringComparer.OrdinalIgnoreCase);
 
-    /// <summary>Answers for services that are being registered.</summary>
+    /// <summary>Results fetched for services that are being registered.</summary>
     private readonly Dictionary<string, Followed> _asked = new(StringComparer.OrdinalIgnoreCase);
     private bool _isStarted;
 
-    /// <summary>Called with the id of a service whose settings are new. Set once, before the start.</summary>
+    /// <summary>Called with the ID of a service whose central configuration has changed. Set once, before starting.</summary>
     public Action<string> Changed { get; set; } = static _ => { };
 
-    /// <summary>Asks for the settings of a service that is to be registered, unless they are known.</summary>
-    /// <returns>Why there are none, or null.</returns>
+    /// <summary>Fetches the central configuration of a service that is about to be registered, unless it is already known.</summary>
+    /// <returns>The error message, or null on success.</returns>
     public async ValueTask<string?> AskAsync(NodeService service, string token)
     {
         if (SettingsMerge.QueryFor(service) is not { } query) return null;
@@ -52,7 +52,7 @@ internal sealed class CentralSettings(
         return null;
     }
 
-    /// <summary>The service with its settings as far as they are known, which are followed from now on.</summary>
+    /// <summary>Returns the service merged with its known central configuration, and starts watching that configuration.</summary>
     public NodeService Apply(NodeService service, string token)
     {
         if (SettingsMerge.QueryFor(service) is not { } query)
@@ -86,7 +86,7 @@ internal sealed class CentralSettings(
         }
     }
 
-    /// <summary>A followed service with its present settings, or null.</summary>
+    /// <summary>Returns a watched service merged with its current central configuration, or null.</summary>
     public NodeService? Current(string serviceId)
     {
         lock (_gate) return _followed.GetValueOrDefault(serviceId)?.Shown;
@@ -104,7 +104,7 @@ internal sealed class CentralSettings(
         Try(() => store?.DeleteSettings(serviceId), serviceId);
     }
 
-    /// <summary>After a reload: forgets services that are there no longer.</summary>
+    /// <summary>Stops watching the services that a reload has removed.</summary>
     public void ForgetOthers(Func<string, bool> isRegistered)
     {
         string[] ids;
@@ -112,7 +112,7 @@ internal sealed class CentralSettings(
         foreach (string id in ids.Where(id => !isRegistered(id))) Forget(id);
     }
 
-    /// <summary>Begins to follow, when the calls are answered.</summary>
+    /// <summary>Starts the watches. Call once the RPC services are available.</summary>
     public void Start()
     {
         lock (_gate)
@@ -122,7 +122,7 @@ internal sealed class CentralSettings(
         }
     }
 
-    /// <summary>Ends all waiting.</summary>
+    /// <summary>Cancels all watches.</summary>
     public void Stop()
     {
         lock (_gate)
@@ -156,7 +156,7 @@ internal sealed class CentralSettings(
             lock (_gate)
             {
                 if (stop.IsCancellationRequested) return;
-                // After the return to an older state the servers count from there.
+                // If the index went backwards, the servers have returned to an older state, so reset the index.
                 followed.Index = answer.Meta.Index < followed.Index ? 0 : Math.Max(1, answer.Meta.Index);
                 followed.Settings = answer.Value;
             }
@@ -167,7 +167,7 @@ internal sealed class CentralSettings(
                 Keep(followed);
                 Changed(followed.ServiceId);
             });
-            // A server that does not wait must not be asked without a pause.
+            // Rate-limit queries to a server that returns without blocking.
             if (known > 0 && known == followed.Index && time.GetElapsedTime(start) < s_pause)
                 await Task.Delay(s_pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
@@ -193,7 +193,9 @@ internal sealed class CentralSettings(
 
     private void Keep(Followed followed) => Try(() => store?.SaveSettings(followed.ServiceId, followed.Settings!), followed.ServiceId);
 
-    /// <summary>Without its file a service only has to wait for a server after a restart.</summary>
+    /// <summary>
+    /// Runs a file operation and only logs errors: without the file, a service just has to wait for a server after a restart.
+    /// </summary>
     private void Try(Action change, string serviceId)
     {
         try
@@ -206,7 +208,7 @@ internal sealed class CentralSettings(
         }
     }
 
-    /// <summary>A service whose settings are followed.</summary>
+    /// <summary>A service whose central configuration is being watched.</summary>
     private sealed class Followed(string serviceId, ServiceConfigRequest query, string token)
     {
         public string ServiceId => serviceId;

@@ -4,17 +4,20 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Agent.Central;
 
 /// <summary>
-/// Puts what the configuration entries say into the registration of a proxy or a gateway. What was registered counts more. Pure.
+/// Merges central configuration from config entries into a proxy or gateway registration. Registered values take precedence. Has no side
+/// effects.
 /// </summary>
 internal static class SettingsMerge
 {
     private const string Transparent = "transparent";
     private const string GatewayKey = "mesh_gateway";
 
-    /// <summary>Maps inside each other any deeper are taken as they were registered.</summary>
+    /// <summary>Maps nested deeper than this are kept as registered, without merging.</summary>
     private const int DepthMax = 64;
 
-    /// <summary>What to ask for a service, without a token; null when the entries say nothing for its kind.</summary>
+    /// <summary>
+    /// Builds the service config request for a service, without a token. Returns null if config entries do not apply to its kind.
+    /// </summary>
     public static ServiceConfigRequest? QueryFor(NodeService service)
     {
         ServiceProxy proxy = service.Proxy ?? ServiceProxy.None;
@@ -31,12 +34,12 @@ internal static class SettingsMerge
         };
     }
 
-    /// <summary>Whether two questions are the same.</summary>
+    /// <summary>Returns whether two requests are equivalent.</summary>
     public static bool Same(ServiceConfigRequest left, ServiceConfigRequest right) =>
         left.Name == right.Name && left.Mode == right.Mode && left.MeshGateway == right.MeshGateway
         && (left.UpstreamIds ?? []).SequenceEqual(right.UpstreamIds ?? []);
 
-    /// <summary>The service as it is shown and written to the catalog.</summary>
+    /// <summary>Returns the merged service, as reported by the API and synced to the catalog.</summary>
     public static NodeService Merge(NodeService service, ServiceConfigResponse central)
     {
         ServiceProxy own = service.Proxy ?? ServiceProxy.None;
@@ -57,7 +60,7 @@ internal static class SettingsMerge
         return service with { Proxy = proxy };
     }
 
-    /// <param name="takesAll">The proxy finds services by itself, so that those without a registered upstream have settings too.</param>
+    /// <param name="takesAll">True for a transparent proxy, which also gets upstreams that are only configured centrally.</param>
     private static IReadOnlyList<ProxyUpstream>? Upstreams(
         IReadOnlyList<ProxyUpstream>? own, IReadOnlyList<OpaqueUpstreamConfig> central, bool takesAll)
     {
@@ -81,7 +84,7 @@ internal static class SettingsMerge
         return own is null && merged.Count == 0 ? null : merged;
     }
 
-    /// <summary>The way through gateways is a field of the upstream, not one of its free settings.</summary>
+    /// <summary>Merges an upstream. The mesh gateway mode is a field of the upstream, so it is removed from the opaque config.</summary>
     private static ProxyUpstream Merge(ProxyUpstream own, FreeMap? central) => own with
     {
         MeshGateway = Fill(own.MeshGateway, GatewayMode(central)),
@@ -91,7 +94,7 @@ internal static class SettingsMerge
     private static MeshGatewayConfig Fill(MeshGatewayConfig own, string mode) =>
         own.Mode.Length > 0 || mode.Length == 0 ? own : new MeshGatewayConfig(mode);
 
-    /// <summary>Adds what is missing or has no value, in maps inside too.</summary>
+    /// <summary>Fills in missing or empty values from the central map, recursively.</summary>
     private static FreeMap? Fill(FreeMap? own, FreeMap? central, int depth)
     {
         if (central is null || depth > DepthMax) return own;

@@ -9,10 +9,10 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
-/// The certificate that a client agent gets from its servers instead of from files: the first before it joins anybody, the next ones in
-/// time. The agent does not go on without.
+/// Manages a client agent's certificate when it is issued by the servers instead of loaded from files. Obtains the first certificate before
+/// the agent joins the cluster, and renews it before it expires. Startup blocks until the first certificate is issued.
 /// </summary>
-/// <param name="knownServer">One that the pool has shown; null for none.</param>
+/// <param name="knownServer">Returns a server known from the gossip pool, or null.</param>
 internal sealed class AgentCertificate(
     Enrollment enrollment, AgentTls tls, LeafCertificates leaves, AgentCache cache, Func<string> token, Func<IPEndPoint?> knownServer,
     TimeProvider time, ILogger logger) : IAsyncDisposable
@@ -33,7 +33,7 @@ internal sealed class AgentCertificate(
     public async Task EnrollAsync(CancellationToken cancellation) =>
         await TakeAsync(await enrollment.FirstAsync(tls.Cluster, cancellation));
 
-    /// <summary>Begins to renew it.</summary>
+    /// <summary>Starts renewing the certificate in the background.</summary>
     public void Start() => _work = RenewAsync(_stop.Token);
 
     public async ValueTask DisposeAsync()
@@ -52,7 +52,7 @@ internal sealed class AgentCertificate(
         CertificateLog.Upgraded(logger);
     }
 
-    /// <exception cref="ConfigException">It cannot be used, and the old one stays.</exception>
+    /// <exception cref="ConfigException">The certificate is unusable; the old certificate stays in use.</exception>
     private async Task UseAsync(IssuedCert certificate, IReadOnlyList<CARoot> roots)
     {
         _index = certificate.ModifyIndex;
@@ -61,7 +61,9 @@ internal sealed class AgentCertificate(
         if (await tls.TakeAsync(given, _verifiesNames) is { } unusable) throw new ConfigException(unusable);
     }
 
-    /// <summary>Follows the certificate as every service does. When it ended without another one, everything begins anew.</summary>
+    /// <summary>
+    /// Renews the certificate through the leaf cache, like a service certificate. If it expires without being renewed, enrolls again.
+    /// </summary>
     private async Task RenewAsync(CancellationToken stopping)
     {
         long? enrolledAt = null;
@@ -92,7 +94,9 @@ internal sealed class AgentCertificate(
         }
     }
 
-    /// <summary>Waits a while for the next certificate, and uses it and other roots. Null, or the error of the servers.</summary>
+    /// <summary>
+    /// Waits up to one step for a new certificate, then installs it along with any changed roots. Returns null, or the servers' error.
+    /// </summary>
     private async Task<string?> FollowAsync(CancellationToken stopping)
     {
         LeafRequest wanted = enrollment.Names with

@@ -13,11 +13,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
-/// <c>auto_config</c>: an intro token earns the agent its settings, its token and its certificate. They are kept in a file, so that the
-/// intro token is needed again only when the certificate has ended.
+/// Implements <c>auto_config</c>: the agent exchanges an intro token for its configuration, ACL token and certificate. These are persisted,
+/// so the intro token is needed again only if the certificate expires.
 /// </summary>
-/// <param name="config">Without anything from the servers.</param>
-/// <param name="load">Reads the configuration with what they gave.</param>
+/// <param name="config">The local configuration, without the settings from the servers.</param>
+/// <param name="load">Loads the configuration, merged with the settings from the servers.</param>
 internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject, LoadedConfig> load, TimeProvider time, ILogger logger)
     : Enrollment("auto-config", config.AutoConfig.DnsSans, config.AutoConfig.IpSans, config, time, logger)
 {
@@ -25,17 +25,19 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     private readonly AutoConfigFile? _file = config.Node.DevMode ? null : new(config.Node.DataDir);
     private volatile AutoConfigResponse _given = new();
 
-    /// <summary>Raised with the old and the new agent token when the servers have been asked again.</summary>
+    /// <summary>Called with the old and the new agent token after the agent has enrolled again.</summary>
     public Func<string, string, Task>? TokenReplaced { get; set; }
 
-    /// <summary>What the servers gave last, as a source of the configuration.</summary>
+    /// <summary>The latest settings from the servers, as a configuration source.</summary>
     public ConfigObject Source => AutoConfigSource.Of(_given.Config);
 
     protected override string HostsKey => "auto_config.server_addresses";
 
     private string Token => _given.Config?.Acl?.Tokens?.Agent ?? "";
 
-    /// <summary>The configuration that the agent is made from: with what the file has, or else with what the servers give.</summary>
+    /// <summary>
+    /// Returns the agent's effective configuration, using the persisted settings if available and otherwise fetching them from the servers.
+    /// </summary>
     /// <inheritdoc cref="Enrollment.FirstAsync" path="/exception"/>
     public async Task<LoadedConfig> ConfigureAsync(CancellationToken cancellation)
     {
@@ -55,7 +57,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
         return loaded;
     }
 
-    /// <summary>It came with the settings.</summary>
+    /// <summary>Returns the certificate that was issued together with the settings.</summary>
     public override Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation) => Task.FromResult(SignedOf(_given));
 
     public override Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) =>
@@ -66,7 +68,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
         List<string> hosts = [];
         foreach (string text in Config.AutoConfig.ServerAddresses)
         {
-            // Such a text may have credentials in it, which belong neither in a look-up nor in the log.
+            // A cloud auto-join string may contain credentials, which must not appear in a DNS lookup or in the log.
             if (RetryJoin.ProviderFault(text) is { } fault) CertificateLog.NotResolved(Logger, fault);
             else hosts.Add(text);
         }
@@ -88,14 +90,16 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
         return SignedOf(_given);
     }
 
-    /// <summary>Token and certificate are of no use to an agent that has been given another name since.</summary>
+    /// <summary>
+    /// Returns whether the persisted data belongs to this node. The token and certificate are useless if the agent has been renamed.
+    /// </summary>
     private bool IsOfThisNode(AutoConfigValues kept)
     {
         AgentConfig with = load(AutoConfigSource.Of(kept)).Config;
         return with.Node.Name == kept.NodeName && with.Node.Datacenter == kept.Datacenter;
     }
 
-    /// <summary>Null after the reason is logged; whoever brings the file may still be on the way.</summary>
+    /// <summary>Returns the intro token, or logs the error and returns null. The token file may not have been provisioned yet.</summary>
     private async Task<string?> IntroTokenAsync(CancellationToken cancellation)
     {
         if (Config.AutoConfig.IntroToken.Length > 0) return Config.AutoConfig.IntroToken;
@@ -109,7 +113,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
     private async Task KeepAsync(AutoConfigResponse given)
     {
         _given = given;
-        // Answers arrive on the threads of connections, which must not wait for the disk.
+        // Replies arrive on connection threads, which must not block on disk I/O.
         if (await _files.RunAsync(() => _file?.Write(given)) is { } fault) CertificateLog.SettingsNotKept(Logger, fault);
     }
 

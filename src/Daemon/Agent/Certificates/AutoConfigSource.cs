@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>Puts the settings from the servers into the words of configuration files. Empty texts count as not set.</summary>
+/// <summary>Converts the settings from the servers to config file keys. Empty strings are treated as unset.</summary>
 internal static class AutoConfigSource
 {
     public static ConfigObject Of(AutoConfigValues? given)

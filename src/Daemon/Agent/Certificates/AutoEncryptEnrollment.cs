@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary><c>auto_encrypt</c>: the agent's own token earns it a certificate, from the hosts that it is to join.</summary>
+/// <summary>Implements <c>auto_encrypt</c>: the agent uses its ACL token to request a certificate from its join addresses.</summary>
 internal sealed class AutoEncryptEnrollment(AgentConfig config, Func<string> token, TimeProvider time, ILogger logger)
     : Enrollment("auto-encrypt", config.AutoEncrypt.DnsSan, config.AutoEncrypt.IpSan, config, time, logger)
 {

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
-/// Keeps a server that hands out certificates trusting them: it follows the roots of the mesh and adds them to its own authorities.
+/// Watches the Connect CA roots and adds them to a server's trusted CAs, so that the server trusts the agent certificates it issues.
 /// </summary>
 internal sealed class CaRootsWatcher(AgentCache cache, AgentTls tls, TimeProvider time, ILogger logger) : IAsyncDisposable
 {

@@ -2,17 +2,17 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>One certificate that the agent keeps, with those who wait for the next. One request serves all of them.</summary>
+/// <summary>A cached leaf certificate and the requests waiting for its successor. One signing request serves all waiters.</summary>
 internal sealed class CachedLeaf
 {
     private Task<RpcResult<IssuedCert>>? _fetch;
 
-    /// <summary>Guards everything else here.</summary>
+    /// <summary>Guards <c>Life</c>, <c>Waiting</c> and the in-flight fetch.</summary>
     public Lock Gate { get; } = new();
 
     public LeafLife Life { get; } = new();
 
-    /// <summary>Requests that wait for a newer one. They see to it that the certificate is renewed in time.</summary>
+    /// <summary>Number of requests blocking for a newer certificate. These requests drive its timely renewal.</summary>
     public int Waiting { get; set; }
 
     public DateTimeOffset AskedAt { get; set; }
@@ -20,7 +20,7 @@ internal sealed class CachedLeaf
     /// <summary>The token's permissions at the last request; null if they were unknown. Guarded by the owner's lock.</summary>
     public string? PermissionsVersion { get; set; }
 
-    /// <summary>Joins the fetch that goes on, or begins one.</summary>
+    /// <summary>Joins the in-flight fetch, or starts a new one.</summary>
     public Task<RpcResult<IssuedCert>> FetchAsync(Func<Task<RpcResult<IssuedCert>>> fetch)
     {
         lock (Gate)

@@ -11,14 +11,16 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>How a client agent without a valid certificate gets one: it asks its servers in turn, over TLS without one.</summary>
-/// <param name="kind">Its name in the log.</param>
+/// <summary>
+/// Obtains a certificate for a client agent that has no valid one, by trying each server in turn over TLS without a client certificate.
+/// </summary>
+/// <param name="kind">The enrollment method's name in logs.</param>
 internal abstract class Enrollment(
     string kind, IReadOnlyList<string> dnsNames, IReadOnlyList<IPAddress> addresses, AgentConfig config, TimeProvider time, ILogger logger)
 {
     private static readonly TimeSpan s_pauseMax = TimeSpan.FromMinutes(10);
 
-    /// <summary>What the certificate is for.</summary>
+    /// <summary>The names and addresses that the certificate is requested for.</summary>
     public LeafRequest Names => new()
     {
         Node = Config.Node.Name,
@@ -30,9 +32,9 @@ internal abstract class Enrollment(
 
     protected ILogger Logger => logger;
 
-    /// <summary>The certificate to begin with, and its key. Asks again and again until a server has signed.</summary>
-    /// <exception cref="OperationCanceledException">The agent ends.</exception>
-    /// <exception cref="ConfigException">What a server gave cannot be used, and asking again would not help.</exception>
+    /// <summary>Returns the initial certificate and its key. Retries until a server signs it.</summary>
+    /// <exception cref="OperationCanceledException">The agent is shutting down.</exception>
+    /// <exception cref="ConfigException">A server's reply is unusable, and retrying would not help.</exception>
     public virtual async Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation)
     {
         TimeSpan pause = TimeSpan.Zero;
@@ -45,14 +47,14 @@ internal abstract class Enrollment(
         }
     }
 
-    /// <summary>Asks each server once; null when none has signed, and the log says why.</summary>
-    /// <param name="known">A server of the pool, to be asked before those of the configuration.</param>
+    /// <summary>Tries each server once. If none signs the certificate, logs the errors and returns null.</summary>
+    /// <param name="known">A server from the gossip pool, tried before the configured servers.</param>
     /// <inheritdoc cref="FirstAsync" path="/exception"/>
     public async Task<SignedResponse?> TryAsync(TlsContext tls, IPEndPoint? known, CancellationToken cancellation)
     {
         using SigningKey key = SigningKey.Create();
         string datacenter = Config.Node.Datacenter;
-        // The trust domain comes with the answer.
+        // The trust domain is unknown until a server replies.
         string csr = SigningRequest.Create(new SpiffeAgent("unknown", datacenter, Names.Node), key, Names.DnsNames, Names.Addresses);
         List<IPEndPoint> servers = known is null ? [] : [known];
         foreach (ResolvedJoin found in await new JoinAddresses(() => Config.Ports.Server).ResolveAsync(Hosts(), cancellation))
@@ -72,21 +74,21 @@ internal abstract class Enrollment(
         return null;
     }
 
-    /// <summary>The agent goes on with this certificate and these roots.</summary>
+    /// <summary>Called when the agent switches to a renewed certificate or new roots.</summary>
     public virtual Task RenewedAsync(IssuedCert certificate, RpcResult<IndexedCARoots> roots) => Task.CompletedTask;
 
-    /// <summary>The setting that names the servers.</summary>
+    /// <summary>The config key that lists the servers.</summary>
     protected abstract string HostsKey { get; }
 
-    /// <summary>Where servers are, each with or without its port for calls.</summary>
+    /// <summary>Returns the server addresses, each with an optional RPC port.</summary>
     protected abstract IReadOnlyList<string> Hosts();
 
-    /// <summary>Asks one server; null after the reason is logged.</summary>
-    /// <param name="key">Goes with the certificate, and not to the server.</param>
+    /// <summary>Requests a certificate from one server. On failure, logs the error and returns null.</summary>
+    /// <param name="key">The private key, which is attached to the result and never sent to the server.</param>
     protected abstract Task<SignedResponse?> AskAsync(
         RpcPool pool, IPEndPoint server, string csr, string key, CancellationToken cancellation);
 
-    /// <summary>Null after the error is logged.</summary>
+    /// <summary>Sends an RPC to one server. On failure, logs the error and returns null.</summary>
     protected async Task<TReply?> CallAsync<TRequest, TReply>(
         RpcPool pool, IPEndPoint server, RpcMethodCall<TRequest, RpcResult<TReply>> method, TRequest request,
         CancellationToken cancellation)

@@ -8,16 +8,16 @@ using Consul.Fast.Daemon.Rpc.Methods;
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
-/// The certificates of the services on this host, with their keys, which are made here and go nowhere else. Each is kept and renewed
-/// as long as somebody asks for it. Thread safe.
+/// Caches the leaf certificates of local services. Private keys are generated locally and never sent to the servers. Each certificate is
+/// cached and renewed for as long as it is requested. Thread safe.
 /// </summary>
-/// <param name="cache">Has the roots, and tells when they change.</param>
-/// <param name="datacenter">The agent's own.</param>
+/// <param name="cache">Provides the CA roots and reports changes to them.</param>
+/// <param name="datacenter">The agent's datacenter.</param>
 internal sealed class LeafCertificates(AgentCache cache, string datacenter, TimeProvider time)
 {
     private static readonly TimeSpan s_longestWait = TimeSpan.FromMinutes(10);
 
-    /// <summary>For so long a certificate is kept that nobody asks for.</summary>
+    /// <summary>How long a certificate stays cached after its last request.</summary>
     private static readonly TimeSpan s_kept = TimeSpan.FromHours(72);
 
     private static readonly TimeSpan s_pauseAfterError = TimeSpan.FromSeconds(1);
@@ -26,7 +26,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     private readonly Dictionary<string, CachedLeaf> _leaves = new(StringComparer.Ordinal);
     private DateTimeOffset _cleanedAt = time.GetUtcNow();
 
-    /// <summary>The certificate with its key.</summary>
+    /// <summary>Returns the certificate with its private key.</summary>
     public async ValueTask<CacheResult<IssuedCert>> GetAsync(LeafRequest request)
     {
         CachedLeaf leaf = await OpenAuthorizedAsync(request);
@@ -36,7 +36,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         return current == leaf ? answer : await ReadAsync(current, request with { MinIndex = 0 });
     }
 
-    /// <summary>Takes a certificate that came another way, to renew it as all others.</summary>
+    /// <summary>Adds a certificate that was obtained elsewhere, so that it is renewed like the others.</summary>
     public void Keep(LeafRequest request, IssuedCert certificate)
     {
         CachedLeaf leaf = Open(request);
@@ -45,7 +45,8 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 
     /// <summary>
     /// Returns the request's entry. A service's entry is replaced if the token's permissions have changed and do not include
-    /// <c>service:write</c>; the CA then decides about a new certificate. Other changes keep it, so editing a policy rotates nothing.
+    /// <c>service:write</c>; the CA then decides whether to issue a new certificate. Other changes keep the entry, so editing a policy does
+    /// not rotate certificates.
     /// </summary>
     private async ValueTask<CachedLeaf> OpenAuthorizedAsync(LeafRequest request)
     {
@@ -66,7 +67,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         bool waits = request.MinIndex > 0;
         lock (leaf.Gate)
         {
-            // Whoever waits keeps it in order, so that it need not be looked at again.
+            // A blocking request keeps the certificate up to date, so it need not be checked again.
             if (!waits && leaf is { Waiting: > 0, Life.Certificate: { } present })
                 return new CacheResult<IssuedCert>(present, IsHit: true, time.GetUtcNow() - leaf.Life.FetchedAt);
             if (waits) leaf.Waiting++;
@@ -122,7 +123,10 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
         }
     }
 
-    /// <summary>An old certificate is better than none, but not for who has lost the right to it.</summary>
+    /// <summary>
+    /// Returns whether to keep serving the old certificate after an error. An unexpired certificate is better than none, unless ACLs denied
+    /// the request.
+    /// </summary>
     private bool MayStay(string error, IssuedCert present) =>
         !AccessErrors.IsRefusal(error) && present.ValidBefore.ToUtc() > time.GetUtcNow().UtcDateTime;
 
@@ -130,8 +134,8 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
 
     private static async Task Suppressed(Task task) => await task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-    /// <param name="seen">Wait until they are newer; 0 for the present ones.</param>
-    /// <param name="wait">For how long.</param>
+    /// <param name="seen">The index to block on; 0 to return the current roots.</param>
+    /// <param name="wait">The maximum wait time.</param>
     private ValueTask<RpcResult<IndexedCARoots>> RootsAsync(LeafRequest request, ulong seen, TimeSpan wait) => cache.RootsAsync(new()
     {
         Datacenter = request.Datacenter,

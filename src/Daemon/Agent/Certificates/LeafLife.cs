@@ -3,15 +3,15 @@ using Consul.Fast.Daemon.Rpc.Messages;
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
 /// <summary>
-/// When a certificate is replaced: at some time after 60 and before 90 percent of its life, spread so that the certificates of a
-/// cluster do not end together; and within half a minute after the mesh got another root. Pure: moments and chances are arguments.
+/// Decides when to renew a certificate: at a random point between 60 and 90 percent of its lifetime, so that a cluster's certificates are
+/// not renewed together, and within 30 seconds of a CA root rotation. Deterministic: times and random values are passed as arguments.
 /// </summary>
 internal sealed class LeafLife
 {
     private const double Earliest = 0.6;
     private const double Latest = 0.9;
 
-    /// <summary>Renewals after a change of the root are spread over so long, and so are attempts that the servers put off.</summary>
+    /// <summary>The jitter window for renewals after a root rotation, and for retries after rate limiting.</summary>
     private static readonly TimeSpan s_spread = TimeSpan.FromSeconds(30);
 
     private string _authority = "";
@@ -21,14 +21,14 @@ internal sealed class LeafLife
     private DateTimeOffset _firstRefusal;
     private int _refusals;
 
-    /// <summary>The present certificate; null before the first.</summary>
+    /// <summary>The current certificate; null until the first is issued.</summary>
     public IssuedCert? Certificate { get; private set; }
 
     public DateTimeOffset FetchedAt { get; private set; }
 
-    /// <summary>Takes a new certificate.</summary>
-    /// <param name="authority">The id of the key that signed it.</param>
-    /// <param name="chance">From 0 to 1, at random.</param>
+    /// <summary>Stores a new certificate.</summary>
+    /// <param name="authority">The ID of the signing key.</param>
+    /// <param name="chance">A random value between 0 and 1.</param>
     public void Accept(IssuedCert certificate, string authority, DateTimeOffset now, double chance)
     {
         Certificate = certificate;
@@ -42,16 +42,21 @@ internal sealed class LeafLife
         _refusals = 0;
     }
 
-    /// <summary>The servers have too much to do: each refusal in a row moves the next attempt further away from the first one.</summary>
+    /// <summary>
+    /// Backs off after the servers rate-limited a request. Each consecutive rejection widens the retry window, measured from the first
+    /// rejection.
+    /// </summary>
     public void PutOff(DateTimeOffset now, double chance)
     {
         if (_refusals++ == 0) _firstRefusal = now;
         _retryAt = _firstRefusal + (s_spread * ((_refusals + 1) * chance));
     }
 
-    /// <summary>When the next certificate is due; not later than now when it is.</summary>
-    /// <param name="authority">The id of the key that signs now; empty while it is unknown.</param>
-    /// <param name="atOnce">Somebody asks who would have to come again otherwise.</param>
+    /// <summary>Returns when the next certificate is due. A time at or before <c>now</c> means immediately.</summary>
+    /// <param name="authority">The ID of the active signing key; empty if unknown.</param>
+    /// <param name="atOnce">
+    /// True for a non-blocking request, which renews immediately after a root rotation so that the caller need not poll.
+    /// </param>
     public DateTimeOffset DueAt(string authority, DateTimeOffset now, double chance, bool atOnce)
     {
         if (Certificate is null) return now;

@@ -2,25 +2,27 @@ using System.Net;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>Who wants a certificate, and whether only a newer one will do.</summary>
+/// <summary>A request for a leaf certificate, optionally blocking for a newer one.</summary>
 internal sealed record LeafRequest
 {
-    /// <summary>Empty for the agent's own.</summary>
+    /// <summary>Empty for the agent's datacenter.</summary>
     public string Datacenter { get; init; } = "";
 
     public string Token { get; init; } = "";
 
-    /// <summary>The service that it is to name; empty for a certificate of the agent.</summary>
+    /// <summary>The service to issue the certificate for; empty for an agent certificate.</summary>
     public string Service { get; init; } = "";
 
-    /// <summary>The node whose agent it is to name.</summary>
+    /// <summary>The node name, for an agent certificate.</summary>
     public string Node { get; init; } = "";
 
     public IReadOnlyList<string> DnsNames { get; init; } = [];
 
     public IReadOnlyList<IPAddress> Addresses { get; init; } = [];
 
-    /// <summary>Wait for one with a higher index; 0 for none, which has the present one checked at once.</summary>
+    /// <summary>
+    /// Blocks until the certificate has a higher index. 0 does not block, and checks the current certificate immediately.
+    /// </summary>
     public ulong MinIndex { get; init; }
 
     /// <summary>How long to wait; zero for the default.</summary>
@@ -28,7 +30,7 @@ internal sealed record LeafRequest
 
     public CancellationToken Cancellation { get; init; }
 
-    /// <summary>What decides which certificate belongs to the request.</summary>
+    /// <summary>The cache key that identifies the request's certificate.</summary>
     public string Key => string.Join(
         '\n', [Datacenter, Token, Service, Node, .. DnsNames, .. Addresses.Select(static one => one.ToString())]);
 }

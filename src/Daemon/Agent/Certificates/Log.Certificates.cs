@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>Log messages about the certificate that the agent gets from its servers. Ids 6420 to 6439.</summary>
+/// <summary>Log messages about the agent's server-issued certificate. Event IDs 6420 to 6439.</summary>
 internal static partial class CertificateLog
 {
     [LoggerMessage(6420, LogLevel.Information, "automatically upgraded to TLS")]

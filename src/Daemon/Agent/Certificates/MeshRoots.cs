@@ -3,10 +3,10 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Agent.Certificates;
 
-/// <summary>The roots of the mesh as the agent keeps them.</summary>
+/// <summary>Reads the Connect CA roots through the agent cache.</summary>
 internal static class MeshRoots
 {
-    /// <summary>Those at hand if they will do, otherwise the next.</summary>
+    /// <summary>Returns the cached roots if they satisfy the request, otherwise waits for the next result.</summary>
     public static async ValueTask<RpcResult<IndexedCARoots>> RootsAsync(this AgentCache cache, DcSpecificRequest request) =>
         cache.TryGet(CacheTypes.ConnectCaRoots, request, out CacheResult<IndexedCARoots> kept)
             ? kept.Result : (await cache.WaitAsync(CacheTypes.ConnectCaRoots, request)).Result;

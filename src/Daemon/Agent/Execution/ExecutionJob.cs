@@ -1,10 +1,10 @@
 namespace Consul.Fast.Daemon.Agent.Execution;
 
-/// <summary>What is to be executed: a line for the shell, a program with its arguments, or a script. One of them is given.</summary>
-/// <param name="WaitNs">After this time without a sign of an execution the sender takes it for dead.</param>
+/// <summary>A remote exec job: a shell command, a program with arguments, or a script. Only one of these is set.</summary>
+/// <param name="WaitNs">The sender considers the execution dead after this long without activity.</param>
 internal sealed record ExecutionJob(string Command, IReadOnlyList<string> Args, byte[] Script, long WaitNs)
 {
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Decodes a job. On failure, returns null and the error message.</summary>
     public static ExecutionJob? Decode(ReadOnlyMemory<byte> value, out string error) => ExecutionJson.Read(
         value,
         "agent.remoteExecSpec",

@@ -4,7 +4,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Execution;
 
-/// <summary>The JSON that sender and agents of a remote execution exchange: one object each.</summary>
+/// <summary>Encodes and decodes the JSON objects that the sender and the agents exchange during a remote execution.</summary>
 internal static class ExecutionJson
 {
     public static T? Read<T>(ReadOnlyMemory<byte> text, string typeName, Func<JsonFields, T> read, out string error)

@@ -9,22 +9,22 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Agent.Execution;
 
 /// <summary>The keys through which the sender and the agents of one remote execution communicate.</summary>
-/// <param name="token">The agent's own.</param>
+/// <param name="token">The agent token.</param>
 internal sealed class ExecutionKeys(RpcServices services, string datacenter, string node, string token, ExecutionOrder order)
 {
-    /// <summary>Below the session: the job.</summary>
+    /// <summary>The key of the job spec, under the session prefix.</summary>
     public const string Job = "job";
 
-    /// <summary>Below the session and the node: the execution begins.</summary>
+    /// <summary>The key that acknowledges the start of execution, under the session and node prefix.</summary>
     public const string Acknowledgement = "ack";
 
-    /// <summary>Below the session and the node: the exit code in decimal.</summary>
+    /// <summary>The key of the decimal exit code, under the session and node prefix.</summary>
     public const string Exit = "exit";
 
-    /// <summary>Below the session and the node: numbered pieces of output; an empty one is a keep-alive.</summary>
+    /// <summary>The prefix of the numbered output chunks, under the session and node prefix. An empty chunk is a keep-alive.</summary>
     public const string Output = "out";
 
-    /// <summary>The job, or null when there is none.</summary>
+    /// <summary>Reads the job spec. The value is null if there is none.</summary>
     public async Task<RpcResult<DirEntry?>> ReadJobAsync(bool stale, CancellationToken stop)
     {
         var request = new KeyRequest
@@ -37,7 +37,7 @@ internal sealed class ExecutionKeys(RpcServices services, string datacenter, str
         return await services.CallAsync(KvsMethods.Get, request).AsTask().WaitAsync(stop).ConfigureAwait(false);
     }
 
-    /// <summary>Writes a key that is bound to the sender's session. Null on success, otherwise the error.</summary>
+    /// <summary>Writes a key locked by the sender's session. Returns null on success, otherwise the error.</summary>
     public async Task<string?> WriteAsync(string name, byte[] value, CancellationToken stop)
     {
         var request = new KvsRequest

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Daemon.Agent.Execution;
 
-/// <summary>What the event of a remote execution carries: where the job lies and its results go.</summary>
-/// <param name="Session">Of the sender; what depends on it ends with the execution.</param>
+/// <summary>The payload of a remote exec event: the KV location of the job and its results.</summary>
+/// <param name="Session">The sender's session. The keys bound to it are deleted when the execution ends.</param>
 internal sealed record ExecutionOrder(string Prefix, string Session)
 {
     /// <summary>The name of the event.</summary>
     public const string EventName = "_rexec";
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Decodes an event payload. On failure, returns null and the error message.</summary>
     public static ExecutionOrder? Decode(ReadOnlyMemory<byte> payload, out string error) => ExecutionJson.Read(
         payload, "agent.remoteExecEvent",
         static fields => new ExecutionOrder(fields.String(nameof(Prefix)), fields.String(nameof(Session))), out error);

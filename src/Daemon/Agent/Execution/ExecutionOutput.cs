@@ -2,17 +2,17 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Daemon.Agent.Execution;
 
-/// <summary>Sends the output of an execution in pieces, and a keep-alive when there is none.</summary>
-/// <param name="write">Sends a piece; false when no more is wanted.</param>
+/// <summary>Sends a command's output in chunks, and keep-alives while there is no output.</summary>
+/// <param name="write">Sends a chunk; returns false to stop sending.</param>
 internal sealed class ExecutionOutput(TimeSpan wait, Func<byte[], Task<bool>> write)
 {
     private const int PieceMax = 4096;
 
-    /// <summary>After this time without more output a smaller piece is sent.</summary>
+    /// <summary>A partial chunk is sent after this long without further output.</summary>
     private static readonly TimeSpan IdleMax = TimeSpan.FromMilliseconds(500);
 
     /// <summary>
-    /// Bounds of the interval that a sender may set, so that keep-alives neither flood the servers nor exceed a timer's range.
+    /// Bounds on the sender's keep-alive interval, so that keep-alives neither flood the servers nor exceed a timer's range.
     /// </summary>
     private static readonly TimeSpan WaitMin = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
@@ -24,8 +24,8 @@ internal sealed class ExecutionOutput(TimeSpan wait, Func<byte[], Task<bool>> wr
     private long _sentAt = Stopwatch.GetTimestamp();
     private bool _wanted = true;
 
-    /// <summary>Reads to the end, also when the output is not wanted: a program that cannot write hangs.</summary>
-    /// <returns>Whether all was sent.</returns>
+    /// <summary>Reads the output to the end, even after sending has stopped, because the process would block on a full pipe.</summary>
+    /// <returns>Whether all output was sent.</returns>
     public async Task<bool> SendAsync(Stream source, CancellationToken stop)
     {
         while (true)
@@ -45,7 +45,7 @@ internal sealed class ExecutionOutput(TimeSpan wait, Func<byte[], Task<bool>> wr
         }
     }
 
-    /// <summary>Waits for more output until something is due, and sends that.</summary>
+    /// <summary>Waits for more output until a partial chunk or a keep-alive is due, and then sends it.</summary>
     private async Task AttendAsync(Task reading, long readAt)
     {
         TimeSpan untilSign = _wait - Stopwatch.GetElapsedTime(_sentAt);

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Execution;
 
-/// <summary>Log messages about remote execution; ids from 5660.</summary>
+/// <summary>Log messages about remote execution; event IDs start at 5660.</summary>
 internal static partial class ExecutionLog
 {
     [LoggerMessage(5660, LogLevel.Debug, "received remote exec event: id={Id}")]

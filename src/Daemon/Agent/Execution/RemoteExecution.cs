@@ -12,12 +12,12 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Execution;
 
 /// <summary>
-/// Executes at this agent what <c>consul exec</c> orders anywhere in the datacenter. Disposing it ends all that runs. Thread safe.
+/// Runs <c>consul exec</c> jobs from anywhere in the datacenter on this agent. Disposing it stops all running jobs. Thread safe.
 /// </summary>
 internal sealed class RemoteExecution(
     string datacenter, string node, RpcServices services, TokenStore tokens, ScriptLauncher scripts, ILogger logger) : IAsyncDisposable
 {
-    /// <summary>Reports an error of this agent to the sender.</summary>
+    /// <summary>The exit code that reports an agent-side error to the sender.</summary>
     private const int AgentFault = 255;
 
     private readonly Lock _gate = new();
@@ -25,7 +25,7 @@ internal sealed class RemoteExecution(
     private readonly WorkQueue _files = new("exec-scripts");
     private readonly CancellationTokenSource _stop = new();
 
-    /// <summary>Begins the execution that an event orders, and returns at once.</summary>
+    /// <summary>Starts the job for an event and returns immediately.</summary>
     public void Take(ConsulEventPayload fired)
     {
         lock (_gate)
@@ -79,7 +79,7 @@ internal sealed class RemoteExecution(
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
         {
-            // The agent stops, and so does the command; the sender sees no more keep-alives.
+            // The agent is shutting down, which stops the command; the sender receives no more keep-alives.
         }
         catch (Exception fault)
         {
@@ -89,7 +89,7 @@ internal sealed class RemoteExecution(
 
     private async Task<ExecutionJob?> ReadJobAsync(ExecutionKeys own)
     {
-        // Any server answers, so that a thousand agents do not all ask the leader; it may not have the job yet.
+        // Try a stale read first, so that thousands of agents do not all query the leader. A follower may not have the job yet.
         RpcResult<DirEntry?> read = await own.ReadJobAsync(stale: true, _stop.Token).ConfigureAwait(false);
         if (read is { Error: null, Value: null })
         {
@@ -114,7 +114,7 @@ internal sealed class RemoteExecution(
         return job;
     }
 
-    /// <summary>The exit code; null when the sender has got one already.</summary>
+    /// <summary>Runs the job and returns its exit code, or null if an exit code has already been sent.</summary>
     private async Task<int?> ExecuteAsync(ExecutionJob job, ExecutionKeys own)
     {
         TemporaryScript? file = null;

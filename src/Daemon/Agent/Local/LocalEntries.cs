@@ -3,33 +3,38 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent.Local;
 
-/// <summary>What is kept about a service, a check or the node besides the record. Guarded by the lock of the state.</summary>
+/// <summary>The sync state of a service, a check or the node. Guarded by the local state's lock.</summary>
 internal abstract class LocalEntry
 {
-    /// <summary>Empty takes the agent's default token.</summary>
+    /// <summary>The ACL token; empty to use the agent's default token.</summary>
     public string Token { get; set; } = "";
 
-    /// <summary>The catalog is known to hold exactly this, or refuses it and is not asked again before the next full sync.</summary>
+    /// <summary>
+    /// True if the catalog is known to match this entry, or rejected it, in which case it is not retried until the next full sync.
+    /// </summary>
     public bool InSync { get; private set; }
 
-    /// <summary>The error with which the servers refused this; null when they did not.</summary>
+    /// <summary>The error with which the servers rejected this entry, or null.</summary>
     public string? Refusal { get; private set; }
 
-    /// <summary>Removed here, and kept with its token until the servers have confirmed it.</summary>
+    /// <summary>
+    /// True if the entry was removed locally. It is retained with its token until the servers confirm the deregistration.
+    /// </summary>
     public bool Deleted { get; set; }
 
     /// <summary>
-    /// It was removed while in sync, and the removal is not synced yet: adding the same again, as a reload does, needs no sync.
+    /// True if the entry was removed while in sync and the removal has not been synced yet. Re-adding the same content, as a reload does,
+    /// then needs no sync.
     /// </summary>
     public bool Untold { get; set; }
 
-    /// <summary>Rises with each change, so that a completed sync of an older content does not hide a newer one.</summary>
+    /// <summary>Incremented on each change, so that syncing an older version does not mark a newer version as in sync.</summary>
     public long Revision { get; set; }
 
-    /// <summary>Whether the catalog still holds what was here.</summary>
+    /// <summary>Whether the catalog still has this entry's content.</summary>
     public bool Mirrored => Deleted ? Untold : InSync && Refusal is null;
 
-    /// <summary>Marks for removal.</summary>
+    /// <summary>Marks the entry for removal.</summary>
     public void Delete()
     {
         Untold = Mirrored;
@@ -39,14 +44,14 @@ internal abstract class LocalEntry
         Revision++;
     }
 
-    /// <summary>The catalog holds exactly this.</summary>
+    /// <summary>Marks the entry as matching the catalog.</summary>
     public virtual void Settle()
     {
         InSync = true;
         Refusal = null;
     }
 
-    /// <summary>Marks the entry for sync. A refusal is kept, so that the same one is not logged again.</summary>
+    /// <summary>Marks the entry for sync. The last rejection is retained, so that the same error is not logged again.</summary>
     public void Unsettle() => InSync = false;
 
     public void Compared(bool isSame)
@@ -55,7 +60,7 @@ internal abstract class LocalEntry
         else Unsettle();
     }
 
-    /// <summary>The servers refused this: it is not sent again until it changes or the next full sync.</summary>
+    /// <summary>Records a rejection by the servers. The entry is not sent again until it changes or the next full sync runs.</summary>
     /// <returns>False when the error is the same as before.</returns>
     public bool Refuse(string error)
     {
@@ -66,7 +71,7 @@ internal abstract class LocalEntry
     }
 
     /// <summary>
-    /// Takes the place of an entry with the same content. One that was refused is tried again, since it was registered anew.
+    /// Inherits the sync state of a replaced entry with the same content. A rejected entry is retried, because it was registered again.
     /// </summary>
     public void Continue(LocalEntry old)
     {
@@ -75,7 +80,7 @@ internal abstract class LocalEntry
     }
 }
 
-/// <summary>What is registered about the node itself.</summary>
+/// <summary>The local entry for the node itself.</summary>
 internal sealed class NodeEntry : LocalEntry
 {
     public SortedMap<string> Metadata { get; set; } = SortedMap<string>.Empty;
@@ -83,21 +88,21 @@ internal sealed class NodeEntry : LocalEntry
 
 internal sealed class ServiceEntry : LocalEntry
 {
-    /// <summary>Null for what only the catalog had, to be removed there.</summary>
+    /// <summary>Null for a service that exists only in the catalog and must be deregistered.</summary>
     public NodeService? Service { get; set; }
 
     /// <summary>
-    /// The tags as they were registered here; with <see cref="NodeService.EnableTagOverride"/> the service has those of the catalog.
+    /// The tags as registered locally. With <see cref="NodeService.EnableTagOverride"/>, the service itself has the catalog's tags.
     /// </summary>
     public IReadOnlyList<string>? DefinedTags { get; init; }
 
-    /// <summary>The tags were set here and are not in the catalog yet: this once they override those of the catalog.</summary>
+    /// <summary>True if the tags were set locally and have not been synced yet. They then override the catalog's tags once.</summary>
     public bool HasNewTags { get; set; }
 
-    /// <summary>Whether the tags of the catalog count.</summary>
+    /// <summary>Whether the catalog's tags take precedence.</summary>
     public bool TakesTags => Service is { EnableTagOverride: true } && !Deleted && !HasNewTags;
 
-    /// <summary>Completed at the next change of the service; null without a waiting caller.</summary>
+    /// <summary>Completed on the service's next change; null if no caller is waiting.</summary>
     public TaskCompletionSource? Changed { get; set; }
 
     public override void Settle()
@@ -109,20 +114,20 @@ internal sealed class ServiceEntry : LocalEntry
 
 internal sealed class CheckEntry : LocalEntry
 {
-    /// <summary>Null for what only the catalog had, to be removed there.</summary>
+    /// <summary>Null for a check that exists only in the catalog and must be deregistered.</summary>
     public HealthCheck? Check { get; set; }
 
-    /// <summary>Clock reading at which it became critical; null while it is not.</summary>
+    /// <summary>The timestamp at which the check became critical; null if it is not critical.</summary>
     public long? CriticalSince { get; set; }
 
-    /// <summary>It has been run, or its result has come from outside.</summary>
+    /// <summary>True once the check has run or has received an external result.</summary>
     public bool HasResult { get; set; }
 
-    /// <summary>Set while a change of the output alone waits for its turn to be synced.</summary>
+    /// <summary>Set while the sync of an output-only change is deferred.</summary>
     public DeferredSync? Deferred { get; set; }
 }
 
-/// <summary>The timer behind a deferred sync of one check's output.</summary>
+/// <summary>The timer for the deferred sync of one check's output.</summary>
 internal sealed class DeferredSync(LocalState state, string checkId) : TimerEntry, IThreadPoolWorkItem
 {
     public string CheckId => checkId;

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Agent.Local;
 
 internal sealed partial class LocalState : ICheckNotifier, IAliasSource
 {
-    /// <summary>Adds or replaces a check; the text of the fault when its service is not here.</summary>
+    /// <summary>Adds or replaces a check. Returns an error if its service is not registered.</summary>
     public string? AddCheck(HealthCheck check, string token)
     {
         lock (_gate)
@@ -23,7 +23,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         return null;
     }
 
-    /// <summary>Marks a check for removal; false when there is none.</summary>
+    /// <summary>Marks a check for removal. Returns false if the check does not exist.</summary>
     public bool RemoveCheck(string id)
     {
         lock (_gate)
@@ -39,9 +39,9 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
     }
 
     /// <summary>
-    /// Takes the result of a check. A new status is synced at once, and so is the first result, which explains why a check is
-    /// critical from the start; a new output alone waits for the update interval, because outputs that carry times or counters
-    /// would otherwise write to the catalog for ever.
+    /// Records a check result. A status change is synced immediately, and so is the first result, which explains why a check starts out
+    /// critical. An output-only change is deferred for the update interval, because outputs that contain timestamps or counters would
+    /// otherwise cause constant catalog writes.
     /// </summary>
     public void UpdateCheck(string checkId, string status, string output)
     {
@@ -56,7 +56,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
             entry.Check = check with { Status = status, Output = output };
             if (deferred)
             {
-                // No new revision: a sync on its way must not be repeated early for the sake of this output.
+                // Don't increment the revision: an output-only change must not cause an in-flight sync to be retried early.
                 Defer(entry, checkId);
                 return;
             }
@@ -69,7 +69,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         SyncWanted();
     }
 
-    /// <summary>The port of the proxy through which a check reaches its service; 0 for none.</summary>
+    /// <summary>Sets the proxy port through which a check reaches its service; 0 for none.</summary>
     public void SetExposedPort(string checkId, long port)
     {
         lock (_gate)
@@ -89,13 +89,13 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         lock (_gate) return _checks.TryGetValue(id, out CheckEntry? entry) && !entry.Deleted ? entry.Check : null;
     }
 
-    /// <summary>The token a check was registered with; empty for none.</summary>
+    /// <summary>Returns the token that a check was registered with; empty for none.</summary>
     public string CheckToken(string id)
     {
         lock (_gate) return _checks.TryGetValue(id, out CheckEntry? entry) ? entry.Token : "";
     }
 
-    /// <summary>All checks, ordered by id.</summary>
+    /// <summary>Returns all checks, sorted by ID.</summary>
     public IReadOnlyList<HealthCheck> Checks()
     {
         lock (_gate)
@@ -111,7 +111,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         }
     }
 
-    /// <summary>The critical checks and for how long they have been so.</summary>
+    /// <summary>Returns the critical checks and how long each has been critical.</summary>
     public IReadOnlyList<(HealthCheck Check, TimeSpan Duration)> CriticalChecks()
     {
         lock (_gate)
@@ -127,12 +127,12 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         }
     }
 
-    /// <summary>The time of a deferred output has come.</summary>
+    /// <summary>Marks a check for sync when its deferral expires.</summary>
     internal void EndDeferral(DeferredSync deferral)
     {
         lock (_gate)
         {
-            // The check may have been replaced meanwhile; its new entry has a deferral of its own, or none.
+            // The check may have been replaced in the meantime; the new entry has its own deferral, or none.
             if (!_checks.TryGetValue(deferral.CheckId, out CheckEntry? entry) || entry.Deferred != deferral) return;
             entry.Deferred = null;
             if (entry.Deleted) return;
@@ -159,7 +159,7 @@ internal sealed partial class LocalState : ICheckNotifier, IAliasSource
         _checks[check.CheckId] = entry;
     }
 
-    /// <summary>A check carries the name and the tags of its service, also when only that was registered anew.</summary>
+    /// <summary>Updates the service name and tags on a check, which is needed when only its service was registered again.</summary>
     private static void Follow(CheckEntry entry, NodeService service)
     {
         if (entry is not { Deleted: false, Check: { } check } || !IsOf(check, service.Id)) return;

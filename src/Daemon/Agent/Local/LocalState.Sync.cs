@@ -10,20 +10,20 @@ internal enum SyncAction
     Deregister,
 }
 
-/// <summary>A piece of sync work, taken from the local state at one moment.</summary>
-/// <param name="IsCheck">It is about a check, not about a service.</param>
-/// <param name="Service">What to register, or for a check the service to carry along; null when there is none.</param>
-/// <param name="Checks">The checks to register with it.</param>
+/// <summary>A unit of sync work, captured from the local state at one point in time.</summary>
+/// <param name="IsCheck">True for a check, false for a service.</param>
+/// <param name="Service">The service to register; null for checks and deregistrations.</param>
+/// <param name="Checks">The checks to register in the same request.</param>
 internal sealed record SyncWork(
     SyncAction Action, bool IsCheck, string Id, string Token, long Revision, NodeService? Service, IReadOnlyList<PendingCheck> Checks);
 
 internal readonly record struct PendingCheck(HealthCheck Check, long Revision);
 
-/// <summary>The node's metadata to sync, taken from the local state at one moment.</summary>
-/// <param name="InSync">The catalog's record of the node is right, or cannot be changed, and needs no sync.</param>
+/// <summary>The node metadata to sync, captured from the local state at one point in time.</summary>
+/// <param name="InSync">True if the catalog's node entry is correct or cannot be changed, so no sync is needed.</param>
 internal readonly record struct LocalNode(SortedMap<string> Metadata, bool InSync, long Revision);
 
-/// <summary>The side of the local state that anti-entropy uses.</summary>
+/// <summary>The part of the local state that anti-entropy uses.</summary>
 internal sealed partial class LocalState
 {
     private const string ConsulServiceId = "consul";
@@ -40,7 +40,8 @@ internal sealed partial class LocalState
     }
 
     /// <summary>
-    /// Shows nothing to sync until <see cref="Release"/>: a pass must not take what is about to be added again for removed.
+    /// Reports nothing to sync until <see cref="Release"/>, so that a sync pass does not deregister entries that are about to be added
+    /// again.
     /// </summary>
     public void Hold()
     {
@@ -53,7 +54,7 @@ internal sealed partial class LocalState
         SyncWanted();
     }
 
-    /// <summary>Compares with what the catalog holds and marks every difference for the next partial sync.</summary>
+    /// <summary>Compares the local state with the catalog and marks every difference for the next partial sync.</summary>
     public void Compare(bool nodeIsSame, IReadOnlyList<NodeService> remoteServices, IReadOnlyList<HealthCheck> remoteChecks)
     {
         lock (_gate)
@@ -66,8 +67,8 @@ internal sealed partial class LocalState
     }
 
     /// <summary>
-    /// The services that differ from the catalog, or all of them, in the order of their ids. Removals come last: what takes the
-    /// place of something has to be there first, above all a check of a service that stays.
+    /// Returns the IDs of the out-of-sync services, or of all services, sorted by ID. Removals come last, because a replacement must be
+    /// registered first, especially a check of a service that remains.
     /// </summary>
     public IReadOnlyList<string> ServiceIdsToSync(bool all)
     {
@@ -79,8 +80,8 @@ internal sealed partial class LocalState
         lock (_gate) return Ids(_checks, all);
     }
 
-    /// <summary>What is to be done for a service now; checks that use the same token travel with it.</summary>
-    /// <param name="tokenOf">Chooses the token of an operation from the one registered with the item.</param>
+    /// <summary>Returns the pending sync work for a service. Checks that use the same token are sent in the same request.</summary>
+    /// <param name="tokenOf">Selects an operation's token, given the token that the item was registered with.</param>
     public SyncWork? ServiceWork(string id, Func<SyncAction, string, string> tokenOf)
     {
         lock (_gate)
@@ -100,8 +101,8 @@ internal sealed partial class LocalState
     }
 
     /// <summary>
-    /// What is to be done for a check now. Its service does not travel with it: the catalog may know other tags of it by now, or
-    /// refuse it while it holds an earlier form, which must not stay healthy with a check that fails.
+    /// Returns the pending sync work for a check. The service is not included: the catalog may have different tags for it, or may reject it
+    /// while keeping an earlier version, which must not stay healthy while its check fails.
     /// </summary>
     public SyncWork? CheckWork(string id, Func<SyncAction, string, string> tokenOf)
     {
@@ -116,8 +117,8 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>The catalog has lost the service of a check: it is to be registered again.</summary>
-    /// <returns>The id of the service, or null when there is nothing to register.</returns>
+    /// <summary>Marks a check's service for registration after the catalog reported it missing.</summary>
+    /// <returns>The service ID, or null if there is nothing to register.</returns>
     public string? ServiceLost(SyncWork check)
     {
         lock (_gate)
@@ -128,7 +129,7 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>Whether a service waits for its registration whose tags the catalog may know better.</summary>
+    /// <summary>Whether a service that takes its tags from the catalog is waiting to be synced.</summary>
     public bool WantsTags
     {
         get
@@ -137,7 +138,7 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>Takes over the tags that the catalog has for services that allow it.</summary>
+    /// <summary>Adopts the catalog's tags for services that have <c>EnableTagOverride</c> set.</summary>
     public void TakeTags(IReadOnlyList<NodeService> remoteServices)
     {
         lock (_gate)
@@ -149,7 +150,7 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>The servers have accepted a registration with this node metadata.</summary>
+    /// <summary>Records that the servers accepted a registration with this node metadata.</summary>
     public void NodeSynced(in LocalNode told)
     {
         lock (_gate)
@@ -158,13 +159,15 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>The servers refused this node metadata; false when the error is the same as before.</summary>
+    /// <summary>Records that the servers rejected this node metadata. Returns false if the error is the same as before.</summary>
     public bool NodeRefused(in LocalNode told, string error)
     {
         lock (_gate) return _node.Revision == told.Revision && _node.Refuse(error);
     }
 
-    /// <summary>What the servers refuse, as <c>node</c>, <c>service ID</c> or <c>check ID</c>, with their errors.</summary>
+    /// <summary>
+    /// Returns the items that the servers rejected, keyed as <c>node</c>, <c>service ID</c> or <c>check ID</c>, with their errors.
+    /// </summary>
     public List<KeyValuePair<string, string>> Refusals()
     {
         List<KeyValuePair<string, string>> found = [];
@@ -185,7 +188,7 @@ internal sealed partial class LocalState
         return found;
     }
 
-    /// <summary>The servers have accepted <paramref name="work"/>.</summary>
+    /// <summary>Records that the servers accepted <paramref name="work"/>.</summary>
     public void Synced(SyncWork work)
     {
         lock (_gate)
@@ -195,8 +198,12 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>The servers refused <paramref name="work"/>. It is not sent again until it changes or the next full sync.</summary>
-    /// <param name="withChecks">The checks that were sent with a service are refused as well, and need no try of their own.</param>
+    /// <summary>
+    /// Records that the servers rejected <paramref name="work"/>. It is not sent again until it changes or the next full sync runs.
+    /// </summary>
+    /// <param name="withChecks">
+    /// Whether to mark the checks sent with a service as rejected too, so that they are not retried individually.
+    /// </param>
     /// <returns>False when the error is the same as before.</returns>
     public bool Refused(SyncWork work, string error, bool withChecks)
     {
@@ -212,7 +219,7 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>Forgets what was removed; with a service its removed checks, which the servers drop with it.</summary>
+    /// <summary>Drops a deregistered entry. For a service, also drops its removed checks, which the servers delete with it.</summary>
     public void Deregistered(SyncWork work)
     {
         lock (_gate)
@@ -232,7 +239,7 @@ internal sealed partial class LocalState
         }
     }
 
-    /// <summary>The work for something that needs none or is to be removed; null for what is to be registered.</summary>
+    /// <summary>Returns the work for an entry that is in sync or must be deregistered, or null if it must be registered.</summary>
     private static SyncWork? Settled(string id, LocalEntry entry, Func<SyncAction, string, string> tokenOf, bool isCheck)
     {
         if (entry.InSync) return new SyncWork(SyncAction.None, isCheck, id, "", entry.Revision, null, []);
@@ -261,7 +268,7 @@ internal sealed partial class LocalState
 
     private void CompareServices(IReadOnlyList<NodeService> remoteServices)
     {
-        // What the catalog lacks, and removals that were refused before, are tried again.
+        // Retry services that are missing from the catalog, and deregistrations that were rejected earlier.
         var remoteIds = remoteServices.Select(static service => service.Id).ToHashSet(StringComparer.OrdinalIgnoreCase);
         foreach ((string id, ServiceEntry entry) in _services)
         {
@@ -306,7 +313,7 @@ internal sealed partial class LocalState
             }
 
             if (entry is not { Deleted: false, Check: { } local }) continue;
-            // A deferred output has its own time and must not be synced early by the sweep.
+            // A deferred output has its own timer and must not be synced early by the full sync.
             entry.Compared(entry.Deferred is null
                 ? RecordComparison.Same(local, remote)
                 : RecordComparison.Same(local with { Output = "" }, remote with { Output = "" }));

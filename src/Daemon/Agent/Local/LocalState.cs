@@ -4,12 +4,12 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Agent.Local;
 
 /// <param name="NodeName">The node that all checks belong to.</param>
-/// <param name="CheckUpdateInterval">Typical time after which a change of an output alone is synced; zero syncs it at once.</param>
+/// <param name="CheckUpdateInterval">The average delay before an output-only change is synced; zero syncs it immediately.</param>
 internal sealed record LocalStateOptions(string NodeName, TimeSpan CheckUpdateInterval);
 
 /// <summary>
-/// The services and checks of this agent, which is their authority: the catalog is made to match them. Ids that differ only in
-/// case are one, as there. Thread safe; one lock, never held while calling out.
+/// This agent's services and checks. The local state is authoritative, and the catalog is synced to match it. IDs are case-insensitive, as
+/// in the catalog. Thread safe; uses one lock, which is never held during callbacks.
 /// </summary>
 internal sealed partial class LocalState(LocalStateOptions options, TimerWheel wheel)
 {
@@ -19,10 +19,10 @@ internal sealed partial class LocalState(LocalStateOptions options, TimerWheel w
     private readonly NodeEntry _node = new();
     private Action[] _healthWatchers = [];
 
-    /// <summary>Called, on the changing thread, when there is something new to sync. Set once, before the first change.</summary>
+    /// <summary>Called on the modifying thread when there is something new to sync. Set once, before the first change.</summary>
     public Action SyncWanted { get; set; } = static () => { };
 
-    /// <summary>Outputs of checks are dropped. May change at a reload.</summary>
+    /// <summary>Whether check output is discarded. Reloadable.</summary>
     public bool DiscardCheckOutput { get; set; }
 
     public string NodeName => options.NodeName;
@@ -50,10 +50,12 @@ internal sealed partial class LocalState(LocalStateOptions options, TimerWheel w
     }
 
     /// <summary>
-    /// Adds or replaces a service together with checks of it, so that no reader sees it without them. What is unchanged stays in
+    /// Adds or replaces a service and its checks atomically, so that no reader sees the service without them. Unchanged entries stay in
     /// sync.
     /// </summary>
-    /// <param name="isNew">It is registered now, so that its tags count; otherwise it comes back after a restart or a reload.</param>
+    /// <param name="isNew">
+    /// True for a new registration, whose tags take precedence; false when the service is restored after a restart or a reload.
+    /// </param>
     public void AddService(NodeService service, string token, IReadOnlyList<HealthCheck>? checks = null, bool isNew = false)
     {
         TaskCompletionSource? waiting;
@@ -82,7 +84,7 @@ internal sealed partial class LocalState(LocalStateOptions options, TimerWheel w
     }
 
     /// <summary>Marks a service and its checks for removal.</summary>
-    /// <returns>The checks, or null when there is no such service.</returns>
+    /// <returns>The IDs of the removed checks, or null if the service does not exist.</returns>
     public IReadOnlyList<string>? RemoveService(string id)
     {
         TaskCompletionSource? waiting;
@@ -116,7 +118,9 @@ internal sealed partial class LocalState(LocalStateOptions options, TimerWheel w
 
     public bool ServiceExists(string serviceId) => Service(serviceId) is not null;
 
-    /// <summary>A service and a task that ends at its next change or removal; null for an unknown one.</summary>
+    /// <summary>
+    /// Returns a service and a task that completes when it next changes or is removed. Returns null for an unknown service.
+    /// </summary>
     public (NodeService Service, Task Changed)? WatchService(string id)
     {
         lock (_gate)
@@ -127,13 +131,13 @@ internal sealed partial class LocalState(LocalStateOptions options, TimerWheel w
         }
     }
 
-    /// <summary>The token a service was registered with; empty for none.</summary>
+    /// <summary>Returns the token that a service was registered with; empty for none.</summary>
     public string ServiceToken(string id)
     {
         lock (_gate) return _services.TryGetValue(id, out ServiceEntry? entry) ? entry.Token : "";
     }
 
-    /// <summary>All services, ordered by id.</summary>
+    /// <summary>Returns all services, sorted by ID.</summary>
     public IReadOnlyList<NodeService> Services()
     {
         lock (_gate)
@@ -149,14 +153,14 @@ internal sealed partial class LocalState(LocalStateOptions options, TimerWheel w
         }
     }
 
-    /// <summary>Calls back whenever the health that this agent shows may have changed.</summary>
+    /// <summary>Registers a callback that runs whenever this agent's health state may have changed.</summary>
     public IDisposable OnHealthChanged(Action changed)
     {
         lock (_gate) _healthWatchers = [.. _healthWatchers, changed];
         return new HealthSubscription(this, changed);
     }
 
-    /// <summary>Whether a check belongs to a service; none belongs to the empty id.</summary>
+    /// <summary>Returns whether a check belongs to a service. An empty service ID never matches.</summary>
     private static bool IsOf(HealthCheck check, string serviceId) =>
         serviceId.Length > 0 && check.ServiceId.Equals(serviceId, StringComparison.OrdinalIgnoreCase);
 

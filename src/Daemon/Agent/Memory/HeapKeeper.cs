@@ -2,7 +2,7 @@ using System.Runtime;
 
 namespace Consul.Fast.Daemon.Agent.Memory;
 
-/// <summary>Looks after the memory of this process while an agent runs.</summary>
+/// <summary>Periodically checks the heap and triggers GCs while the agent runs.</summary>
 internal sealed class HeapKeeper : IDisposable
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
@@ -21,7 +21,9 @@ internal sealed class HeapKeeper : IDisposable
 
     private static void Collect() => GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
 
-    /// <summary>Not a mode to stay in: a heap whose values are rewritten all the time would never be compacted.</summary>
+    /// <summary>
+    /// Uses low-latency mode only temporarily, because a heap whose values are constantly rewritten would never be compacted in that mode.
+    /// </summary>
     private static void CollectInBackground()
     {
         GCLatencyMode usual = GCSettings.LatencyMode;
@@ -38,7 +40,7 @@ internal sealed class HeapKeeper : IDisposable
 
     private void Look()
     {
-        // On a host that is short of processors the last look may not be over.
+        // On a CPU-starved host, the previous check may still be running.
         if (!_gate.TryEnter()) return;
         try
         {

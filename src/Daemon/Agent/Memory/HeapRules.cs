@@ -1,49 +1,57 @@
 namespace Consul.Fast.Daemon.Agent.Memory;
 
-/// <summary>What is to be done about the heap.</summary>
+/// <summary>The action to take after a heap check.</summary>
 internal enum HeapAction
 {
     Nothing,
 
-    /// <summary>Collect in the background.</summary>
+    /// <summary>Run a background GC.</summary>
     Collect,
 
-    /// <summary>The same, unless the collector finds so many holes that it pauses all threads to close them.</summary>
+    /// <summary>Run a background GC, unless the GC finds enough fragmentation to pause all threads and compact.</summary>
     CollectOrCompact,
 
-    /// <summary>Compact the heap and give the free memory back to the system. All threads are paused meanwhile.</summary>
+    /// <summary>Compact the heap and return free memory to the OS. Pauses all threads.</summary>
     Trim,
 }
 
 /// <summary>
-/// Decides when memory that was needed once goes back to the system. The collector runs when something is allocated: an agent
-/// whose data was deleted allocates little, and would keep its largest size for ever. The first look follows the start, the
-/// others are evenly spaced. Not thread safe.
+/// Decides when to return unused memory to the OS. The GC is triggered by allocation, so an agent that allocates little after its data is
+/// deleted would otherwise stay at its peak size forever. The first check runs right after startup, and later checks run at a fixed
+/// interval. Not thread safe.
 /// </summary>
 internal sealed class HeapRules
 {
-    /// <summary>Waste below this is not worth a pause.</summary>
+    /// <summary>Less unused memory than this is not worth a GC pause.</summary>
     internal const long WasteMin = 64L << 20;
 
-    /// <summary>Moving takes about a millisecond for each MiB in use; beyond this a leader's followers might notice.</summary>
+    /// <summary>
+    /// Maximum live heap size for a trim. Compaction takes about 1 ms per live MiB, and a leader's followers might notice a longer pause.
+    /// </summary>
     internal const long TrimLiveMax = 256L << 20;
 
-    /// <summary>An agent that uses more of a core has requests that would wait for a trim. Reads allocate too little to show.</summary>
+    /// <summary>
+    /// The fraction of a core above which an agent is busy, so a trim would delay requests. Reads allocate too little to be detected by
+    /// allocation.
+    /// </summary>
     internal const double BusyShare = 0.01;
 
-    /// <summary>A busy agent is paused only when it wastes so many times the bytes in use.</summary>
+    /// <summary>A busy agent is paused only when its unused memory exceeds this multiple of the live bytes.</summary>
     internal const int BusyWasteFactor = 2;
 
-    /// <summary>For each such part in use another minute passes between collections: they cost below a hundredth of a core.</summary>
+    /// <summary>The GC interval grows by one minute for this many live bytes, which keeps the cost below 1% of a core.</summary>
     internal const long BytesPerMinute = 512L << 20;
 
-    /// <summary>Up to this much in use, a trim takes a few milliseconds.</summary>
+    /// <summary>Up to this live heap size, a trim takes a few milliseconds.</summary>
     internal const long RestLiveMax = 8L << 20;
 
-    /// <summary>An agent that allocates less between two looks is at rest; it is worth a pause when so much has gathered.</summary>
+    /// <summary>
+    /// An agent that allocates less than this between two checks is idle. An idle agent is trimmed once it has allocated this much since
+    /// the last trim.
+    /// </summary>
     internal const long RestBytes = 512L << 10;
 
-    /// <summary>A start allocates less unless it reads a large state.</summary>
+    /// <summary>Startup allocates less than this, unless it loads a large state.</summary>
     internal const long StartBytes = 16L << 20;
 
     private long _allocated;
@@ -52,7 +60,7 @@ internal sealed class HeapRules
     private TimeSpan _sinceFull;
     private TimeSpan _cpu;
 
-    /// <param name="elapsed">Time since the look before.</param>
+    /// <param name="elapsed">Time since the previous check.</param>
     public HeapAction Look(HeapState heap, TimeSpan elapsed)
     {
         long allocated = heap.Allocated - _allocated;
@@ -64,9 +72,9 @@ internal sealed class HeapRules
         if (isQuiet && heap.Live <= RestLiveMax && heap.Committed <= WasteMin) return TrimWhenIdle(heap.Allocated);
         long waste = heap.Committed - heap.Live;
         bool isWorthAPause = waste > Math.Max(WasteMin, isBusy ? BusyWasteFactor * heap.Live : heap.Live);
-        // Under load the free memory is needed soon.
+        // Don't trim under load, because the free memory will be needed again soon.
         if (isWorthAPause && heap.Live <= TrimLiveMax && allocated < waste / 4) return HeapAction.Trim;
-        // What was deleted shows only after a collection.
+        // Deleted data shows up as free memory only after a GC.
         bool isDue = _sinceFull >= TimeSpan.FromMinutes(1 + (heap.Live / BytesPerMinute));
         if (!isDue || heap.Committed <= WasteMin) return HeapAction.Nothing;
         return isWorthAPause ? HeapAction.CollectOrCompact : HeapAction.Collect;

@@ -1,14 +1,14 @@
 namespace Consul.Fast.Daemon.Agent.Memory;
 
-/// <summary>The garbage collector's figures of the heap, and how much the process has worked.</summary>
-/// <param name="Committed">Bytes taken from the system.</param>
-/// <param name="Live">Bytes that were in use after the last collection.</param>
-/// <param name="Allocated">Bytes that were ever allocated.</param>
-/// <param name="FullCollections">Number of full collections.</param>
-/// <param name="Cpu">Processor time that was ever used.</param>
+/// <summary>GC heap statistics and the process's CPU time.</summary>
+/// <param name="Committed">Bytes committed from the OS.</param>
+/// <param name="Live">Live bytes after the last GC.</param>
+/// <param name="Allocated">Total bytes allocated since startup.</param>
+/// <param name="FullCollections">Number of full GCs.</param>
+/// <param name="Cpu">Total CPU time since startup.</param>
 internal readonly record struct HeapState(long Committed, long Live, long Allocated, int FullCollections, TimeSpan Cpu)
 {
-    /// <summary>What the heap may grow to: three quarters of a container's memory, or what the operator has set. 0 for no limit.</summary>
+    /// <summary>The heap hard limit: 75% of the container's memory, or the value set by the operator. 0 for no limit.</summary>
     public static long Limit =>
         GC.GetConfigurationVariables().TryGetValue("GCHeapHardLimit", out object? limit) ? Convert.ToInt64(limit, null) : 0;
 

@@ -5,8 +5,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
 /// <summary>
-/// Keeps what was registered through the API over restarts, below the data directory. Its calls take turns under the lock of
-/// the agent; TTL states are independent files. File system faults throw.
+/// Persists API registrations across restarts, in the data directory. Calls are serialized by the agent's lock; TTL states are independent
+/// files. File system errors are thrown.
 /// </summary>
 internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogger logger)
 {
@@ -15,20 +15,20 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
     private readonly StateFiles _settings = new(Path.Combine(dataDirectory, "services", "configs"), durable: false, logger);
     private readonly StateFiles _ttls = new(Path.Combine(dataDirectory, "checks", "state"), durable: false, logger);
 
-    /// <summary>A service could not be read: what belongs to it must be kept until that is mended.</summary>
+    /// <summary>True if a service file was unreadable. The service's other files must be retained until it is repaired.</summary>
     public bool HasLostServices { get; private set; }
 
-    /// <summary>The files of checks that could not be read.</summary>
+    /// <summary>The paths of unreadable check files.</summary>
     public IReadOnlyList<string> LostChecks { get; private set; } = [];
 
-    /// <summary>Keeps a service, checks, or both. When the disk refuses one of them, nothing has changed.</summary>
+    /// <summary>Persists a service, checks, or both. If writing any of them fails, nothing is changed.</summary>
     public void Save(PersistedService? service, IEnumerable<PersistedCheck> checks)
     {
         var prepared = new List<AtomicFile>();
         try
         {
             foreach (PersistedCheck check in checks) _checks.Prepare(check.Check.CheckId, PersistedJson.Write(check), prepared);
-            // Last, because a check without its service is forgotten at the next start, and a service without its checks is not.
+            // Write the service last: the next start discards a check without its service, but would load a service without its checks.
             if (service is not null) _services.Prepare(service.Service.Id, PersistedJson.Write(service), prepared);
             foreach (AtomicFile file in prepared) file.Place();
         }
@@ -42,7 +42,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
 
     public void DeleteCheck(string id) => _checks.Delete(id);
 
-    /// <summary>Reads all services. A file that makes no sense is logged and left; one of an unknown source is removed.</summary>
+    /// <summary>Loads all services. An invalid file is logged and left in place; a file with an unknown source is deleted.</summary>
     public IEnumerable<PersistedService> LoadServices()
     {
         HasLostServices = false;
@@ -65,7 +65,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
         }
     }
 
-    /// <summary>Reads all checks, with the same rules. The last result of a mended one counts no more.</summary>
+    /// <summary>Loads all checks, handling bad files like <c>LoadServices</c>. The TTL state of a repaired check is discarded.</summary>
     public IEnumerable<PersistedCheck> LoadChecks()
     {
         var lost = new List<string>();
@@ -98,14 +98,14 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
         }
     }
 
-    /// <param name="serviceId">The owner of the check: a check of the same id that belongs to another has no use for the result.</param>
+    /// <param name="serviceId">The check's owner. The result does not apply to a check with the same ID and a different owner.</param>
     public void SaveTtl(string checkId, string serviceId, string status, string output, TimeSpan ttl)
     {
         long expires = (time.GetUtcNow() + ttl).ToUnixTimeSeconds();
         lock (_ttls) _ttls.Write(checkId, PersistedJson.Write(new PersistedTtl(checkId, serviceId, output, status, expires)));
     }
 
-    /// <summary>The last result of a TTL check while it still counts; otherwise null, and its file is removed.</summary>
+    /// <summary>Returns a TTL check's last result if it is still valid. Otherwise deletes its file and returns null.</summary>
     public PersistedTtl? LoadTtl(string checkId, string serviceId)
     {
         lock (_ttls)
@@ -122,7 +122,7 @@ internal sealed class AgentStore(string dataDirectory, TimeProvider time, ILogge
         }
     }
 
-    /// <summary>The last known settings of a service from the configuration entries, or null.</summary>
+    /// <summary>Returns a service's last known central configuration, or null.</summary>
     public ServiceConfigResponse? LoadSettings(string serviceId)
     {
         lock (_settings) return _settings.Read(serviceId) is { } content ? PersistedJson.ReadSettings(content) : null;

@@ -7,13 +7,13 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
-/// <summary>The file that keeps what the servers gave a client agent, secrets included. Only its owner can read it.</summary>
+/// <summary>The file that persists a client agent's auto-config response, including secrets. Readable only by its owner.</summary>
 internal sealed class AutoConfigFile(string dataDirectory)
 {
     public string Path { get; } = System.IO.Path.Combine(dataDirectory, "auto-config.json");
 
-    /// <summary>Null when there is none; otherwise with settings, roots, and a certificate with its key.</summary>
-    /// <exception cref="ConfigException">It cannot be read, or is damaged.</exception>
+    /// <summary>Returns the persisted settings, roots, certificate and key, or null if the file does not exist.</summary>
+    /// <exception cref="ConfigException">The file is unreadable or corrupt.</exception>
     public AutoConfigResponse? Read()
     {
         if (!System.IO.Path.Exists(Path)) return null;
@@ -36,7 +36,7 @@ internal sealed class AutoConfigFile(string dataDirectory)
         }
     }
 
-    /// <summary>Null, or why the old file stays.</summary>
+    /// <summary>Writes the file. On failure, leaves the old file in place and returns the error; otherwise returns null.</summary>
     public string? Write(AutoConfigResponse given)
     {
         try

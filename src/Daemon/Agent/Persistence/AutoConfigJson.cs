@@ -7,14 +7,14 @@ using Consul.Fast.Daemon.Rpc.Messages;
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
 /// <summary>
-/// What the servers gave a client agent, in the JSON of protobuf. That differs from Go's in two ways: numbers of 64 bits are texts, and
-/// the two indexes of a record stand in a part of their own.
+/// Encodes and decodes the auto-config response as protobuf JSON. This differs from Go's JSON in two ways: 64-bit numbers are strings, and
+/// a record's create and modify indexes are nested in a separate object.
 /// </summary>
 internal static class AutoConfigJson
 {
     private const string Indexes = "RaftIndex";
 
-    /// <summary>Deeper than any part of the message.</summary>
+    /// <summary>Exceeds the nesting depth of any valid message.</summary>
     private const int DepthMax = 16;
 
     public static byte[] Encode(AutoConfigResponse given)
@@ -23,7 +23,7 @@ internal static class AutoConfigJson
         return Written(writer => Copy(writer, plain.RootElement, "", ToProtobuf));
     }
 
-    /// <summary>Null with the text of the fault.</summary>
+    /// <summary>Decodes a response. On failure, returns null and the error message.</summary>
     public static AutoConfigResponse? Decode(byte[] content, out string error)
     {
         try
@@ -37,7 +37,7 @@ internal static class AutoConfigJson
         }
         catch (JsonException fault)
         {
-            // Its message may quote the secrets around the place.
+            // Don't use the exception's message, which may quote secrets near the error.
             error = $"no valid JSON in line {fault.LineNumber + 1}";
             return null;
         }
@@ -74,7 +74,7 @@ internal static class AutoConfigJson
     private static bool IsWide(string name, string parent) =>
         name is "Index" or "CreateIndex" or "ModifyIndex" || (name == "SerialNumber" && parent == "Roots");
 
-    /// <param name="copyField">Gets each field of an object, with the name of the object or its list.</param>
+    /// <param name="copyField">Called for each field of an object, with the name of the object or of its enclosing list.</param>
     private static void Copy(Utf8JsonWriter writer, JsonElement value, string name, Action<Utf8JsonWriter, JsonProperty, string> copyField)
     {
         switch (value.ValueKind)

@@ -5,21 +5,21 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
 /// <summary>
-/// State files, each with a copy in another directory that takes its place when it is damaged. A file that is not there was
-/// removed, and its copy goes too. Callers take turns.
+/// State files, each with a backup copy in another directory that replaces the file if it is corrupt. A missing file is treated as deleted,
+/// and its copy is deleted too. Callers must serialize access.
 /// </summary>
-/// <param name="name">The directory of the files below the data directory.</param>
+/// <param name="name">The files' directory, relative to the data directory.</param>
 internal sealed class CopiedFiles(string dataDirectory, string name, ILogger logger)
 {
     private readonly StateFiles _files = new(Path.Combine(dataDirectory, name), durable: true, logger);
     private readonly StateFiles _copies = new(Path.Combine(dataDirectory, "copies", name), durable: false, logger);
 
-    /// <summary>Parses a file's content; null with the error when it is malformed.</summary>
+    /// <summary>Parses a file's content. Returns null and an error if it is malformed.</summary>
     public delegate T? Reader<T>(ReadOnlyMemory<byte> content, out string error)
         where T : class;
 
-    /// <summary>Writes the new content of an id's file and of its copy; nothing when the file holds the same already.</summary>
-    /// <param name="prepared">Takes what does not count before it is placed.</param>
+    /// <summary>Stages the new content of an ID's file and of its copy. Does nothing if the content is unchanged.</summary>
+    /// <param name="prepared">Receives the staged files, which take effect only when they are placed.</param>
     public void Prepare(string id, ReadOnlySpan<byte> content, List<AtomicFile> prepared)
     {
         if (_files.Prepare(id, content) is not { } file) return;
@@ -33,7 +33,7 @@ internal sealed class CopiedFiles(string dataDirectory, string name, ILogger log
         _copies.Delete(id);
     }
 
-    /// <summary>Removes a file that does not have the name of its id.</summary>
+    /// <summary>Deletes a file and its copy by path rather than by ID.</summary>
     public void DeleteAt(string path)
     {
         File.Delete(path);
@@ -42,7 +42,7 @@ internal sealed class CopiedFiles(string dataDirectory, string name, ILogger log
 
     public void UseCurrentName(string path, string id) => _files.UseCurrentName(path, id);
 
-    /// <summary>Reads all files. One that makes no sense is reported, and mended from its copy when that does.</summary>
+    /// <summary>Loads all files. An invalid file is reported, and repaired from its copy if the copy is valid.</summary>
     public IEnumerable<LoadedFile<T>> Load<T>(Reader<T> read)
         where T : class
     {
@@ -72,7 +72,7 @@ internal sealed class CopiedFiles(string dataDirectory, string name, ILogger log
         }
     }
 
-    /// <summary>Files of older versions have no copy. That none can be made is no reason not to start.</summary>
+    /// <summary>Writes a missing or outdated copy; files from older versions have none. A failure does not prevent startup.</summary>
     private void Copy(string path, byte[] content)
     {
         try
@@ -86,8 +86,8 @@ internal sealed class CopiedFiles(string dataDirectory, string name, ILogger log
     }
 }
 
-/// <param name="Value">Null when neither the file nor a copy makes sense.</param>
-/// <param name="Error">What is wrong with the file; empty for nothing.</param>
-/// <param name="IsMended">The value comes from the copy.</param>
+/// <param name="Value">Null if neither the file nor its copy is valid.</param>
+/// <param name="Error">The error in the file; empty if it is valid.</param>
+/// <param name="IsMended">True if the value was recovered from the copy.</param>
 internal readonly record struct LoadedFile<T>(string Path, T? Value, string Error, bool IsMended)
     where T : class;

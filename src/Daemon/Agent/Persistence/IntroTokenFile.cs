@@ -3,10 +3,10 @@ using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
-/// <summary>The file in which somebody leaves the intro token of a client agent.</summary>
+/// <summary>The file that contains a client agent's intro token.</summary>
 internal static class IntroTokenFile
 {
-    /// <summary>The token, or why there is none.</summary>
+    /// <summary>Returns the token, or an error if the file is empty or unreadable.</summary>
     public static RpcResult<string> Read(string path)
     {
         try

@@ -6,10 +6,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
-/// <summary>The content of the agent's state files.</summary>
+/// <summary>Encodes and decodes the agent's state files.</summary>
 internal static class PersistedJson
 {
-    /// <summary>The fault of a file that names neither of the known sources.</summary>
+    /// <summary>The error for a file with an unknown source.</summary>
     public const string InvalidSource = "invalid source";
 
     public static byte[] Write(PersistedService service) => Write(service, static (writer, value) =>
@@ -75,7 +75,7 @@ internal static class PersistedJson
         writer.WriteEndObject();
     });
 
-    /// <summary>Reads the settings of a service; null when they cannot be read.</summary>
+    /// <summary>Decodes a service's central configuration. Returns null if the content is invalid.</summary>
     public static ServiceConfigResponse? ReadSettings(ReadOnlyMemory<byte> content)
     {
         if (!JsonInput.TryParse(content, out JsonElement root, out _)) return null;
@@ -84,7 +84,9 @@ internal static class PersistedJson
         return file.Finish() is null ? settings : null;
     }
 
-    /// <summary>Reads a service file; null with the text of the fault. The very oldest files hold the bare service.</summary>
+    /// <summary>
+    /// Decodes a service file. On failure, returns null and the error message. Files in the oldest format contain the bare service.
+    /// </summary>
     public static PersistedService? ReadService(ReadOnlyMemory<byte> content, out string error)
     {
         if (!JsonInput.TryParse(content, out JsonElement root, out error)) return null;
@@ -100,7 +102,7 @@ internal static class PersistedJson
         return error.Length > 0 ? null : new PersistedService(service! with { LocallyRegisteredAsSidecar = sidecar }, token, source!.Value);
     }
 
-    /// <summary>Reads a check file; null with the text of the fault.</summary>
+    /// <summary>Decodes a check file. On failure, returns null and the error message.</summary>
     public static PersistedCheck? ReadCheck(ReadOnlyMemory<byte> content, out string error)
     {
         if (!JsonInput.TryParse(content, out JsonElement root, out error)) return null;
@@ -114,7 +116,7 @@ internal static class PersistedJson
         return error.Length > 0 ? null : new PersistedCheck(check!, type, token, source!.Value);
     }
 
-    /// <summary>Reads a TTL state file; null when it cannot be read.</summary>
+    /// <summary>Decodes a TTL state file. Returns null if the content is invalid.</summary>
     public static PersistedTtl? ReadTtl(ReadOnlyMemory<byte> content)
     {
         if (!JsonInput.TryParse(content, out JsonElement root, out _)) return null;
@@ -128,7 +130,7 @@ internal static class PersistedJson
     private static ServiceConfigResponse ReadDefaults(JsonFields fields)
     {
         fields.Lenient();
-        // The rest has the names that a registration has.
+        // The remaining fields have the same names as in a proxy registration.
         ServiceProxy proxy = RecordInput.ServiceProxy(fields);
         return new ServiceConfigResponse
         {

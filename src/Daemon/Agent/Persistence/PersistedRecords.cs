@@ -2,21 +2,21 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
-/// <summary>Where a definition came from: its own files, or the HTTP API, which may do less.</summary>
+/// <summary>The origin of a definition: the agent's config files, or the HTTP API, which is more restricted.</summary>
 internal enum DefinitionSource
 {
     Local,
     Remote,
 }
 
-/// <summary>A service as its file keeps it.</summary>
+/// <summary>A service as stored in its state file.</summary>
 internal sealed record PersistedService(NodeService Service, string Token, DefinitionSource Source);
 
-/// <summary>A check as its file keeps it.</summary>
-/// <param name="Type">How it is run; null for a check that is never run, such as maintenance mode.</param>
+/// <summary>A check as stored in its state file.</summary>
+/// <param name="Type">How the check is run; null for a check that never runs, such as a maintenance check.</param>
 internal sealed record PersistedCheck(HealthCheck Check, CheckType? Type, string Token, DefinitionSource Source);
 
 /// <summary>The last result of a TTL check.</summary>
-/// <param name="ServiceId">The owner of the check, empty for the node; null in older files, which do not have it.</param>
-/// <param name="Expires">Unix seconds at which it expires.</param>
+/// <param name="ServiceId">The check's service ID, empty for a node check; null in older files, which lack the field.</param>
+/// <param name="Expires">The expiry time in Unix seconds.</param>
 internal sealed record PersistedTtl(string CheckId, string? ServiceId, string Output, string Status, long Expires);

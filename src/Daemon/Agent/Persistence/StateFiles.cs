@@ -6,15 +6,15 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
 /// <summary>
-/// One directory of small state files, each named by the SHA-256 of the id it belongs to. A file is replaced as a whole:
-/// after a crash either the old or the new content is there. Callers take turns.
+/// A directory of small state files, each named by the SHA-256 of its ID. Files are replaced atomically, so a crash leaves either the old
+/// or the new content. Callers must serialize access.
 /// </summary>
-/// <param name="durable">Force each file to the disk before it takes its place.</param>
+/// <param name="durable">Whether to fsync each file before it replaces the old version.</param>
 internal sealed class StateFiles(string directory, bool durable, ILogger logger)
 {
     private const UnixFileMode DirectoryMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
-    /// <summary>Replaces the file of an id. Throws what the file system throws.</summary>
+    /// <summary>Replaces an ID's file. File system errors are thrown.</summary>
     public void Write(string id, ReadOnlySpan<byte> content)
     {
         using AtomicFile? file = Prepare(id, content);
@@ -22,8 +22,8 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
     }
 
     /// <summary>
-    /// Writes the new content of an id's file, which does not count before it is placed; null when a durable file holds the same
-    /// already.
+    /// Stages the new content of an ID's file, which takes effect only when it is placed. Returns null if a durable file already has this
+    /// content.
     /// </summary>
     public AtomicFile? Prepare(string id, ReadOnlySpan<byte> content)
     {
@@ -33,30 +33,30 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
         return AtomicFile.Prepare(path, content, durable);
     }
 
-    /// <summary>Replaces a file of this directory whose id is not known yet.</summary>
+    /// <summary>Replaces a file in this directory by path, when its ID is not known yet.</summary>
     public void WriteAt(string path, ReadOnlySpan<byte> content)
     {
         CreateDirectory();
         AtomicFile.Write(path, content, durable);
     }
 
-    /// <summary>Where the file with the name of another directory's file is in this one.</summary>
+    /// <summary>Returns the path in this directory that has the same file name as the given path.</summary>
     public string Beside(string path) => Path.Combine(directory, Path.GetFileName(path));
 
-    /// <summary>Whether a file has the name of an id.</summary>
+    /// <summary>Returns whether a path is the file for an ID.</summary>
     public static bool IsOf(string path, string id) => Path.GetFileName(path) == NameOf(id);
 
-    /// <summary>The content of the file of an id, or null.</summary>
+    /// <summary>Returns the content of an ID's file, or null.</summary>
     public byte[]? Read(string id) => TryRead(PathOf(id));
 
-    /// <summary>Removes the file of an id, if there is one.</summary>
+    /// <summary>Deletes an ID's file, if it exists.</summary>
     public void Delete(string id)
     {
         string path = PathOf(id);
         if (File.Exists(path)) File.Delete(path);
     }
 
-    /// <summary>All files with their content. Left-overs of interrupted writes are passed over.</summary>
+    /// <summary>Returns all files with their content, skipping temporary files left by interrupted writes.</summary>
     public IEnumerable<(string Path, byte[] Content)> All()
     {
         if (!Directory.Exists(directory)) yield break;
@@ -67,7 +67,7 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
         }
     }
 
-    /// <summary>Gives a file under the older MD5 name its current one.</summary>
+    /// <summary>Renames a file from its legacy MD5 name to its current name.</summary>
     public void UseCurrentName(string path, string id)
     {
         string current = PathOf(id);
@@ -84,7 +84,7 @@ internal sealed class StateFiles(string directory, bool durable, ILogger logger)
 
     private static string NameOf(string id) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(id)));
 
-    /// <summary>The content of a file, or null when there is none.</summary>
+    /// <summary>Returns a file's content, or null if it does not exist.</summary>
     public static byte[]? TryRead(string path)
     {
         try

@@ -7,12 +7,12 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Agent.Persistence;
 
-/// <summary>The file that keeps tokens which were set while the agent ran. Only its owner can read it.</summary>
+/// <summary>The file that persists tokens set at runtime. Readable only by its owner.</summary>
 internal sealed class TokenFile(string dataDirectory)
 {
     public string Path { get; } = System.IO.Path.Combine(dataDirectory, "acl-tokens.json");
 
-    /// <param name="fault">Why there are none, null when the file is good or not there.</param>
+    /// <param name="fault">The read error; null if the file is valid or does not exist.</param>
     public AclTokens Read(out string? fault)
     {
         fault = null;
@@ -39,7 +39,7 @@ internal sealed class TokenFile(string dataDirectory)
         return new AclTokens();
     }
 
-    /// <exception cref="IOException">The new tokens are not durable; the file holds either the old or the new ones.</exception>
+    /// <exception cref="IOException">The new tokens are not durable; the file contains either the old or the new tokens.</exception>
     public void Write(AclTokens tokens)
     {
         var content = new ArrayBufferWriter<byte>();

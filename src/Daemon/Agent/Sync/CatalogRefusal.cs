@@ -4,12 +4,14 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Daemon.Agent.Sync;
 
 /// <summary>
-/// What an error of the catalog is about. Errors cross the wire as texts, so the known ones of lost connections and of servers that
-/// cannot write now are listed here; every other is about the one item that was sent.
+/// Classifies catalog errors. Errors cross the wire as strings, so the known errors for lost connections and unavailable servers are listed
+/// here. Any other error is specific to the item that was sent.
 /// </summary>
 internal static class CatalogRefusal
 {
-    /// <summary>Endings of errors that are not about the item that was sent. Names and values of users are never at the end.</summary>
+    /// <summary>
+    /// Suffixes of errors that are not specific to the item. User-supplied names and values never appear at the end of an error.
+    /// </summary>
     private static readonly string[] Outages =
     [
         RpcErrors.NoLeader, RpcErrors.LeaderNotTracked, RpcErrors.NoServers, RpcErrors.NotReady, RpcErrors.NoPathToDatacenter,
@@ -20,7 +22,7 @@ internal static class CatalogRefusal
         "no space left on device", "input/output error",
     ];
 
-    /// <summary>The next item would meet the same: the pass ends, and is repeated as a whole.</summary>
+    /// <summary>Returns true if the error would affect every item, in which case the sync pass ends and is retried as a whole.</summary>
     public static bool IsOutage(string error) =>
         error.StartsWith(RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
         || error.StartsWith(RpcErrors.MakingCallPrefix + RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
@@ -30,11 +32,13 @@ internal static class CatalogRefusal
         error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal)
         || error.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal);
 
-    /// <summary>The item to remove is not there.</summary>
+    /// <summary>Returns true if the item to deregister does not exist.</summary>
     public static bool IsUnknown(string error) =>
         error.Contains("Unknown service", StringComparison.Ordinal) || error.Contains("Unknown check", StringComparison.Ordinal);
 
-    /// <summary>A check was sent without its service, which the catalog does not have. With ACLs the error has another text.</summary>
+    /// <summary>
+    /// Returns true if a check was rejected because its service is not in the catalog. The message differs when ACLs are enabled.
+    /// </summary>
     public static bool IsForLackOfService(string error) =>
         error.Contains(CatalogErrors.MissingService, StringComparison.Ordinal)
         || error.Contains("Unknown service", StringComparison.Ordinal);

@@ -11,8 +11,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Agent.Sync;
 
 /// <summary>
-/// Makes the catalog match the local state. A full sync finds all differences; a partial sync repairs those that are known.
-/// Thread safe: passes follow each other.
+/// Syncs the local state to the catalog. A full sync finds all differences; a partial sync repairs the known differences. Thread safe:
+/// passes are serialized.
 /// </summary>
 internal sealed class CatalogSync(
     LocalState state, RpcServices services, NodeRegistration node, TokenStore tokens, IMetrics metrics, ILogger logger)
@@ -20,19 +20,23 @@ internal sealed class CatalogSync(
 {
     private readonly SemaphoreSlim _turn = new(1, 1);
 
-    /// <summary>Passes begun so far, and how the last complete one ended. Written under the turn.</summary>
+    /// <summary>The number of passes started, and the error from the last completed pass. Written while holding <c>_turn</c>.</summary>
     private long _passes;
     private string? _lastError;
 
-    /// <summary>Whether the catalog's node of this name is this one; null while unknown. Written under the turn.</summary>
+    /// <summary>
+    /// Whether the catalog node with this name is this agent's node; null if unknown. Written while holding <c>_turn</c>.
+    /// </summary>
     private bool? _ownsName;
 
-    /// <summary>Names in logs whose token was refused.</summary>
+    /// <summary>Resolves the accessor IDs of denied tokens for the log.</summary>
     public ITokenResolver Callers { private get; init; } = OpenAccess.Instance;
 
     public void Dispose() => _turn.Dispose();
 
-    /// <summary>Compares everything with the catalog, then repairs; the error that ended the pass, or null.</summary>
+    /// <summary>
+    /// Compares the whole local state with the catalog, then syncs the differences. Returns the error that ended the pass, or null.
+    /// </summary>
     public async Task<string?> SyncFullAsync(CancellationToken cancellation)
     {
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
@@ -47,8 +51,8 @@ internal sealed class CatalogSync(
     }
 
     /// <summary>
-    /// Repairs what is known to differ; the error that ended the pass, or null. Callers that wait for their turn together
-    /// share one pass, so a cluster without a leader makes them wait once, not one after the other.
+    /// Syncs the known differences. Returns the error that ended the pass, or null. Concurrent callers share one pass, so in a cluster
+    /// without a leader they time out once rather than one after another.
     /// </summary>
     public async Task<string?> SyncChangesAsync(CancellationToken cancellation)
     {
@@ -56,7 +60,7 @@ internal sealed class CatalogSync(
         await _turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            // A pass that began after this call has seen the caller's changes.
+            // A pass that started after this call already includes the caller's changes.
             return _passes > before ? _lastError : await RepairAsync(cancellation).ConfigureAwait(false);
         }
         finally
@@ -84,7 +88,7 @@ internal sealed class CatalogSync(
 
     private async Task<string?> RepairAsync(CancellationToken cancellation)
     {
-        // Until it has ended in order, a pass counts as one that achieved nothing.
+        // Treat the pass as failed until it completes normally.
         _lastError = "interrupted";
         Volatile.Write(ref _passes, _passes + 1);
         _lastError = await RepairAllAsync(cancellation).ConfigureAwait(false);
@@ -96,7 +100,7 @@ internal sealed class CatalogSync(
         if (await SyncNodeInfoAsync().ConfigureAwait(false) is { } nodeError) return nodeError;
         if (state.WantsTags)
         {
-            // Not stale: they may have been changed a moment ago.
+            // Don't use a stale read, because the tags may have just changed.
             NodeSpecificRequest request = ReadRequest(allowStale: false, cancellation);
             RpcResult<NodeServiceList> known = await services.CallAsync(CatalogMethods.NodeServiceList, request).ConfigureAwait(false);
             if (known.Error is not null) return known.Error;
@@ -119,7 +123,7 @@ internal sealed class CatalogSync(
         return null;
     }
 
-    /// <returns>The error that holds for everything else as well, or null.</returns>
+    /// <returns>An error that ends the whole pass, or null.</returns>
     private async Task<string?> SyncNodeInfoAsync()
     {
         LocalNode told = state.Node;
@@ -138,7 +142,7 @@ internal sealed class CatalogSync(
             return null;
         }
 
-        // What the catalog has under this name may belong to another node: nothing there may be touched.
+        // The catalog node with this name may belong to another agent, in which case it must not be modified.
         bool mayGoOn = CatalogRefusal.IsByAcl(error) ? _ownsName is not false : _ownsName is true;
         if (!mayGoOn || CatalogRefusal.IsOutage(error)) return error;
         bool isNew = state.NodeRefused(told, error);
@@ -150,7 +154,7 @@ internal sealed class CatalogSync(
         return null;
     }
 
-    /// <returns>The error that holds for everything else as well, or null.</returns>
+    /// <returns>An error that ends the whole pass, or null.</returns>
     private async Task<string?> SyncAsync(SyncWork work)
     {
         if (work.Action == SyncAction.None)
@@ -182,14 +186,14 @@ internal sealed class CatalogSync(
         bool byAcl = CatalogRefusal.IsByAcl(error);
         bool isNew = state.Refused(work, error, withChecks: byAcl);
         if (byAcl) metrics.IncrCounter(report.BlockedMetric);
-        // The fault of a check's service was logged with the service.
+        // If a check's service was rejected, that error has already been logged.
         if (!isNew || (work.IsCheck && CatalogRefusal.IsForLackOfService(error))) return null;
         if (byAcl) report.Blocked(logger, work.Id, await Callers.AccessorOfAsync(work.Token).ConfigureAwait(false));
         else report.Failed(logger, work.Id, error);
         return null;
     }
 
-    /// <summary>Registers the service of a check again, and then the check if it did not travel along.</summary>
+    /// <summary>Registers a check's service again, and then the check if it was not included in that request.</summary>
     private async Task<string?> SyncWithServiceAsync(SyncWork check, string serviceId)
     {
         if (state.ServiceWork(serviceId, TokenOf) is { } service && await SyncAsync(service).ConfigureAwait(false) is { } error)
@@ -202,7 +206,7 @@ internal sealed class CatalogSync(
     {
         LocalNode told = state.Node;
         RegisterRequest request = Registration(told, work.Token) with { Service = work.Service };
-        // A single check travels in the field that the oldest servers know.
+        // Send a single check in the <c>Check</c> field, which the oldest servers support.
         request = work.Checks.Count == 1
             ? request with { Check = work.Checks[0].Check }
             : request with { Checks = [.. work.Checks.Select(static pending => pending.Check)] };
@@ -225,7 +229,7 @@ internal sealed class CatalogSync(
     private NodeSpecificRequest ReadRequest(bool allowStale, CancellationToken cancellation) =>
         new() { Node = node.Name, Token = tokens.Agent, AllowStale = allowStale, Cancellation = cancellation };
 
-    /// <summary>Every registration names the node; one whose node is in sync leaves the node's record alone.</summary>
+    /// <summary>Builds a register request. Every request names the node, but skips the node update if the node is in sync.</summary>
     private RegisterRequest Registration(in LocalNode told, string token) => new()
     {
         Datacenter = node.Datacenter,

@@ -3,21 +3,24 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Sync;
 
-/// <summary>When anti-entropy runs. Each wait is its base time plus a random part of up to base times the cluster's scale.</summary>
+/// <summary>
+/// The anti-entropy intervals. Each wait is the base interval plus a random stagger of up to the base interval times the cluster's scale
+/// factor.
+/// </summary>
 internal sealed record SyncIntervals
 {
-    /// <summary>Between full syncs.</summary>
+    /// <summary>The interval between full syncs.</summary>
     public TimeSpan Full { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>After a failed full sync.</summary>
+    /// <summary>The retry interval after a failed full sync.</summary>
     public TimeSpan Retry { get; init; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>Bound, before scaling, on the random wait after a new server was seen.</summary>
+    /// <summary>The maximum random delay after a new server is seen, before scaling.</summary>
     public TimeSpan ServerUp { get; init; } = TimeSpan.FromSeconds(3);
 }
 
-/// <summary>Decides when to sync: fully now and then, partially at each change, not at all while paused. Thread safe.</summary>
-/// <param name="clusterSize">Members of the LAN pool: the larger the cluster, the rarer its agents sync.</param>
+/// <summary>Schedules anti-entropy: periodic full syncs, a partial sync on each change, and no syncs while paused. Thread safe.</summary>
+/// <param name="clusterSize">Returns the size of the LAN pool. Agents in larger clusters sync less often.</param>
 internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Func<int> clusterSize, TimeProvider time, ILogger logger)
 {
     private const int ScaleThreshold = 128;
@@ -40,19 +43,21 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         Changes,
     }
 
-    /// <summary>A change was announced that the loop has not looked at yet.</summary>
+    /// <summary>True if a change was signaled that the loop has not processed yet.</summary>
     internal bool IsChangeWaiting => Volatile.Read(ref _changesWanted) != 0;
 
-    /// <summary>Why the servers refused the last full sync as a whole; null when they did not, or could not be asked.</summary>
+    /// <summary>
+    /// The error with which the servers rejected the last full sync as a whole; null if they accepted it or were unreachable.
+    /// </summary>
     public string? Refusal => _refusal;
 
-    /// <summary>Something local has changed.</summary>
+    /// <summary>Requests a partial sync after a local change.</summary>
     public void TriggerChanges() => Trigger(ref _changesWanted);
 
-    /// <summary>A new server was seen or a token has changed: everything has to be compared soon.</summary>
+    /// <summary>Requests a full sync soon, after a new server was seen or a token changed.</summary>
     public void TriggerFull() => Trigger(ref _fullWanted);
 
-    /// <summary>Holds syncing back until the matching <see cref="Resume"/>.</summary>
+    /// <summary>Pauses syncing until the matching <see cref="Resume"/>.</summary>
     public void Pause() => Interlocked.Increment(ref _pauses);
 
     public void Resume()
@@ -60,13 +65,13 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         if (Interlocked.Decrement(ref _pauses) == 0) TriggerChanges();
     }
 
-    /// <summary>Runs a partial sync in place, for callers that want their change in the catalog before they answer.</summary>
+    /// <summary>Runs a partial sync immediately, for callers that need their change in the catalog before they respond.</summary>
     public async Task SyncChangesNowAsync(CancellationToken cancellation)
     {
         if (await sync.SyncChangesAsync(cancellation).ConfigureAwait(false) is { } error) logger.PartialSyncFailed(error);
     }
 
-    /// <summary>Syncs until it is cancelled.</summary>
+    /// <summary>Runs the sync loop until cancelled.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         logger.StartedSyncer();
@@ -76,7 +81,7 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
             {
                 while (true)
                 {
-                    // The end of a pause is announced like a change; a sync that was due must not wait longer than that.
+                    // Resume signals a change, which wakes this loop, so an overdue full sync runs as soon as the pause ends.
                     bool paused = Volatile.Read(ref _pauses) > 0;
                     if (!paused && await TrySyncFullAsync(stop).ConfigureAwait(false)) break;
                     Event retry = await WaitAsync(Stagger(intervals.Retry), withChanges: paused, stop).ConfigureAwait(false);
@@ -88,17 +93,17 @@ internal sealed class StateSyncer(CatalogSync sync, SyncIntervals intervals, Fun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            // The agent shuts down.
+            // The agent is shutting down.
         }
     }
 
-    /// <summary>How much longer than in a small cluster the random parts are.</summary>
+    /// <summary>Returns the factor by which the random stagger is scaled for the cluster size.</summary>
     internal static int Scale(int members) =>
         members <= ScaleThreshold ? 1 : (int)Math.Ceiling(Math.Log2(members) - Math.Log2(ScaleThreshold)) + 1;
 
     private async Task<bool> TrySyncFullAsync(CancellationToken stop)
     {
-        // Whatever has changed until here is part of the full sync.
+        // This full sync covers all changes up to this point.
         Volatile.Write(ref _fullWanted, 0);
         string? error = await sync.SyncFullAsync(stop).ConfigureAwait(false);
         _refusal = error is null || CatalogRefusal.IsOutage(error) ? null : error;

@@ -3,9 +3,9 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Agent.Sync;
 
-/// <summary>How one kind of sync work is reported.</summary>
-/// <param name="Blocked">ACLs forbid it to the bearer of a token, who is named by its accessor.</param>
-/// <param name="BlockedMetric">Counts what ACLs forbid.</param>
+/// <summary>The log messages and metric for one kind of sync work.</summary>
+/// <param name="Blocked">Logs that ACLs denied the operation, naming the token by its accessor ID.</param>
+/// <param name="BlockedMetric">The counter for ACL denials.</param>
 internal sealed record SyncReport(
     Action<ILogger, string> Synced, Action<ILogger, string, string> Failed, Action<ILogger, string, string> Blocked,
     string BlockedMetric)

@@ -1,43 +1,45 @@
 namespace Consul.Fast.Daemon.Cache.Core;
 
-/// <summary>The entries of the agent's cache: what is answered at once, what is fetched when, and what has to go.</summary>
+/// <summary>The agent cache's entries and its policy for hits, fetch scheduling and eviction.</summary>
 /// <remarks>
-/// Pure: times are arguments, counted from any moment, and the fetches are made by the caller, who
-/// 1. finds the entry with <see cref="Open"/> and answers when it <see cref="CacheEntry.Satisfies"/> the request;
-/// 2. else calls <see cref="Want"/>, and when that is true begins to fetch:
-/// 3. waits as long as <see cref="TimeToFetch"/> says, again after each <see cref="Want"/> meanwhile;
-/// 4. calls <see cref="Begin"/>, fetches, and calls <see cref="Succeeded"/> or <see cref="Failed"/>;
-/// 5. goes on with 3 when that was true. It stops as well when the entry <see cref="CacheEntry.IsDropped"/>.
-/// One caller at a time.
+/// Performs no I/O. Times are arguments relative to an arbitrary origin, and the caller performs the fetches:
+/// 1. Get the entry with <see cref="Open"/>, and return its result if it <see cref="CacheEntry.Satisfies"/> the request.
+/// 2. Otherwise call <see cref="Want"/>, and start the fetch loop if it returns true.
+/// 3. Wait for <see cref="TimeToFetch"/>, recomputing it after each <see cref="Want"/>.
+/// 4. Call <see cref="Begin"/>, fetch, and call <see cref="Succeeded"/> or <see cref="Failed"/>.
+/// 5. Repeat from step 3 if that call returned true, unless the entry <see cref="CacheEntry.IsDropped"/>.
+/// Not thread safe.
 /// </remarks>
 internal sealed class CacheCore(CacheLimits limits)
 {
-    /// <summary>For so long an answer is kept, and kept up to date, after the last request for it.</summary>
+    /// <summary>How long a result stays cached and refreshed after its last request.</summary>
     internal static readonly TimeSpan Lifetime = TimeSpan.FromHours(72);
 
-    /// <summary>So many failures are followed by the next attempt at once.</summary>
+    /// <summary>The number of consecutive failures that are retried without backoff.</summary>
     private const int FailuresWithoutPause = 3;
 
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<CacheKey, CacheEntry> _entries = [];
 
-    /// <summary>The one asked for last in front.</summary>
+    /// <summary>The LRU list, most recently requested first.</summary>
     private readonly LinkedList<CacheEntry> _order = [];
 
-    /// <summary>They hold for existing entries too.</summary>
+    /// <summary>The limits, which also apply to existing entries.</summary>
     public CacheLimits Limits { get; set; } = limits;
 
     public int Count => _entries.Count;
 
-    /// <summary>What all answers take together.</summary>
+    /// <summary>The total estimated memory of all results.</summary>
     public long Bytes { get; private set; }
 
-    /// <summary>Entries that went because nobody asked for them any more.</summary>
+    /// <summary>The number of entries that expired because they were no longer requested.</summary>
     public int Expired { get; private set; }
 
-    /// <summary>The entry of a request that has come, a new one when there is none.</summary>
-    /// <param name="permissionsVersion">The token's current permissions; null if unknown. An entry with other ones is replaced.</param>
+    /// <summary>Returns the entry for a request, creating it if necessary.</summary>
+    /// <param name="permissionsVersion">
+    /// The token's current permissions version; null if unknown. An entry with a different version is replaced.
+    /// </param>
     public CacheEntry Open<TState>(
         in CacheKey key, TState state, Func<CacheKey, TState, CacheEntry> create, TimeSpan now, string? permissionsVersion = null)
     {
@@ -66,8 +68,8 @@ internal sealed class CacheCore(CacheLimits limits)
         return entry;
     }
 
-    /// <summary>A request has to wait for the next answer. A pause after failures ends with that.</summary>
-    /// <returns>True when nobody fetches for the entry, so that the caller has to.</returns>
+    /// <summary>Signals that a request is waiting for the next result. This ends any backoff.</summary>
+    /// <returns>True if the entry has no fetch loop, so the caller must start one.</returns>
     public static bool Want(CacheEntry entry, TimeSpan now)
     {
         if (entry.Phase == FetchPhase.Fetching) return false;
@@ -77,11 +79,11 @@ internal sealed class CacheCore(CacheLimits limits)
         return isIdle;
     }
 
-    /// <summary>How long the next fetch has to wait; not positive when it may begin.</summary>
+    /// <summary>Returns the delay until the next fetch; zero or negative if it may start.</summary>
     public static TimeSpan TimeToFetch(CacheEntry entry, TimeSpan now) => entry.FetchAt - now;
 
-    /// <summary>A fetch is to begin.</summary>
-    /// <returns>How long the limit of fetches holds it up; no request ends that.</returns>
+    /// <summary>Marks the start of a fetch.</summary>
+    /// <returns>The delay imposed by the fetch rate limit, which requests cannot shorten.</returns>
     public TimeSpan Begin(CacheEntry entry, TimeSpan now)
     {
         TimeSpan held = entry.Bucket.Take(Limits, now);
@@ -90,12 +92,12 @@ internal sealed class CacheCore(CacheLimits limits)
         return held;
     }
 
-    /// <summary>A fetch brought an answer.</summary>
-    /// <param name="value">Null when the one at hand still holds.</param>
-    /// <param name="index">As the server gave it. None counts as a failure for the next pause, as such a server does not block.</param>
-    /// <param name="bytes">What the answer takes.</param>
-    /// <param name="chance">From 0 to 1, at random.</param>
-    /// <returns>Whether to go on with the next fetch.</returns>
+    /// <summary>Records a successful fetch.</summary>
+    /// <param name="value">The new result; null if the cached result is unchanged.</param>
+    /// <param name="index">The index from the server. Zero counts as a failure for backoff, because such a server does not block.</param>
+    /// <param name="bytes">The result's estimated memory usage.</param>
+    /// <param name="chance">A random value between 0 and 1.</param>
+    /// <returns>Whether to fetch again.</returns>
     public bool Succeeded(CacheEntry entry, object? value, ulong index, long bytes, TimeSpan now, double chance)
     {
         if (value is not null)
@@ -115,10 +117,10 @@ internal sealed class CacheCore(CacheLimits limits)
         return goesOn && !entry.IsDropped;
     }
 
-    /// <summary>A fetch failed; the last good answer stays.</summary>
-    /// <param name="isRefused">ACLs denied the fetch, so the cached result must be evicted.</param>
-    /// <param name="chance">From 0 to 1, at random.</param>
-    /// <returns>Whether to go on with the next fetch.</returns>
+    /// <summary>Records a failed fetch. The last successful result is retained.</summary>
+    /// <param name="isRefused">True if ACLs denied the fetch, in which case the cached result must be evicted.</param>
+    /// <param name="chance">A random value between 0 and 1.</param>
+    /// <returns>Whether to fetch again.</returns>
     public bool Failed(CacheEntry entry, bool isRefused, TimeSpan now, double chance)
     {
         entry.LostAt ??= now;
@@ -127,18 +129,18 @@ internal sealed class CacheCore(CacheLimits limits)
         return Next(entry, now, chance);
     }
 
-    /// <summary>The pause after so many failures in a row.</summary>
+    /// <summary>Returns the backoff after the given number of consecutive failures.</summary>
     internal static TimeSpan Pause(int failures, double chance)
     {
         if (failures <= FailuresWithoutPause) return TimeSpan.Zero;
-        // Beyond this shift the pause is the longest in any case.
+        // Larger shifts would exceed the maximum backoff anyway.
         TimeSpan pause = TimeSpan.FromSeconds(1L << Math.Min(failures - FailuresWithoutPause, 10));
         return (pause > LongestPause ? LongestPause : pause) * (1 + chance);
     }
 
     private static bool Next(CacheEntry entry, TimeSpan now, double chance)
     {
-        // What is not refreshed is fetched again when a request needs it, and not before.
+        // Types without background refresh are fetched again only when a request needs them.
         bool goesOn = entry.Rules.Refreshes && !entry.IsDropped && now - entry.AskedAt < Lifetime;
         entry.Phase = goesOn ? FetchPhase.Pausing : FetchPhase.Idle;
         entry.FetchAt = now + Pause(entry.Failures, chance);

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Cache.Core;
 
-/// <summary>What a request demands of a kept answer.</summary>
-/// <param name="MinIndex">The answer must be newer; 0 for any.</param>
-/// <param name="MaxAge">How old it may be; zero for any age.</param>
-/// <param name="MustRevalidate">Only one that is fetched now will do.</param>
-/// <param name="StaleIfError">How much older than <paramref name="MaxAge"/> it may be when no new one can be had.</param>
+/// <summary>A request's requirements for a cached result.</summary>
+/// <param name="MinIndex">The result's index must be higher than this; 0 for any index.</param>
+/// <param name="MaxAge">The result's maximum age; zero for any age.</param>
+/// <param name="MustRevalidate">Whether only a freshly fetched result is acceptable.</param>
+/// <param name="StaleIfError">How far the result's age may exceed <paramref name="MaxAge"/> if the fetch fails.</param>
 internal readonly record struct CacheDemand(ulong MinIndex, TimeSpan MaxAge, bool MustRevalidate, TimeSpan StaleIfError);

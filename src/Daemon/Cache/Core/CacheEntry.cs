@@ -1,9 +1,9 @@
 namespace Consul.Fast.Daemon.Cache.Core;
 
-/// <summary>One kept answer, and where its next fetch stands. Whoever fetches derives from it.</summary>
+/// <summary>A cached result and its fetch state. Subclasses implement the fetching.</summary>
 internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 {
-    /// <summary>A fetch that blocks for so long has reached its server: one that cannot be reached fails sooner.</summary>
+    /// <summary>A fetch that has blocked for this long has reached its server, because an unreachable server fails sooner.</summary>
     internal static readonly TimeSpan ConnectedAfter = TimeSpan.FromSeconds(31);
 
     private readonly CacheRules _rules = rules;
@@ -12,10 +12,10 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     public CacheRules Rules => _rules;
 
-    /// <summary>The last good answer; null before the first.</summary>
+    /// <summary>The last successful result; null before the first.</summary>
     public object? Value { get; internal set; }
 
-    /// <summary>Of <see cref="Value"/>.</summary>
+    /// <summary>The index of <see cref="Value"/>.</summary>
     public ulong Index { get; internal set; }
 
     /// <summary>The highest index that was replaced by a lower one; 0 if the index never moved backwards.</summary>
@@ -23,7 +23,7 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
 
     public FetchPhase Phase { get; internal set; }
 
-    /// <summary>It is in the cache no more, so that nothing is fetched for it.</summary>
+    /// <summary>True once the entry has been evicted, after which it is not fetched again.</summary>
     public bool IsDropped { get; internal set; }
 
     internal LinkedListNode<CacheEntry>? Place;
@@ -35,35 +35,35 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
     internal long Bytes;
     internal int Failures;
 
-    /// <summary>When the last request came.</summary>
+    /// <summary>Time of the last request.</summary>
     internal TimeSpan AskedAt;
 
-    /// <summary>When the fetch that goes on began, or the earliest moment for the next one.</summary>
+    /// <summary>The start time of the in-flight fetch, or the earliest time for the next fetch.</summary>
     internal TimeSpan FetchAt;
 
     /// <summary>When the last fetch succeeded.</summary>
     internal TimeSpan FetchedAt;
 
-    /// <summary>The first failure since the last success.</summary>
+    /// <summary>Time of the first failure since the last success.</summary>
     internal TimeSpan? LostAt;
 
-    /// <summary>Whether the answer may be given at once.</summary>
+    /// <summary>Returns whether the cached result satisfies the request without a fetch.</summary>
     public bool Satisfies(in CacheDemand demand, TimeSpan now)
     {
         if (Value is null) return false;
         if (_rules.Blocks && demand.MinIndex > 0 && demand.MinIndex >= Index) return false;
         if (_rules.Refreshes) return true;
         if (demand.MaxAge > TimeSpan.Zero && now - FetchedAt > demand.MaxAge) return false;
-        // A fetch that goes on was asked for by another request of this moment.
+        // An in-flight fetch means that a concurrent request is already revalidating the entry.
         return !demand.MustRevalidate || Phase == FetchPhase.Fetching;
     }
 
-    /// <summary>Whether the answer will do because no newer one can be had.</summary>
+    /// <summary>Returns whether the cached result may be served after a failed fetch (stale-if-error).</summary>
     public bool SatisfiesOnError(in CacheDemand demand, TimeSpan now) =>
         Value is not null && !IsDropped && !_rules.Blocks && demand.StaleIfError > TimeSpan.Zero
         && now - FetchedAt <= demand.MaxAge + demand.StaleIfError;
 
-    /// <summary>How old the answer may be by now.</summary>
+    /// <summary>Returns how stale the result may be.</summary>
     public TimeSpan Age(TimeSpan now)
     {
         if (!_rules.Refreshes) return now - FetchedAt;
@@ -71,17 +71,17 @@ internal abstract class CacheEntry(CacheKey key, CacheRules rules)
         return Phase == FetchPhase.Fetching && now - FetchAt >= ConnectedAfter ? TimeSpan.Zero : now - lost;
     }
 
-    /// <summary>Ends the fetch that goes on. Called when the entry leaves the cache; must not call it.</summary>
+    /// <summary>Cancels the in-flight fetch. Called when the entry is evicted; must not call back into the cache.</summary>
     internal abstract void OnDropped();
 }
 
-/// <summary>What happens for an entry.</summary>
+/// <summary>The state of an entry's fetch loop.</summary>
 internal enum FetchPhase
 {
-    /// <summary>Nothing: it is fetched when a request needs it.</summary>
+    /// <summary>No fetch is scheduled; the entry is fetched when a request needs it.</summary>
     Idle,
 
-    /// <summary>The next fetch has to wait for its time.</summary>
+    /// <summary>Waiting until the next fetch is due.</summary>
     Pausing,
 
     Fetching,

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Daemon.Cache.Core;
 
-/// <summary>What tells one kept answer from another. Requests that differ in nothing else share it.</summary>
-/// <param name="Type">Name of the type.</param>
-/// <param name="Token">Answers depend on what it allows.</param>
-/// <param name="Subject">Service or node; empty for lists of a whole datacenter.</param>
-/// <param name="Narrowing">Everything else that decides what is in the answer, and its order; mostly empty.</param>
+/// <summary>Identifies a cache entry. Requests with equal keys share the entry.</summary>
+/// <param name="Type">The cache type's name.</param>
+/// <param name="Token">The ACL token, because results depend on its permissions.</param>
+/// <param name="Subject">The service or node name; empty for datacenter-wide lists.</param>
+/// <param name="Narrowing">All other parameters that affect the result's content or order; usually empty.</param>
 internal readonly record struct CacheKey(string Type, string Datacenter, string Token, string Subject, string Narrowing);

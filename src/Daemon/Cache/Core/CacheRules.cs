@@ -1,19 +1,20 @@
 namespace Consul.Fast.Daemon.Cache.Core;
 
-/// <summary>How the answers of one type are kept.</summary>
-/// <param name="Name">As in metrics.</param>
-/// <param name="Blocks">Its fetches wait until the answer changes, and requests may do so too.</param>
+/// <summary>The caching behavior of one cache type.</summary>
+/// <param name="Name">The type name used in metrics.</param>
+/// <param name="Blocks">Whether the type supports blocking queries, both for fetches and for requests.</param>
 /// <param name="Refreshes">
-/// The next fetch starts when one ends, as long as anybody asks. Such an answer is as new as any, so no request demands an age.
+/// Whether the type is refreshed in the background for as long as it is requested. Such results are always current, so a request's maximum
+/// age is ignored.
 /// </param>
 internal sealed record CacheRules(string Name, bool Blocks, bool Refreshes)
 {
     /// <summary>The result is the same for every token, so no token is authorized on delivery.</summary>
     public bool IsPublic { get; init; }
 
-    /// <summary>Kept up to date.</summary>
+    /// <summary>Creates the rules for a type that is refreshed in the background.</summary>
     public static CacheRules Refreshed(string name) => new(name, Blocks: true, Refreshes: true);
 
-    /// <summary>Kept as it was when it was fetched.</summary>
+    /// <summary>Creates the rules for a type that is fetched on demand and not refreshed.</summary>
     public static CacheRules Simple(string name) => new(name, Blocks: false, Refreshes: false);
 }

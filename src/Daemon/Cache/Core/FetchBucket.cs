@@ -1,15 +1,15 @@
 namespace Consul.Fast.Daemon.Cache.Core;
 
-/// <summary>A token bucket whose callers wait for their turn. It fills with the limits of the moment, which may change.</summary>
+/// <summary>A token bucket that delays callers instead of rejecting them. It refills at the current limits, which may change.</summary>
 internal struct FetchBucket
 {
-    /// <summary>More than anybody waits, and not too long for a timer.</summary>
+    /// <summary>The maximum delay: longer than any caller waits, but within a timer's range.</summary>
     private static readonly TimeSpan s_longest = TimeSpan.FromDays(7);
 
     private double _taken;
     private TimeSpan _at;
 
-    /// <summary>Takes a token, and tells how long to wait until it is there.</summary>
+    /// <summary>Takes a token and returns how long to wait until it is available.</summary>
     public TimeSpan Take(in CacheLimits limits, TimeSpan now)
     {
         if (double.IsPositiveInfinity(limits.FetchRate)) return TimeSpan.Zero;

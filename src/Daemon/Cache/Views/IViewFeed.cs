@@ -2,40 +2,40 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views;
 
-/// <summary>Where the views learn what changes. Thread safe.</summary>
+/// <summary>The source of updates for materialized views. Thread safe.</summary>
 internal interface IViewFeed
 {
-    /// <summary>Keeps a view up to date until something ends that. Does not throw.</summary>
+    /// <summary>Keeps a view up to date until the feed ends, and returns the reason. Does not throw.</summary>
     Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation);
 
     /// <summary>Reads a view's instances from the leader, without blocking. Does not throw.</summary>
     ValueTask<RpcResult<IReadOnlyList<CheckServiceNode>>> ReadFromLeaderAsync(ViewKey key, CancellationToken cancellation);
 }
 
-/// <summary>Why a view is not kept up to date any more.</summary>
+/// <summary>The reason a view's feed ended.</summary>
 internal enum FeedEndKind
 {
-    /// <summary>No fault: another connection goes on at once.</summary>
+    /// <summary>Not an error: the feed resumes immediately on another connection.</summary>
     Moved,
 
-    /// <summary>The server cannot be reached, or failed. What is known stays.</summary>
+    /// <summary>The server is unreachable or returned an error. The view's data is retained.</summary>
     Lost,
 
-    /// <summary>What is known does not count any more: rights or the whole state have changed.</summary>
+    /// <summary>The view's data is invalid, because ACL permissions or the whole state have changed.</summary>
     Reset,
 
-    /// <summary>The token is none any more.</summary>
+    /// <summary>The token no longer exists.</summary>
     Refused,
 }
 
-/// <param name="Error">For those who wait; empty without a fault.</param>
+/// <param name="Error">The error for waiting requests; empty if there is none.</param>
 internal readonly record struct FeedEnd(FeedEndKind Kind, string Error)
 {
     public static readonly FeedEnd Moved = new(FeedEndKind.Moved, "");
 
     public static FeedEnd Lost(string error) => new(FeedEndKind.Lost, error);
 
-    /// <summary>The end that an error text of a server means.</summary>
+    /// <summary>Classifies a server's error message.</summary>
     public static FeedEnd Of(string error) =>
         new(error.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal) ? FeedEndKind.Refused : FeedEndKind.Lost, error);
 }

@@ -4,11 +4,11 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views;
 
-/// <summary>Picks what a request asks for out of a view, by the same rules as the servers.</summary>
+/// <summary>Filters a view's instances for a request, using the same rules as the servers.</summary>
 internal static class InstanceFilter
 {
-    /// <param name="keeps">Null when all are asked for.</param>
-    /// <param name="error">What is wrong with the filter expression.</param>
+    /// <param name="keeps">The predicate; null if the request selects all instances.</param>
+    /// <param name="error">The error in the filter expression.</param>
     public static bool TryCreate(ServiceSpecificRequest request, out Predicate<CheckServiceNode>? keeps, out string error)
     {
         keeps = null;

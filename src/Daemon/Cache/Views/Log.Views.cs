@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cache.Views;
 
-/// <summary>Messages about the views of services.</summary>
+/// <summary>Log messages about materialized service views.</summary>
 internal static partial class ViewLog
 {
     [LoggerMessage(Level = LogLevel.Error, Message = "subscribe call failed: err={Error} topic={Topic} key={Key} failure_count={Failures}")]

@@ -7,15 +7,15 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Cache.Views;
 
 /// <summary>
-/// Follows services by blocking queries: on a server, whose own state answers them without encoding, and where no server offers
-/// streaming.
+/// Feeds views with blocking queries. Used on servers, which serve the queries from local state without encoding, and when no server
+/// supports streaming.
 /// </summary>
 internal sealed class QueryFeed(RpcServices services) : IViewFeed
 {
-    /// <summary>How long a server may wait for a change before it answers all the same.</summary>
+    /// <summary>The maximum wait time of each blocking query.</summary>
     private static readonly TimeSpan BlockingTime = TimeSpan.FromMinutes(10);
 
-    /// <summary>Whether a better way to follow may be tried again.</summary>
+    /// <summary>Returns true when this fallback should end, so that streaming can be retried.</summary>
     public Func<bool> IsOver { get; init; } = static () => false;
 
     public async Task<FeedEnd> FollowAsync(ServiceView view, CancellationToken cancellation)
@@ -26,7 +26,7 @@ internal sealed class QueryFeed(RpcServices services) : IViewFeed
             RpcResult<IReadOnlyList<CheckServiceNode>> found = await services.CallAsync(
                 HealthMethods.ServiceNodes, RequestFor(view.Key, index, cancellation));
             if (found.Error is { } error) return FeedEnd.Of(error);
-            // A server answers a cancelled wait at once, and without an error.
+            // A cancelled blocking query returns immediately and without an error.
             if (cancellation.IsCancellationRequested) break;
             // A snapshot restore can change the instances without changing the index.
             view.Replace(found.Meta.Index, found.Value);
