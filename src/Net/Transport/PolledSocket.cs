@@ -17,7 +17,7 @@ public sealed class PolledSocket : IValueTaskSource, IDisposable
     private readonly Socket _socket;
     private readonly Action? _onArrival;
     private ManualResetValueTaskSourceCore<bool> _arrival;
-#pragma warning disable CA2213 // Without a time limit the source has nothing to dispose, and who waits may still hold it.
+#pragma warning disable CA2213 // A source without a timer has nothing to dispose, and a waiter may still hold its token.
     private CancellationTokenSource? _gone;
 #pragma warning restore CA2213
     private int _state;
