@@ -7,8 +7,8 @@ namespace Consul.Fast.Daemon.Acl;
 /// after a local wait, or on a log stream. A revocation therefore takes effect within the ACL cache TTL. Thread safe.
 /// </summary>
 /// <remarks>
-/// Cached results exist to outlast an outage of the servers. If the servers do not confirm a token within <see cref="WaitMax"/>, the
-/// earlier authorization stands, unless <c>acl.down_policy</c> is <c>deny</c>.
+/// Cached results exist to outlast an outage of the servers. If the servers do not confirm a token within <see cref="WaitMax"/>, its
+/// last known permissions apply, unless <c>acl.down_policy</c> is <c>deny</c>.
 /// </remarks>
 /// <param name="datacenter">The agent's datacenter.</param>
 /// <param name="deniesWhenDown">Whether <c>acl.down_policy</c> is <c>deny</c>.</param>
@@ -26,8 +26,8 @@ internal sealed class DeliveryAuthorizer(ITokenResolver tokens, string datacente
     private readonly ConcurrentDictionary<string, bool> _overdue = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Returns the token's current permissions, or null if the earlier authorization stands: ACLs are disabled, or the servers are
-    /// unreachable. Completes synchronously and allocates nothing while the token is in the ACL cache.
+    /// Returns the token's current permissions, or null if the earlier authorization stands: ACLs are disabled, or nothing is known
+    /// about the token and the servers are unreachable. Completes synchronously and allocates nothing while the token is cached.
     /// </summary>
     /// <param name="target">The datacenter that the result comes from; empty for the agent's.</param>
     public async ValueTask<ResolvedToken?> ResolveAsync(string secret, string target = "")
@@ -44,7 +44,7 @@ internal sealed class DeliveryAuthorizer(ITokenResolver tokens, string datacente
         ValueTask<ResolvedToken> resolving = tokens.ResolveAsync(secret);
         if (deniesWhenDown) return await resolving;
         ResolvedToken? caller = resolving.IsCompletedSuccessfully ? resolving.Result : await WaitAsync(secret, resolving.AsTask());
-        return caller is { IsFromDownPolicy: true } ? null : caller;
+        return caller is null or { IsFromDownPolicy: true } ? tokens.FindLastKnown(secret) : caller;
     }
 
     private async Task<ResolvedToken?> WaitAsync(string secret, Task<ResolvedToken> resolving)

@@ -14,6 +14,9 @@ internal interface ITokenResolver
     /// </summary>
     /// <param name="secret">Empty for the anonymous token.</param>
     ValueTask<ResolvedToken> ResolveAsync(string secret);
+
+    /// <summary>Returns the last result that the servers gave for a secret, however old it is. Null if there is none.</summary>
+    ResolvedToken? FindLastKnown(string secret) => null;
 }
 
 internal static class TokenResolvers

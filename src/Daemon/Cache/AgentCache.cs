@@ -74,7 +74,6 @@ internal sealed class AgentCache(
         {
             if (!hasMissed && TryGetCached(type, request, caller, out CacheResult<TReply> cached)) return cached;
             CacheResult<TReply> fetched = await FetchAsync(type, request, caller);
-            if (fetched.Result.Error is not null) return fetched;
             ResolvedToken? current = await ResolveAsync(type.Rules, request);
             if (current is null || current.PermissionsVersion == caller?.PermissionsVersion) return fetched;
             (request, caller, hasMissed) = ((TRequest)request.CopyWithoutBlocking(), current, true);

@@ -88,13 +88,18 @@ internal sealed class RemoteTokenResolver(
             if (isFresh || renews)
             {
                 metrics.IncrCounter("acl.token.cache_hit");
-                return new(ready.Token.IsExpired(time) ? ResolvedToken.NotFound : ready.Token);
+                return new(UnlessExpired(ready.Token));
             }
         }
 
         metrics.IncrCounter("acl.token.cache_miss");
         return new(JoinAsync(secret));
     }
+
+    public ResolvedToken? FindLastKnown(string secret) =>
+        _ready.TryGetValue(secret.Length == 0 ? Anonymous : secret, out Ready? ready) ? UnlessExpired(ready.Token) : null;
+
+    private ResolvedToken UnlessExpired(ResolvedToken token) => token.IsExpired(time) ? ResolvedToken.NotFound : token;
 
     /// <summary>Resolves a token, or joins a resolution of the same token that is already in flight.</summary>
     private async Task<ResolvedToken> JoinAsync(string secret)
@@ -127,7 +132,7 @@ internal sealed class RemoteTokenResolver(
             {
                 case Outcome.Found:
                     ResolvedToken found = _rights.Resolve(links.Token!, links.Roles, links.Policies);
-                    return Keep(secret, found.IsExpired(time) ? ResolvedToken.NotFound : found, links.FreshUntil);
+                    return Keep(secret, UnlessExpired(found), links.FreshUntil);
                 case Outcome.Unknown: return Keep(secret, ResolvedToken.NotFound, links.FreshUntil);
                 case Outcome.Down: return _down;
                 case Outcome.Off:

@@ -80,10 +80,10 @@ internal static partial class LogLifecycle
     [LoggerMessage(5016, LogLevel.Information, "Reloading configuration...")]
     public static partial void Reloading(this ILogger logger);
 
-    [LoggerMessage(5017, LogLevel.Information, "The HTTP API is at {Address}")]
+    [LoggerMessage(5037, LogLevel.Information, "The HTTP API is at {Address}")]
     public static partial void ServesApi(this ILogger logger, string address);
 
-    [LoggerMessage(5018, LogLevel.Information, "Try: {Command}")]
+    [LoggerMessage(5038, LogLevel.Information, "Try: {Command}")]
     public static partial void TryCommand(this ILogger logger, string command);
 
     [LoggerMessage(5030, LogLevel.Information, "Memory for data is limited, by the container or DOTNET_GCHeapHardLimit: limit={MiB}MiB")]

@@ -6,14 +6,20 @@ namespace Consul.Fast.Daemon.Http;
 /// <summary>Removes secrets from request targets, for logs and reports.</summary>
 internal static partial class LogUrl
 {
-    /// <summary>Hides token secrets, session IDs and prepared query IDs in the path and the query, also when they are escaped.</summary>
+    private const int MaxLength = 4096;
+
+    /// <summary>
+    /// Hides token secrets, session IDs and prepared query IDs in the path and the query, also when they are escaped. A very long target
+    /// is truncated.
+    /// </summary>
     public static string Redact(string target)
     {
         int question = target.IndexOf('?');
         string path = question < 0 ? target : target[..question];
         string decoded = Uri.UnescapeDataString(path);
         string redacted = SecretInPath().Replace(decoded, "$1" + Secrets.Hidden);
-        return Secrets.Redact(redacted == decoded ? target : redacted + target[path.Length..]);
+        redacted = Secrets.Redact(redacted == decoded ? target : redacted + target[path.Length..]);
+        return redacted.Length <= MaxLength ? redacted : redacted[..MaxLength] + "...";
     }
 
     /// <summary>Not anchored, because a target may be an absolute URL or contain repeated slashes.</summary>

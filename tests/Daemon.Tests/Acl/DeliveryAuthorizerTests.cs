@@ -49,13 +49,4 @@ public sealed class DeliveryAuthorizerTests
     }
 
     private DeliveryAuthorizer Create(bool deniesWhenDown) => new(_tokens, "dc1", deniesWhenDown, _time);
-
-    private sealed class ScriptedResolver : ITokenResolver
-    {
-        public Func<string, Task<ResolvedToken>> Resolve { get; set; } = null!;
-
-        public bool IsEnabled => true;
-
-        public ValueTask<ResolvedToken> ResolveAsync(string secret) => new(Resolve(secret));
-    }
 }

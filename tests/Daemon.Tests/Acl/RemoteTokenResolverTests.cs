@@ -43,6 +43,22 @@ public sealed class RemoteTokenResolverTests
         Assert.True(await ReadsKeys(tokens, "s"));
     }
 
+    [Fact]
+    public async Task Known_revocation_applies_to_cached_results_during_an_outage()
+    {
+        RemoteTokenResolver tokens = Resolver("allow", "deny");
+        var delivery = new DeliveryAuthorizer(tokens, "dc1", deniesWhenDown: false, _time);
+        _source.Set("narrowed", "");
+        ResolvedToken narrowed = await tokens.ResolveAsync("narrowed");
+        await tokens.ResolveAsync("deleted");
+        _time.Advance(TimeSpan.FromSeconds(31));
+        _source.Error = Outage;
+
+        Assert.Same(narrowed, await delivery.ResolveAsync("narrowed"));
+        Assert.Same(ResolvedToken.NotFound, await delivery.ResolveAsync("deleted"));
+        Assert.Null(await delivery.ResolveAsync("never seen"));
+    }
+
     [Theory]
     [InlineData("extend-cache", true, "deny", false)]
     [InlineData("extend-cache", true, "allow", true)]

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Tests.Acl;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -190,6 +191,23 @@ public sealed class ServiceViewTests : IDisposable
         double[] pauses = [.. failures.Select(static count => ServiceView.Pause(count, 0).TotalSeconds)];
         Assert.Equal([0, 0.2, 0.4, 0.8, 25.6, 51.2, 60, 60], pauses);
         Assert.Equal(TimeSpan.FromSeconds(90), ServiceView.Pause(99, 0.5));
+    }
+
+    [Fact]
+    public async Task Query_returns_without_a_second_wait_when_changed_permissions_replace_its_view()
+    {
+        ResolvedToken before = new() { Authorizer = Authorizer.AllowAll, PermissionsVersion = "1" };
+        ResolvedToken after = new() { Authorizer = Authorizer.AllowAll, PermissionsVersion = "2" };
+        var tokens = new ScriptedResolver { Resolve = _ => Task.FromResult(after) };
+        var authorizer = new DeliveryAuthorizer(tokens, "dc1", deniesWhenDown: false, _time);
+        using var views = new ServiceViews(_feed, authorizer, "dc1", _time, NullLogger.Instance);
+        var request = new ServiceSpecificRequest { ServiceName = "web", MinQueryIndex = 5 };
+        Task<RpcResult<ServiceState>> waiting = views.WaitAsync(views.Open(request, before, out _), request).AsTask();
+        (await _feed.NextAsync()).View.Replace(5, []);
+
+        views.Open(request, after, out bool isNew).Replace(5, []);
+        Assert.True(isNew);
+        Assert.Equal(5UL, (await waiting.WaitAsync(s_patience)).Value.Index);
     }
 
     /// <summary>Loads the view and waits for its next state.</summary>

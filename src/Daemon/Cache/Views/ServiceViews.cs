@@ -96,12 +96,8 @@ internal sealed class ServiceViews : IDisposable
             if (found.Error is not null && (!wasDropped || request.Cancellation.IsCancellationRequested)) return found;
             ResolvedToken? caller = await ResolveAsync(request);
             if (caller?.Error is not null) return await ReadFromLeaderAsync(view.Key, request.Cancellation);
-            if (!wasDropped)
-            {
-                if (view.IsValidFor(caller)) return found;
-                request = (ServiceSpecificRequest)request.CopyWithoutBlocking();
-            }
-
+            if (!view.IsValidFor(caller)) request = (ServiceSpecificRequest)request.CopyWithoutBlocking();
+            else if (!wasDropped) return found;
             view = Open(request, caller, out _);
         }
     }

@@ -15,6 +15,8 @@ internal sealed class ReplicatedTokenResolver(StateStore store, LeaderFallbackRe
 
     public ValueTask<ResolvedToken> ResolveAsync(string secret) =>
         store.Current.HasAclTokens ? stored.ResolveAsync(secret) : remote.ResolveAsync(secret);
+
+    public ResolvedToken? FindLastKnown(string secret) => store.Current.HasAclTokens ? null : remote.FindLastKnown(secret);
 }
 
 /// <summary>

@@ -30,6 +30,8 @@ internal sealed class StartupTokenResolver(
     public ValueTask<ResolvedToken> ResolveAsync(string secret) =>
         HasCaughtUp() || PolicyCompiler.IsMaster(secret, master()) ? inner.ResolveAsync(secret) : ResolveFromLogAsync(secret);
 
+    public ResolvedToken? FindLastKnown(string secret) => inner.FindLastKnown(secret);
+
     private bool HasCaughtUp()
     {
         if (_hasCaughtUp) return true;
