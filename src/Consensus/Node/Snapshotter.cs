@@ -65,8 +65,8 @@ internal sealed class Snapshotter : TimerEntry, IAsyncDisposable
             if (capture.State is null) return (null, RaftErrors.NothingNew);
             if (capture.Configuration.Index > capture.Index)
             {
-                return (null, $"cannot take snapshot now, wait until the configuration entry at {capture.Configuration.Index} " +
-                    $"has been applied (have applied {capture.Index})");
+                return (null, $"{RaftErrors.CannotSnapshotNow}, wait until the configuration entry at " +
+                    $"{capture.Configuration.Index} has been applied (have applied {capture.Index})");
             }
 
             Log.SnapshotStarting(_logger, capture.Index);

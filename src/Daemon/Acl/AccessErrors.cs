@@ -24,6 +24,5 @@ internal static class AccessErrors
     /// <param name="level">The missing permission, for example <c>service:write</c>.</param>
     public static string Missing(string level, string name) => $"{PermissionDenied}: Missing {level} on {name}";
 
-    public static bool IsRefusal(string error) =>
-        error.Contains(PermissionDenied, StringComparison.Ordinal) || error.Contains(NotFound, StringComparison.Ordinal);
+    public static bool IsDisabled(string error) => error.Contains(Disabled, StringComparison.Ordinal);
 }

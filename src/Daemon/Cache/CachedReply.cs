@@ -126,7 +126,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     /// <returns>Whether to fetch again.</returns>
     private bool End(RpcResult<TReply> reply)
     {
-        bool isRefused = reply.Error is { } error && AccessErrors.IsRefusal(error);
+        bool isRefused = reply.Error is { } error && RpcErrors.IsAclDenied(error);
         bool notModified = reply.Error is null && reply.Meta.NotModified;
         long bytes = reply.Error is null && !notModified ? EncodedSize.Of(_type.Method, reply) : 0;
         double chance = Random.Shared.NextDouble();

@@ -159,8 +159,8 @@ internal sealed class RemoteTokenResolver(
         {
             RpcResult<AclToken?> asked = await source.TokenAsync(secret);
             if (asked.Error is null) token = asked.Value;
-            else if (asked.Error.Contains(AccessErrors.NotFound, StringComparison.Ordinal)) token = null;
-            else if (asked.Error.Contains(AccessErrors.Disabled, StringComparison.Ordinal)) return Outcome.Off;
+            else if (RpcErrors.IsTokenNotFound(asked.Error)) token = null;
+            else if (AccessErrors.IsDisabled(asked.Error)) return Outcome.Off;
             else
             {
                 ClientAccessLog.Unanswered(logger, asked.Error);
@@ -206,7 +206,7 @@ internal sealed class RemoteTokenResolver(
             RpcResult<IReadOnlyList<T>> asked = await ask(secret, wanted);
             if (asked.Error is { } error)
             {
-                if (AccessErrors.IsRefusal(error))
+                if (RpcErrors.IsAclDenied(error))
                 {
                     _tokens.Drop(secret);
                     return Outcome.Again;

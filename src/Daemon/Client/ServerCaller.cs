@@ -27,12 +27,9 @@ internal sealed class ServerCaller(RpcPool pool, ServerList servers, RpcLimiter 
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
             servers.NotifyFailed(server);
-            // An RPC that was never sent is always safe to retry, unless the agent is shutting down.
             bool isSent = response.Outcome != RpcOutcome.NotSent;
-            bool canRepeat = isSent
-                ? RpcErrors.CanRetry(isRead: read is not null, error)
-                : !error.EndsWith(RpcErrors.PoolShutdown, StringComparison.Ordinal);
-            if (cancellation.IsCancellationRequested || !canRepeat || held.IsOver) return RpcResult<TReply>.Fail(error);
+            bool canRetry = RetryRule.AllowsInDatacenter(response.Outcome, method.IsRepeatable(request), error);
+            if (cancellation.IsCancellationRequested || !canRetry || held.IsOver) return RpcResult<TReply>.Fail(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.
             if (isSent || ++unreached >= servers.Count) await held.PauseAsync(cancellation);
         }

@@ -37,10 +37,10 @@ internal sealed class ServerTokenSource(Func<RpcServices> services, string own, 
         where TRequest : QueryRequest
     {
         RpcResult<TReply> answer = await AskAsync(method, create(), allowStale: true);
-        if (answer.Error is { } error ? !AccessErrors.IsRefusal(error) : isWhole(answer.Value)) return answer;
+        if (answer.Error is { } error ? !RpcErrors.IsAclDenied(error) : isWhole(answer.Value)) return answer;
         RpcResult<TReply> current = await AskAsync(method, create(), allowStale: false);
         // If there is no leader, fall back to the stale reply.
-        return current.Error is null || AccessErrors.IsRefusal(current.Error) ? current : answer;
+        return current.Error is null || RpcErrors.IsAclDenied(current.Error) ? current : answer;
     }
 
     private ValueTask<RpcResult<TReply>> AskAsync<TRequest, TReply>(

@@ -86,12 +86,11 @@ internal sealed partial class HttpExchange
     /// <summary>Responds with an RPC error, using the status code that Consul maps it to.</summary>
     public void Error(string error)
     {
-        if (error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal)
-            || error.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal))
+        if (RpcErrors.IsAclDenied(error))
         {
             Error(StatusCodes.Status403Forbidden, error);
         }
-        else if (error.Contains("RPC rate limit exceeded", StringComparison.Ordinal))
+        else if (RpcErrors.IsRateLimited(error))
         {
             Empty(StatusCodes.Status429TooManyRequests);
         }

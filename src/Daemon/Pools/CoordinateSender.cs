@@ -84,7 +84,7 @@ internal sealed class CoordinateSender(
             new CoordinatePoint(place.Vec, place.Error, place.Adjustment, place.Height),
             secret));
         if (result.Error is not { } error) return;
-        if (error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal))
+        if (RpcErrors.IsPermissionDenied(error))
             PoolLog.CoordinateBlocked(logger, await callers.AccessorOfAsync(secret));
         else PoolLog.CoordinateFailed(logger, error);
     }

@@ -71,7 +71,7 @@ public static class RpcErrors
     public static bool CanRetry(bool isRead, string error)
     {
         ArgumentNullException.ThrowIfNull(error);
-        return error.Contains(NoLeader, StringComparison.Ordinal)
+        return IsNoLeader(error)
             || error.Contains(ResubmitForRechunking, StringComparison.Ordinal)
             || (isRead && IsEofLike(error));
     }
@@ -82,6 +82,24 @@ public static class RpcErrors
         ArgumentNullException.ThrowIfNull(error);
         return error.Contains(GettingClientPrefix, StringComparison.Ordinal);
     }
+
+    /// <summary>Returns true if the token is unknown or lacks a permission.</summary>
+    public static bool IsAclDenied(string error) => IsPermissionDenied(error) || IsTokenNotFound(error);
+
+    public static bool IsPermissionDenied(string error) => error.Contains(PermissionDenied, StringComparison.Ordinal);
+
+    public static bool IsTokenNotFound(string error) => error.Contains(TokenNotFound, StringComparison.Ordinal);
+
+    public static bool IsNoLeader(string error) => error.Contains(NoLeader, StringComparison.Ordinal);
+
+    public static bool IsNoPathToDatacenter(string error) => error.Contains(NoPathToDatacenter, StringComparison.Ordinal);
+
+    public static bool IsRateLimited(string error) => error.Contains(RateLimited, StringComparison.Ordinal);
+
+    public static bool IsPoolShutdown(string error) => error.EndsWith(PoolShutdown, StringComparison.Ordinal);
+
+    /// <summary>Returns true if the server does not implement the RPC, as with Consul and our extensions.</summary>
+    public static bool IsUnknownMethod(string error) => error.Contains(UnknownMethod(""), StringComparison.Ordinal);
 
     internal static string IllFormed(string name) => $"rpc: service/method request ill-formed: {name}";
 

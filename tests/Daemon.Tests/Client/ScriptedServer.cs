@@ -23,6 +23,7 @@ internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
         RpcRegistry registry = new MethodTable()
             .Serve(StatusMethods.Leader, _ => new(answer(Interlocked.Increment(ref _calls))))
             .Serve(KvsMethods.Apply, _ => new(Verdict(answer(Interlocked.Increment(ref _calls)))))
+            .Serve(InternalMethods.EventFire, _ => new(Verdict(answer(Interlocked.Increment(ref _calls)))))
             .AsRegistry();
         _server = new RpcServer(registry, new RpcServerSettings(), _timers, NullLogger.Instance, NoMetrics.Instance);
         var byMode = new ProtocolSwitch(this, tls: null, _timers, NullLogger.Instance);

@@ -46,6 +46,16 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task Event_is_not_fired_again_after_a_broken_stream()
+    {
+        await using var server = new ScriptedServer("a", static _ => RpcResult<string>.Fail("rpc error making call: EOF"));
+        _servers.Add(server.Address);
+        ServerCaller caller = Caller(new RateLimiter(1000, 1000));
+        Assert.EndsWith("EOF", (await caller.CallAsync(InternalMethods.EventFire, new EventFireRequest { Name = "deploy" })).Error);
+        Assert.Equal(1, server.Calls);
+    }
+
+    [Fact]
     public async Task Server_of_a_failed_call_goes_to_the_end_of_the_list()
     {
         await using var first = new ScriptedServer("a", static _ => RpcResult<string>.Fail("Permission denied"));

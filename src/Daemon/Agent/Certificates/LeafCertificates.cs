@@ -128,7 +128,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
     /// the request.
     /// </summary>
     private bool MayStay(string error, IssuedCert present) =>
-        !AccessErrors.IsRefusal(error) && present.ValidBefore.ToUtc() > time.GetUtcNow().UtcDateTime;
+        !RpcErrors.IsAclDenied(error) && present.ValidBefore.ToUtc() > time.GetUtcNow().UtcDateTime;
 
     private Task PauseAsync(LeafRequest request) => Suppressed(Task.Delay(s_pauseAfterError, time, request.Cancellation));
 
@@ -168,7 +168,7 @@ internal sealed class LeafCertificates(AgentCache cache, string datacenter, Time
                     return certificate;
                 }
 
-                if (signed.Error.EndsWith(ConnectCaMethods.RateLimited, StringComparison.Ordinal))
+                if (ConnectCaMethods.IsRateLimited(signed.Error))
                     leaf.Life.PutOff(time.GetUtcNow(), Random.Shared.NextDouble());
                 return signed;
             }

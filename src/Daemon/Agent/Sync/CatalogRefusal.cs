@@ -28,10 +28,6 @@ internal static class CatalogRefusal
         || error.StartsWith(RpcErrors.MakingCallPrefix + RpcErrors.GettingClientPrefix, StringComparison.Ordinal)
         || Outages.Any(outage => error.EndsWith(outage, StringComparison.Ordinal));
 
-    public static bool IsByAcl(string error) =>
-        error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal)
-        || error.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal);
-
     /// <summary>Returns true if the item to deregister does not exist.</summary>
     public static bool IsUnknown(string error) =>
         error.Contains("Unknown service", StringComparison.Ordinal) || error.Contains("Unknown check", StringComparison.Ordinal);

@@ -143,12 +143,12 @@ internal sealed class CatalogSync(
         }
 
         // The catalog node with this name may belong to another agent, in which case it must not be modified.
-        bool mayGoOn = CatalogRefusal.IsByAcl(error) ? _ownsName is not false : _ownsName is true;
+        bool mayGoOn = RpcErrors.IsAclDenied(error) ? _ownsName is not false : _ownsName is true;
         if (!mayGoOn || CatalogRefusal.IsOutage(error)) return error;
         bool isNew = state.NodeRefused(told, error);
-        if (CatalogRefusal.IsByAcl(error)) metrics.IncrCounter("acl.blocked.node.registration");
+        if (RpcErrors.IsAclDenied(error)) metrics.IncrCounter("acl.blocked.node.registration");
         if (!isNew) return null;
-        if (CatalogRefusal.IsByAcl(error))
+        if (RpcErrors.IsAclDenied(error))
             logger.NodeInfoBlocked(node.Id, await Callers.AccessorOfAsync(tokens.Agent).ConfigureAwait(false));
         else logger.NodeInfoRefused(node.Name, error);
         return null;
@@ -183,7 +183,7 @@ internal sealed class CatalogSync(
             && state.ServiceLost(work) is { } serviceId)
             return await SyncWithServiceAsync(work, serviceId).ConfigureAwait(false);
 
-        bool byAcl = CatalogRefusal.IsByAcl(error);
+        bool byAcl = RpcErrors.IsAclDenied(error);
         bool isNew = state.Refused(work, error, withChecks: byAcl);
         if (byAcl) metrics.IncrCounter(report.BlockedMetric);
         // If a check's service was rejected, that error has already been logged.

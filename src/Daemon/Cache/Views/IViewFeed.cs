@@ -37,5 +37,5 @@ internal readonly record struct FeedEnd(FeedEndKind Kind, string Error)
 
     /// <summary>Classifies a server's error message.</summary>
     public static FeedEnd Of(string error) =>
-        new(error.Contains(RpcErrors.TokenNotFound, StringComparison.Ordinal) ? FeedEndKind.Refused : FeedEndKind.Lost, error);
+        new(RpcErrors.IsTokenNotFound(error) ? FeedEndKind.Refused : FeedEndKind.Lost, error);
 }

@@ -46,7 +46,7 @@ internal static class AgentExamination
     }
 
     private static string RemedyFor(string what, string reason) =>
-        !AccessErrors.IsRefusal(reason) ? ""
+        !RpcErrors.IsAclDenied(reason) ? ""
         : what is "node" or "everything" ? "consul-fast acl set-agent-token agent TOKEN"
         : "consul-fast services register -token=TOKEN FILE";
 

@@ -1,6 +1,7 @@
 using System.Text;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Json;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Text;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
@@ -31,7 +32,7 @@ internal sealed class Diagnosis
 
     /// <param name="rights">The required ACL permissions. Mentioned only if the error is an ACL denial.</param>
     public void CannotSee(string area, string error, string rights) =>
-        CannotSee(area, AccessErrors.IsRefusal(error) || error.Contains("denied by ACLs", StringComparison.Ordinal)
+        CannotSee(area, RpcErrors.IsAclDenied(error) || InternalMethods.IsKeyringReadDenied(error)
             ? $"{error} (requires {rights})" : error);
 
     public string ToText()

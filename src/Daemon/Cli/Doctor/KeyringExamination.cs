@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Daemon.Rpc.Methods;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;
 
@@ -25,7 +26,7 @@ internal static class KeyringExamination
         Reply reply = await client.GetAsync("/v1/operator/keyring");
         if (!reply.TryRead(static root => root.Items().Select(Read).ToArray(), out Pool[]? pools, out string error))
         {
-            bool isClient = error.Contains("must run against a server", StringComparison.Ordinal);
+            bool isClient = InternalMethods.IsKeyringOnClient(error);
             diagnosis.CannotSee(Area, isClient ? "only servers can list the keyring; point -http-addr at a server" : error, "keyring:read");
             return;
         }

@@ -26,7 +26,7 @@ internal static class ServerExamination
         Reply reply = await client.GetAsync("/v1/operator/servers");
         if (!reply.TryRead(static root => root.Items().Select(Read).ToArray(), out Server[]? servers, out string error))
         {
-            if (reply.Status == 404 || error.Contains("can't find method", StringComparison.Ordinal))
+            if (reply.Status == 404 || RpcErrors.IsUnknownMethod(error))
                 await OtherServers.ExamineAsync(client, diagnosis);
             else diagnosis.CannotSee(string.Join(", ", s_areas), error, "operator:read");
             return;

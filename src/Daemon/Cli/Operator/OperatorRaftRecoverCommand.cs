@@ -112,7 +112,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     /// <summary>A refused connection proves that the host is reachable and the server is down. Any other error proves nothing.</summary>
     private static string? DescribePartitionRisk(Server[] lost)
     {
-        Server[] unreachable = [.. lost.Where(static server => !server.Error.EndsWith("connection refused", StringComparison.Ordinal))];
+        Server[] unreachable = [.. lost.Where(static server => !IsConnectionRefused(server.Error))];
         return unreachable.Length == 0 ? null : $"""
             WARNING: this may be a network partition.
               Unreachable, but not known to be down: {Names(unreachable, ", ")}.
@@ -143,4 +143,6 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     private sealed record Server(
         string Id, string Name, string Address, bool Answers, string Error, string Leader, ulong LastTerm, ulong LastIndex,
         string LastContact);
+
+    private static bool IsConnectionRefused(string error) => error.EndsWith("connection refused", StringComparison.Ordinal);
 }

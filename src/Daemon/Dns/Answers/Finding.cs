@@ -37,8 +37,7 @@ internal readonly record struct Finding(FindingKind Kind, AnswerSection Answers,
     /// <summary>Maps an error to a result: NXDOMAIN for an unknown datacenter or prepared query, and a failure otherwise.</summary>
     public static Finding Of(string error)
     {
-        bool isUnknown = error.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal)
-            || error.Contains(PreparedQueryMethods.NotFound, StringComparison.Ordinal);
+        bool isUnknown = RpcErrors.IsNoPathToDatacenter(error) || PreparedQueryMethods.IsNotFound(error);
         return Empty with { Kind = isUnknown ? FindingKind.Unknown : FindingKind.Failed };
     }
 }

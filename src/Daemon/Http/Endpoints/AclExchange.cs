@@ -21,7 +21,7 @@ internal static class AclExchange
         where TRequest : QueryRequest
     {
         RpcResult<TReply> result = await exchange.ReadAsync(services, method, request);
-        if (request.AllowStale || result.Error?.Contains(RpcErrors.NoLeader, StringComparison.Ordinal) != true) return result;
+        if (request.AllowStale || !RpcErrors.IsNoLeader(result.Error ?? "")) return result;
         request.AllowStale = true;
         return await exchange.ReadAsync(services, method, request);
     }

@@ -69,7 +69,7 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         }
 
         RpcResult<AclToken> result = await Services.CallAsync(AclTokenMethods.Bootstrap, request);
-        if (result.Error?.Contains(AclTokenMethods.BootstrapDone, StringComparison.Ordinal) == true)
+        if (AclTokenMethods.IsBootstrapDone(result.Error ?? ""))
             exchange.Error($"{AccessErrors.PermissionDenied}: {result.Error}");
         else if (result.Error is { } error) exchange.Error(error);
         else exchange.Json(new BootstrapAnswer { Id = result.Value.SecretId, Token = result.Value }, RecordJson.Write);

@@ -63,7 +63,7 @@ internal sealed class ConnectCaEndpoint(RpcServices services)
         var request = new CARequest { Datacenter = exchange.Datacenter(), Configuration = configuration, Token = exchange.Token() };
         RpcResult<bool> result = await services.CallAsync(ConnectCaMethods.ConfigurationSet, request);
         if (result.Error is not { } error) exchange.Empty();
-        else if (error.EndsWith(ConnectCaMethods.StateIsReadOnly, StringComparison.Ordinal))
+        else if (ConnectCaMethods.IsStateReadOnly(error))
             exchange.BadRequest("Provider State is read-only. It must be omitted or identical to the current value");
         else exchange.Error(error);
     }

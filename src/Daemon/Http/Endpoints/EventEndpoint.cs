@@ -38,7 +38,7 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         if (exchange.ContentLength > 0) content = content with { Payload = await exchange.ReadBodyAsync() };
         string? error = UserEventFilter.Check(content) ?? await FireAsync(exchange, content);
         if (error is null) exchange.Json(new UserEvent(content, LTime: 0), Write);
-        else if (error.Contains(RpcErrors.PermissionDenied, StringComparison.Ordinal))
+        else if (RpcErrors.IsPermissionDenied(error))
             exchange.Error(StatusCodes.Status403Forbidden, RpcErrors.PermissionDenied);
         else exchange.Error(StatusCodes.Status500InternalServerError, error);
     }

@@ -129,8 +129,8 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         if (!exchange.TryParseQueryOptions(request)) return;
         RpcResult<IndexedIntentions> result = await exchange.ReadAsync(services, IntentionMethods.Get, request);
         if (result.Error is not { } error) exchange.Json(result.Value.Intentions![0], RecordJson.Write);
-        else if (error.Contains("Intention not found", StringComparison.Ordinal)) exchange.NotFound(error);
-        else if (error.Contains("UUID", StringComparison.Ordinal)) exchange.BadRequest(error);
+        else if (IntentionMethods.IsNotFound(error)) exchange.NotFound(error);
+        else if (IntentionMethods.IsMalformedId(error)) exchange.BadRequest(error);
         else exchange.Error(error);
     }
 

@@ -156,7 +156,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
     }
 
     /// <summary>Returns whether the error is a Consul server's reply to an RPC that only Consul.Fast implements.</summary>
-    private static bool IsUnknownCall(string? error) => error?.Contains("rpc: can't find method", StringComparison.Ordinal) == true;
+    private static bool IsUnknownCall(string? error) => RpcErrors.IsUnknownMethod(error ?? "");
 
     private static NodeSummary SumUp(NodeInfo info)
     {

@@ -204,7 +204,7 @@ internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memor
             Token = request.Token
         });
         if (result.Error is not { } error) exchange.JsonBool(!isVerdict || result.Value);
-        else if (error.EndsWith(KvsService.KeyTooLong, StringComparison.Ordinal)) exchange.Error(StatusCodes.Status400BadRequest, error);
+        else if (KvsService.IsKeyTooLong(error)) exchange.Error(StatusCodes.Status400BadRequest, error);
         else exchange.Error(error);
     }
 

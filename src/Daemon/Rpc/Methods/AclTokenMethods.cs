@@ -113,4 +113,6 @@ internal static class AclTokenMethods
 
         return PrimaryRouting.Tokens(request, here);
     }
+
+    public static bool IsBootstrapDone(string error) => error.Contains(BootstrapDone, StringComparison.Ordinal);
 }

@@ -54,4 +54,8 @@ internal static class ConnectCaMethods
         Access = new("operator:write") { Allows = static (rights, _) => rights.MayWrite(AccessResource.Operator) },
         Place = PrimaryRouting.Mesh,
     };
+
+    public static bool IsRateLimited(string error) => error.EndsWith(RateLimited, StringComparison.Ordinal);
+
+    public static bool IsStateReadOnly(string error) => error.EndsWith(StateIsReadOnly, StringComparison.Ordinal);
 }

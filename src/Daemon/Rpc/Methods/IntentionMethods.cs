@@ -7,6 +7,8 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>Intention</c> RPC service. All methods fail if Connect is disabled.</summary>
 internal static class IntentionMethods
 {
+    public const string NotFound = "Intention not found";
+
     /// <summary>Writes an intention in the primary datacenter. Returns its ID, or an empty string if it is identified by name.</summary>
     public static readonly ServiceMethod<IntentionRequest, string> Apply = new(
         "Intention.Apply", MethodRoute.Write, RpcScheduling.ThreadPool,
@@ -58,4 +60,8 @@ internal static class IntentionMethods
         Access = new("service:read") { IsByService = true },
         Place = PrimaryRouting.Mesh,
     };
+
+    public static bool IsNotFound(string error) => error.Contains(NotFound, StringComparison.Ordinal);
+
+    public static bool IsMalformedId(string error) => error.Contains("UUID", StringComparison.Ordinal);
 }

@@ -7,6 +7,10 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>Internal</c> RPC service.</summary>
 internal static class InternalMethods
 {
+    public const string KeyringReadDenied = "Reading keyring denied by ACLs";
+
+    private const string KeyringNeedsServer = "keyring operations must run against a server node";
+
     public static readonly ServiceMethod<NodeSpecificRequest, NodeInfo?> NodeInfo = new(
         "Internal.NodeInfo", MethodRoute.Read, RpcScheduling.ThreadPool,
         NodeSpecificRequestCodec.Write, NodeSpecificRequestCodec.Read, ReplyForm.Row("Dump", NodeInfoCodec.Write, NodeInfoCodec.Read))
@@ -64,8 +68,12 @@ internal static class InternalMethods
         Access = new("keyring:read or keyring:write") { IsByService = true },
         HasEffect = true,
         // Only servers are in all pools.
-        ClientError = "keyring operations must run against a server node",
+        ClientError = KeyringNeedsServer,
     };
+
+    public static bool IsKeyringReadDenied(string error) => error.Contains(KeyringReadDenied, StringComparison.Ordinal);
+
+    public static bool IsKeyringOnClient(string error) => error.Contains(KeyringNeedsServer, StringComparison.Ordinal);
 
     private static ServiceMethod<ServiceDumpRequest, PackedJson> OfDump(string name) => new(
         name, MethodRoute.Read, RpcScheduling.ThreadPool,

@@ -64,4 +64,6 @@ internal static class PreparedQueryMethods
         // The query's own token applies if it has one; otherwise the caller's token does.
         Access = new("node:read, service:read") { IsOpen = true },
     };
+
+    public static bool IsNotFound(string error) => error.Contains(NotFound, StringComparison.Ordinal);
 }

@@ -134,7 +134,7 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         long start = Stopwatch.GetTimestamp();
         string? fault = await SaveAsync(files);
         // Nothing has been written since startup.
-        if (fault?.EndsWith(RaftErrors.NothingNew, StringComparison.Ordinal) == true) return false;
+        if (RaftErrors.IsNothingNew(fault ?? "")) return false;
         _failure = fault is null ? "" : $"{config.Path}: {fault}";
         if (fault is not null)
         {

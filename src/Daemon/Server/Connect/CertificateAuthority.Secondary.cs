@@ -55,7 +55,7 @@ internal sealed partial class CertificateAuthority
         var request = new DcSpecificRequest { MaxQueryTime = context.Server.Options.MaxQueryTime, Cancellation = leading };
         RpcResult<IndexedCARoots> roots = await primary.WatchAsync(ConnectCaMethods.Roots, request);
         if (roots.Error is not { } error) return roots;
-        return RpcResult<IndexedCARoots>.Fail(error.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal)
+        return RpcResult<IndexedCARoots>.Fail(RpcErrors.IsNoPathToDatacenter(error)
             ? "initialization will be deferred: primary datacenter is unreachable" : "failed to get CA roots from primary DC: " + error);
     }
 

@@ -50,7 +50,7 @@ internal sealed class DatacenterCaller(
             bool isReached = response.Outcome == RpcOutcome.Refused;
             Note(server, method.Name, isReached, error);
             held ??= new HoldTimer(hold, time);
-            if (held.Value.IsOver || !CanRepeat(response.Outcome, method.IsRepeatable(request), error))
+            if (held.Value.IsOver || !RetryRule.AllowsAcrossDatacenters(response.Outcome, method.IsRepeatable(request), error))
                 return RpcResult<TReply>.Fail(error);
             // A server that replied has lost its route to the leader. Back off to give it time to recover.
             if (isReached) await held.Value.PauseAsync(cancellation);
@@ -71,12 +71,9 @@ internal sealed class DatacenterCaller(
         return left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
     }
 
-    private static bool CanRepeat(RpcOutcome outcome, bool isRepeatable, string error) =>
-        outcome == RpcOutcome.NotSent || RpcErrors.NeverArrived(error) || (isRepeatable && RpcErrors.IsEofLike(error));
-
     /// <summary>Returns whether the error means that the server has no route to its leader. Other servers may still have one.</summary>
     private static bool IsWithoutLeader(string error) =>
-        error.Contains(RpcErrors.NoLeader, StringComparison.Ordinal) || RpcErrors.NeverArrived(error) || RpcErrors.IsEofLike(error);
+        RpcErrors.IsNoLeader(error) || RpcErrors.NeverArrived(error) || RpcErrors.IsEofLike(error);
 
     private void Note(RpcServerAddress server, string method, bool isReached, string error)
     {

@@ -36,7 +36,7 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
                 RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(leader, method.Call, request, cancellation);
                 if (response.IsSuccess) return response.Value;
                 error = response.Error!;
-                if (!CanRepeat(response.Outcome, isRepeatable, error)) return RpcResult<TReply>.Fail(error);
+                if (!RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error)) return RpcResult<TReply>.Fail(error);
             }
 
             if (step.IsFinal || held.IsOver || !await PauseAsync(held, cancellation)) return RpcResult<TReply>.Fail(error!);
@@ -61,12 +61,6 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
         RpcResponse<RpcResult<TReply>> response = await InsecureMethods.CallAsync(pool, leader, method, request, time, stopping);
         return response.IsSuccess ? response.Value : RpcResult<TReply>.Fail(response.Error!);
     }
-
-    /// <summary>
-    /// Returns whether the RPC may be retried. An RPC that was never sent had no effect, so it is as safe to retry as a "no leader" error.
-    /// </summary>
-    private static bool CanRepeat(RpcOutcome outcome, bool isRepeatable, string error) =>
-        outcome == RpcOutcome.NotSent || RpcErrors.CanRetry(isRepeatable, error);
 
     /// <summary>Backs off before a retry. Returns false if the RPC was cancelled or the server is stopping.</summary>
     private async ValueTask<bool> PauseAsync(HoldTimer held, CancellationToken cancellation)

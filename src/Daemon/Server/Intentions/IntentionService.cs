@@ -20,8 +20,6 @@ namespace Consul.Fast.Daemon.Server.Intentions;
 /// <summary>The <c>Intention</c> RPC endpoint. Thread safe.</summary>
 internal sealed class IntentionService(IServerContext server, BlockingQuery queries, CommandProposer commands)
 {
-    private const string NotFound = "Intention not found";
-
     private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "intention.apply");
 
     public void AddTo(MethodTable table) => table
@@ -69,7 +67,7 @@ internal sealed class IntentionService(IServerContext server, BlockingQuery quer
             found = state.IntentionBetween(names.SourceName, names.DestinationName, watches);
         }
 
-        return found.Value is null ? QueryOutcome<Intention?>.Fail(NotFound) : found;
+        return found.Value is null ? QueryOutcome<Intention?>.Fail(IntentionMethods.NotFound) : found;
     }
 
     private static string? Fault(IntentionQueryExact? names)

@@ -56,7 +56,7 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
         };
         RpcResult<AclToken> written = await writer.WriteAsync(token, isNew: true, isLogin: true);
         // The token has no privileges if its roles were deleted concurrently.
-        return written.Error?.EndsWith(Unprivileged, StringComparison.Ordinal) == true
+        return IsUnprivileged(written.Error ?? "")
             ? RpcResult<AclToken>.Fail(AccessErrors.PermissionDenied) : written;
     }
 
@@ -84,4 +84,6 @@ internal sealed class LoginService(AclContext acl, LoginMethods methods, TokenWr
 
         return ": " + Encoding.UTF8.GetString(json.WrittenSpan);
     }
+
+    private static bool IsUnprivileged(string error) => error.EndsWith(Unprivileged, StringComparison.Ordinal);
 }

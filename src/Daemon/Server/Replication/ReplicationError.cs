@@ -16,8 +16,8 @@ internal sealed record ReplicationError(string Message, string Summary = "replic
     /// <param name="error">The error of the RPC.</param>
     public static ReplicationError FromRpc(string action, string permission, string error)
     {
-        if (!AccessErrors.IsRefusal(error)) return new ReplicationError($"{action}: {error}");
-        string summary = error.Contains(AccessErrors.NotFound, StringComparison.Ordinal)
+        if (!RpcErrors.IsAclDenied(error)) return new ReplicationError($"{action}: {error}");
+        string summary = RpcErrors.IsTokenNotFound(error)
             ? "the replication token does not exist in the primary datacenter"
             : $"the replication token lacks {permission}";
         return new ReplicationError($"{action}: {summary}: {error}", summary);

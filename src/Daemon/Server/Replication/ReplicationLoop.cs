@@ -54,7 +54,7 @@ internal sealed class ReplicationLoop(
 
             primary.SkipNextWait();
             // Don't back off on "No path to datacenter": the check is local, and the error is expected at startup.
-            bool hasNoRoute = error.Message.Contains(RpcErrors.NoPathToDatacenter, StringComparison.Ordinal);
+            bool hasNoRoute = RpcErrors.IsNoPathToDatacenter(error.Message);
             backoff = hasNoRoute ? s_step : backoff * 2 < s_backoffMax ? backoff * 2 : s_backoffMax;
             await WaitAsync(backoff, leading);
         }

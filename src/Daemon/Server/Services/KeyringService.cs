@@ -25,7 +25,7 @@ internal sealed class KeyringService(IGossipPool lan, IGossipPool? wan, string d
     public async ValueTask<RpcResult<IReadOnlyList<KeyringResponse>>> OperateAsync(KeyringRequest request, ResolvedToken caller)
     {
         if (request.Operation == KeyringOperations.List && !caller.Authorizer.MayRead(AccessResource.Keyring))
-            return Fail("Reading keyring denied by ACLs");
+            return Fail(InternalMethods.KeyringReadDenied);
         if (request.Operation != KeyringOperations.List && !caller.Authorizer.MayWrite(AccessResource.Keyring))
             return Fail("Modifying keyring denied due to ACLs");
         if (request.LocalOnly && request.Operation != KeyringOperations.List)

@@ -26,6 +26,8 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
 
     private readonly IMetricSeries _applied = server.Metrics.Series(MetricKind.Sample, "kvs.apply");
 
+    public static bool IsKeyTooLong(string error) => error.EndsWith(KeyTooLong, StringComparison.Ordinal);
+
     public void AddTo(MethodTable table) => table
         .Serve(KvsMethods.Apply, ApplyAsync)
         .Serve(KvsMethods.Get, GetAsync)

@@ -47,7 +47,7 @@ internal sealed class SnapshotService(
         (SnapshotMeta? snapshot, string? error) = await server.Consensus.SnapshotAsync(request.Cancellation);
         // After a configuration change, Raft cannot snapshot until another entry is applied. An idle cluster may not write one soon, so
         // commit a barrier.
-        if (error?.StartsWith("cannot take snapshot now", StringComparison.Ordinal) == true
+        if (RaftErrors.IsCannotSnapshotNow(error ?? "")
             && ProposalError.Of(await server.Consensus.BarrierAsync(request.Cancellation)) is null)
         {
             (snapshot, error) = await server.Consensus.SnapshotAsync(request.Cancellation);

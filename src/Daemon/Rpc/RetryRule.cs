@@ -1,0 +1,18 @@
+namespace Consul.Fast.Daemon.Rpc;
+
+/// <summary>Decides whether a failed RPC is retried. An RPC with side effects is retried only if it certainly did not run.</summary>
+internal static class RetryRule
+{
+    /// <summary>For an RPC to a server or to the leader of the local datacenter, which is also retried while there is no leader.</summary>
+    /// <param name="isRepeatable">Whether the RPC may run twice.</param>
+    public static bool AllowsInDatacenter(RpcOutcome outcome, bool isRepeatable, string error) =>
+        outcome == RpcOutcome.NotSent ? !RpcErrors.IsPoolShutdown(error) : RpcErrors.CanRetry(isRepeatable, error);
+
+    /// <summary>
+    /// For an RPC to another datacenter. Its server has already waited for a leader, so that error is final. An RPC that the server could
+    /// not forward is retried.
+    /// </summary>
+    /// <param name="isRepeatable">Whether the RPC may run twice.</param>
+    public static bool AllowsAcrossDatacenters(RpcOutcome outcome, bool isRepeatable, string error) =>
+        outcome == RpcOutcome.NotSent || RpcErrors.NeverArrived(error) || (isRepeatable && RpcErrors.IsEofLike(error));
+}
