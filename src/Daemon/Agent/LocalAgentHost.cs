@@ -8,6 +8,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
@@ -28,9 +29,8 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     private readonly CatalogSync _sync;
     private readonly CriticalServiceReaper _reaper;
     private readonly CentralSettings? _central;
-    private readonly CancellationTokenSource _stop = new();
+    private readonly BackgroundTask _syncing;
     private AgentConfig _config;
-    private Task _syncing = Task.CompletedTask;
 
     /// <param name="nodeId">The node's UUID.</param>
     /// <param name="tokens">The agent's token store, loaded with the configured tokens.</param>
@@ -43,6 +43,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     {
         _config = config;
         ILogger logger = loggers.CreateLogger("agent");
+        _syncing = new BackgroundTask("anti-entropy", wheel.Time, logger);
         Tokens = tokens;
         var state = new LocalState(new LocalStateOptions(config.Node.Name, config.Checks.UpdateInterval), wheel)
         {
@@ -98,7 +99,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     {
         _reaper.Start();
         _central?.Start();
-        _syncing = Task.Run(() => Agent.Syncer.RunAsync(_stop.Token));
+        _syncing.Start([stop => Task.Run(() => Agent.Syncer.RunAsync(stop), stop)]);
     }
 
     /// <summary>Applies a new configuration. Returns null, or an error after restoring the previous configuration.</summary>
@@ -116,11 +117,9 @@ internal sealed class LocalAgentHost : IAsyncDisposable
         _reaper.Stop();
         _central?.Stop();
         await Agent.Changes.RunAsync(Agent.StopChecks).ConfigureAwait(false);
-        await _stop.CancelAsync().ConfigureAwait(false);
-        await _syncing.ConfigureAwait(false);
+        await _syncing.StopAsync().ConfigureAwait(false);
         _environment.Dispose();
         _sync.Dispose();
-        _stop.Dispose();
     }
 
     private void UseCheckSettings(AgentConfig config)

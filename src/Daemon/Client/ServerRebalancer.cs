@@ -1,3 +1,6 @@
+using Consul.Fast.Net.Tasks;
+using Microsoft.Extensions.Logging;
+
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
@@ -7,7 +10,8 @@ namespace Consul.Fast.Daemon.Client;
 /// <param name="isHealthy">Pings a server; does not throw.</param>
 /// <param name="clusterSize">Returns the number of members in the LAN pool.</param>
 internal sealed class ServerRebalancer(
-    ServerList servers, Func<RpcServerAddress, Task<bool>> isHealthy, Func<int> clusterSize, TimeProvider time) : IAsyncDisposable
+    ServerList servers, Func<RpcServerAddress, Task<bool>> isHealthy, Func<int> clusterSize, TimeProvider time, ILogger logger)
+    : IAsyncDisposable
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan PauseSpread = TimeSpan.FromMinutes(1);
@@ -15,17 +19,11 @@ internal sealed class ServerRebalancer(
     /// <summary>How much each node in the cluster adds to the rebalance interval.</summary>
     private static readonly TimeSpan PausePerNode = TimeSpan.FromSeconds(1.0 / 64);
 
-    private readonly CancellationTokenSource _stop = new();
-    private Task _loop = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("server rebalancer", time, logger);
 
-    public void Start() => _loop = Task.Run(RunAsync);
+    public void Start() => _task.Start([RunAsync]);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _loop;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
     /// <summary>Rebalances once. Leaves the list unchanged if no server is healthy.</summary>
     internal async Task RebalanceAsync()
@@ -52,20 +50,13 @@ internal sealed class ServerRebalancer(
         return scaled > spread ? scaled : spread;
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
-        try
+        await Task.Delay(PauseMin, time, stop);
+        while (true)
         {
-            await Task.Delay(PauseMin, time, _stop.Token);
-            while (true)
-            {
-                await RebalanceAsync();
-                await Task.Delay(Pause(clusterSize(), servers.Count, Random.Shared.NextDouble()), time, _stop.Token);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The agent is shutting down.
+            await RebalanceAsync();
+            await Task.Delay(Pause(clusterSize(), servers.Count, Random.Shared.NextDouble()), time, stop);
         }
     }
 }

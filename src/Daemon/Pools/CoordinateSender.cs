@@ -6,6 +6,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -40,17 +41,11 @@ internal sealed class CoordinateSender(
     /// <summary>Rate targets at or below this value are ignored.</summary>
     private const double RateMin = 1.0 / (24 * 60 * 60);
 
-    private readonly CancellationTokenSource _stop = new();
-    private Task _loop = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("coordinate updates", time, logger);
 
-    public void Start() => _loop = RunAsync();
+    public void Start() => _task.Start([RunAsync]);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _loop;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
     /// <summary>Returns the update interval for a pool of the given size, without jitter.</summary>
     internal static TimeSpan Interval(CoordinateSenderOptions options, int members)
@@ -119,14 +114,14 @@ internal sealed class CoordinateSender(
         return valid;
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
         try
         {
             while (true)
             {
                 TimeSpan interval = Interval(options, lan.Members.Count);
-                await Task.Delay(interval + (interval * Random.Shared.NextDouble()), time, _stop.Token);
+                await Task.Delay(interval + (interval * Random.Shared.NextDouble()), time, stop);
                 await SendAsync();
             }
         }

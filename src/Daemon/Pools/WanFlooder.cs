@@ -2,6 +2,7 @@ using System.Net;
 using System.Threading.Channels;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -18,10 +19,9 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
         new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite, SingleReader = true });
     private readonly DuplicateDatacenterDetector _namesakes = new(datacenter);
     private readonly long _start = time.GetTimestamp();
-    private readonly CancellationTokenSource _stop = new();
-    private Task _loop = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("WAN flooding", time, logger);
 
-    public void Start() => _loop = Task.Run(RunAsync);
+    public void Start() => _task.Start([stop => Task.Run(() => RunAsync(stop), stop)]);
 
     /// <summary>Triggers a flood join when a server joins the LAN pool. Does not block.</summary>
     public void OnMemberEvent(MemberEvent happened)
@@ -30,12 +30,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
         if (server.Segment.Length == 0) _wake.Writer.TryWrite(true);
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _loop;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
     /// <summary>Returns the live servers in the LAN pool that are missing from the WAN pool.</summary>
     internal static List<JoinAddress> Missing(IReadOnlyList<Member> lan, IReadOnlyList<Member> wan, string datacenter)
@@ -57,13 +52,13 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
         return missing;
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
         try
         {
             while (true)
             {
-                await WaitAsync();
+                await WaitAsync(stop);
                 foreach (JoinAddress address in Missing(lan.Members, wan.Members, datacenter)) await JoinAsync(address);
                 foreach (ServerTags server in _namesakes.Find(lan.Members, wan.Members, time.GetElapsedTime(_start)))
                     PoolLog.Namesake(logger, server.ToString(), datacenter);
@@ -75,15 +70,15 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
         }
     }
 
-    private async Task WaitAsync()
+    private async Task WaitAsync(CancellationToken stop)
     {
         using var timeout = new CancellationTokenSource(s_interval, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, _stop.Token);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, stop);
         try
         {
             await _wake.Reader.ReadAsync(either.Token);
         }
-        catch (OperationCanceledException) when (!_stop.IsCancellationRequested)
+        catch (OperationCanceledException) when (!stop.IsCancellationRequested)
         {
             // The interval has elapsed.
         }

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -19,11 +20,10 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
     public const int BatchesMax = 5;
 
     private readonly Lock _gate = new();
-    private readonly CancellationTokenSource _stop = new();
+    private readonly BackgroundTask _task = new("coordinate batching", time, logger);
     private readonly Channel<bool> _reported = Channel.CreateBounded<bool>(1);
     private Dictionary<(string Node, string Segment), Coordinate> _pending = [];
     private int _discarded;
-    private Task _loop = Task.CompletedTask;
 
     /// <summary>Queues an update, replacing any pending update for the same node and segment.</summary>
     public void Add(Coordinate coordinate)
@@ -37,7 +37,7 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         }
     }
 
-    public void Start() => _loop = RunAsync();
+    public void Start() => _task.Start([RunAsync]);
 
     /// <summary>Writes the pending updates.</summary>
     internal async Task FlushAsync()
@@ -61,27 +61,15 @@ internal sealed class CoordinateBatcher(CommandProposer commands, TimeSpan perio
         }
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _loop;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
-        try
+        while (true)
         {
-            while (true)
-            {
-                await _reported.Reader.ReadAsync(_stop.Token);
-                await Task.Delay(period, time, _stop.Token);
-                await FlushAsync();
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The server is shutting down. Agents will send their coordinates to another server.
+            await _reported.Reader.ReadAsync(stop);
+            await Task.Delay(period, time, stop);
+            await FlushAsync();
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using Consul.Fast.Daemon.Client;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Client;
 
@@ -16,7 +17,7 @@ public sealed class ServerRebalancerTests
     public async Task Server_that_answers_comes_first()
     {
         await using var rebalancer = new ServerRebalancer(
-            _servers, server => Task.FromResult(server.Node == "s2"), static () => 3, TimeProvider.System);
+            _servers, server => Task.FromResult(server.Node == "s2"), static () => 3, TimeProvider.System, NullLogger.Instance);
         await rebalancer.RebalanceAsync();
         Assert.Equal("s2", _servers.Head!.Node);
         Assert.Equal(["s1", "s2", "s3"], _servers.All.Select(static server => server.Node).Order());
@@ -25,7 +26,8 @@ public sealed class ServerRebalancerTests
     [Fact]
     public async Task Order_stays_when_no_server_answers()
     {
-        await using var rebalancer = new ServerRebalancer(_servers, static _ => Task.FromResult(false), static () => 3, TimeProvider.System);
+        await using var rebalancer = new ServerRebalancer(
+            _servers, static _ => Task.FromResult(false), static () => 3, TimeProvider.System, NullLogger.Instance);
         await rebalancer.RebalanceAsync();
         Assert.Equal(["s1", "s2", "s3"], _servers.All.Select(static server => server.Node));
     }

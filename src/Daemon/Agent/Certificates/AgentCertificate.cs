@@ -2,6 +2,7 @@ using System.Net;
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Tls;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -20,8 +21,7 @@ internal sealed class AgentCertificate(
     private static readonly TimeSpan s_step = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_pauseAfterError = TimeSpan.FromSeconds(10);
 
-    private readonly CancellationTokenSource _stop = new();
-    private Task _work = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("agent certificate renewal", time, logger);
     private IReadOnlyList<string> _authorities = [];
     private bool _verifiesNames;
     private ulong _index;
@@ -34,14 +34,9 @@ internal sealed class AgentCertificate(
         await TakeAsync(await enrollment.FirstAsync(tls.Cluster, cancellation));
 
     /// <summary>Starts renewing the certificate in the background.</summary>
-    public void Start() => _work = RenewAsync(_stop.Token);
+    public void Start() => _task.Start([RenewAsync]);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _work;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
     private async Task TakeAsync(SignedResponse signed)
     {

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 
@@ -12,17 +13,11 @@ internal sealed class CaRootsWatcher(AgentCache cache, AgentTls tls, TimeProvide
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    private readonly CancellationTokenSource _stop = new();
-    private Task _work = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("CA roots watch", time, logger);
 
-    public void Start() => _work = FollowAsync(_stop.Token);
+    public void Start() => _task.Start([FollowAsync]);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _work;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
     private async Task FollowAsync(CancellationToken stopping)
     {

@@ -152,7 +152,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     /// <summary>Returns whether the RPC succeeded. Unlike other failures, a missing query yields a 404 without query metadata.</summary>
     private static bool Succeeded<T>(HttpExchange exchange, in RpcResult<T> result)
     {
-        if (!PreparedQueryMethods.IsNotFound(result.Error ?? ""))
+        if (result.Error is null || !PreparedQueryMethods.IsNotFound(result.Error))
             return ReadAnswers.Succeeded(exchange, result);
         exchange.Text(StatusCodes.Status404NotFound, result.Error);
         return false;

@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -13,8 +14,7 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// <param name="master">The secret of the configured master token; empty if unset.</param>
 internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger logger) : ILeaderRoutine
 {
-    private CancellationTokenSource? _leading;
-    private Task _work = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("ACL token maintenance", acl.Server.Time, logger);
 
     /// <inheritdoc/>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
@@ -23,21 +23,13 @@ internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger lo
         if (!place.IsEnabled) return null;
         string? error = place.IsPrimary ? await InitializeAsync() : await RemoveHiddenAsync();
         if (error is not null) return error;
-        _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
-        Task renewal = place.IsPrimary ? new TokenRenewal(acl, logger).RunAsync(_leading.Token) : Task.CompletedTask;
-        _work = Task.WhenAll(renewal, new ExpiredTokens(acl, logger).RunAsync(_leading.Token));
+        var expired = new ExpiredTokens(acl, logger);
+        _task.Start(place.IsPrimary ? [new TokenRenewal(acl, logger).RunAsync, expired.RunAsync] : [expired.RunAsync], leadership);
         return null;
     }
 
     /// <inheritdoc/>
-    public async ValueTask StopAsync()
-    {
-        if (_leading is null) return;
-        await _leading.CancelAsync();
-        await _work;
-        _leading.Dispose();
-        _leading = null;
-    }
+    public ValueTask StopAsync() => _task.StopAsync();
 
     private async ValueTask<string?> InitializeAsync()
     {

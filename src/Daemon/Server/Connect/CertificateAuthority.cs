@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -23,8 +24,7 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
     private static readonly TimeSpan s_startStep = TimeSpan.FromMilliseconds(50);
 
     private volatile AuthorityTerm? _term;
-    private CancellationTokenSource? _leading;
-    private Task _work = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("CA maintenance", context.Server.Time, logger);
 
     /// <inheritdoc/>
     public async ValueTask<string?> StartAsync(CancellationToken leadership)
@@ -32,30 +32,18 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
         if (!context.Server.Acl.HasMesh) return null;
         var term = new AuthorityTerm();
         _term = term;
-        _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
-        CancellationToken leading = _leading.Token;
-        if (context.IsPrimary)
-        {
-            bool isReady = await InitializeAsync(term);
-            _work = Task.WhenAll(isReady ? Task.CompletedTask : RetryAsync(term, leading), PruneAsync(leading));
-        }
-        else
-        {
-            _work = Task.WhenAll(FollowPrimaryAsync(term, leading), RenewAsync(term, leading), PruneAsync(leading));
-        }
-
+        List<Func<CancellationToken, Task>> loops = [];
+        if (!context.IsPrimary) loops = [leading => FollowPrimaryAsync(term, leading), leading => RenewAsync(term, leading)];
+        else if (!await InitializeAsync(term)) loops = [leading => RetryAsync(term, leading)];
+        _task.Start([.. loops, PruneAsync], leadership);
         return null;
     }
 
     /// <inheritdoc/>
-    public async ValueTask StopAsync()
+    public ValueTask StopAsync()
     {
         _term = null;
-        if (_leading is null) return;
-        await _leading.CancelAsync();
-        await _work;
-        _leading.Dispose();
-        _leading = null;
+        return _task.StopAsync();
     }
 
     /// <summary>
@@ -89,11 +77,10 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
 
     private async Task RetryAsync(AuthorityTerm term, CancellationToken leading)
     {
-        TimeSpan pause = s_pauseMin;
+        var backoff = new Backoff(s_pauseMin, s_pauseMax);
         do
         {
-            await WaitAsync(pause, leading);
-            pause = Longer(pause);
+            await WaitAsync(backoff.Next(), leading);
         }
         while (!leading.IsCancellationRequested && term.Active is null && !await InitializeAsync(term));
     }

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -28,27 +29,17 @@ internal sealed class FederationStateSync(
     private static readonly TimeSpan s_pauseMax = TimeSpan.FromSeconds(256);
     private static readonly TimeSpan s_pruning = TimeSpan.FromHours(1);
 
-    private CancellationTokenSource? _leading;
-    private Task _work = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("federation state sync", server.Time, logger);
 
     /// <inheritdoc/>
     public ValueTask<string?> StartAsync(CancellationToken leadership)
     {
-        _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
-        CancellationToken leading = _leading.Token;
-        _work = Task.WhenAll(TellAsync(leading), server.Acl.IsPrimary ? PruneAsync(leading) : ReplicateAsync(leading));
+        _task.Start([TellAsync, server.Acl.IsPrimary ? PruneAsync : ReplicateAsync], leadership);
         return default;
     }
 
     /// <inheritdoc/>
-    public async ValueTask StopAsync()
-    {
-        if (_leading is null) return;
-        await _leading.CancelAsync();
-        await _work;
-        _leading.Dispose();
-        _leading = null;
-    }
+    public ValueTask StopAsync() => _task.StopAsync();
 
     private Task ReplicateAsync(CancellationToken leading)
     {
@@ -60,7 +51,7 @@ internal sealed class FederationStateSync(
     private async Task TellAsync(CancellationToken leading)
     {
         var pace = new RateLimiter(1 / s_step.TotalSeconds, Burst, server.Time);
-        TimeSpan pause = s_firstPause;
+        var backoff = new Backoff(s_firstPause, s_pauseMax);
         ulong reached = 0;
         while (!leading.IsCancellationRequested)
         {
@@ -76,15 +67,15 @@ internal sealed class FederationStateSync(
             if (error is null && !IsSame(own.Value.Told, own.Value.Now)) error = await TellAsync(own.Value.Now);
             if (error is null)
             {
-                (reached, pause) = (own.Meta.Index, s_firstPause);
+                reached = own.Meta.Index;
+                backoff.Reset();
                 continue;
             }
 
             if (leading.IsCancellationRequested) return;
             FederationLog.NotTold(logger, error);
             reached = 0;
-            await WaitAsync(pause, leading);
-            pause = pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
+            await WaitAsync(backoff.Next(), leading);
         }
     }
 

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
 using Consul.Fast.Storage.ConfigEntries.Core;
@@ -25,8 +26,7 @@ internal sealed class IntentionMigration(
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(5);
 
-    private CancellationTokenSource? _leading;
-    private Task _work = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("intention migration", server.Time, logger);
 
     private ClusterState State => server.Store.Current;
 
@@ -36,20 +36,12 @@ internal sealed class IntentionMigration(
         if (!server.Acl.HasMesh || State.HasIntentionEntries(watches: null)) return null;
         // A new cluster has nothing to migrate. Finish synchronously, so that intentions can be created immediately.
         if (server.Acl.IsPrimary && isKnownToAll() && State.OldIntentions(watches: null).Value.Count == 0) return await FinishAsync();
-        _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
-        _work = RunAsync(_leading.Token);
+        _task.Start([RunAsync], leadership);
         return null;
     }
 
     /// <inheritdoc/>
-    public async ValueTask StopAsync()
-    {
-        if (_leading is null) return;
-        await _leading.CancelAsync();
-        await _work;
-        _leading.Dispose();
-        _leading = null;
-    }
+    public ValueTask StopAsync() => _task.StopAsync();
 
     private async Task RunAsync(CancellationToken leading)
     {

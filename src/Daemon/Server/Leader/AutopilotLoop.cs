@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;
@@ -26,10 +27,9 @@ internal sealed class AutopilotLoop(
     /// <summary>Minimum update interval for a healthy single-server cluster, whose state does not change on its own.</summary>
     private static readonly TimeSpan s_quietUpdate = TimeSpan.FromMilliseconds(500);
 
+    private readonly BackgroundTask _task = new("autopilot", time, logger);
     private readonly long _started = time.GetTimestamp();
     private AutopilotState _state = AutopilotState.None;
-    private CancellationTokenSource? _stop;
-    private Task _work = Task.CompletedTask;
 
     public AutopilotState State => Volatile.Read(ref _state);
 
@@ -56,12 +56,7 @@ internal sealed class AutopilotLoop(
             // Discard requests from an earlier term as leader.
         }
 
-        _stop = CancellationTokenSource.CreateLinkedTokenSource(leadership);
-        CancellationToken stop = _stop.Token;
-        _work = Task.WhenAll(
-            Task.Run(() => LookAsync(stop), CancellationToken.None),
-            Task.Run(() => ReconcileAsync(stop), CancellationToken.None),
-            Task.Run(() => PruneAsync(stop), CancellationToken.None));
+        _task.Start([stop => Task.Run(() => LookAsync(stop), stop), ReconcileAsync, PruneAsync], leadership);
         AutopilotLog.Running(logger);
         return null;
     }
@@ -69,11 +64,8 @@ internal sealed class AutopilotLoop(
     /// <inheritdoc/>
     public async ValueTask StopAsync()
     {
-        if (_stop is null) return;
-        await _stop.CancelAsync();
-        await _work;
-        _stop.Dispose();
-        _stop = null;
+        if (!_task.IsStarted) return;
+        await _task.StopAsync();
         Volatile.Write(ref _state, AutopilotState.None);
         ReportUnknown();
         AutopilotLog.Stopped(logger);

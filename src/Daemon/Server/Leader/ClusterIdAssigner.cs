@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
@@ -25,18 +26,12 @@ internal sealed class ClusterIdAssigner(
     /// <summary>The poll interval when nothing changes.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMinutes(1);
 
-    private readonly CancellationTokenSource _stop = new();
-    private Task _learning = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("cluster ID watch", TimeProvider.System, logger);
 
     /// <summary>Starts watching the state store for the ID, which arrives in a log entry or a snapshot.</summary>
-    public void Start() => _learning = LearnAsync();
+    public void Start() => _task.Start([LearnAsync]);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _learning;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
     /// <summary>Wraps a snapshot's state, which may come from another cluster, so that it carries this cluster's ID.</summary>
     public Stream Adopt(Stream state) => identity.Id is { Length: > 0 } id ? new NamedState(state, id) : state;
@@ -68,18 +63,18 @@ internal sealed class ClusterIdAssigner(
     /// <inheritdoc/>
     public ValueTask StopAsync() => default;
 
-    private async Task LearnAsync()
+    private async Task LearnAsync(CancellationToken stop)
     {
         var watches = new WatchSet();
-        while (identity.Id.Length == 0 && !_stop.IsCancellationRequested)
+        while (identity.Id.Length == 0 && !stop.IsCancellationRequested)
         {
             watches.Clear();
             ulong version = store.Current.Version;
             bool isNewest = isComplete();
             string id = Stored(watches);
-            if (id.Length == 0) await store.Watches.WaitAsync(watches, version, s_pause, _stop.Token);
+            if (id.Length == 0) await store.Watches.WaitAsync(watches, version, s_pause, stop);
             else if (isNewest) await identity.LearnAsync(id);
-            else await Task.Delay(s_joiningPause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            else await Task.Delay(s_joiningPause, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

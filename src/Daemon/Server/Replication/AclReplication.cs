@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Leader;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -18,8 +19,7 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
 {
     private readonly Lock _gate = new();
     private AclReplicationStatus _status = new();
-    private CancellationTokenSource? _leading;
-    private Task _work = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("ACL replication", acl.Server.Time, logger);
 
     /// <summary>Shared with the other replicators, so that the status reports their failures too.</summary>
     public ReplicationFailures Failures { get; } = new(acl.Server.Time);
@@ -51,29 +51,27 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
             ReplicationType = type,
         });
         ReplicationLog.Started(logger, place.Primary, type);
-        _leading = CancellationTokenSource.CreateLinkedTokenSource(leadership);
-        List<Task> loops =
+        List<Func<CancellationToken, Task>> loops =
         [
-            Run(new ReplicatedPolicies(), static (status, index) => status with { ReplicatedIndex = index }),
-            Run(new ReplicatedRoles(), static (status, index) => status with { ReplicatedRoleIndex = index }),
+            CreateLoop(new ReplicatedPolicies(), static (status, index) => status with { ReplicatedIndex = index }),
+            CreateLoop(new ReplicatedRoles(), static (status, index) => status with { ReplicatedRoleIndex = index }),
         ];
-        if (copiesTokens) loops.Add(Run(new ReplicatedTokens(), static (status, index) => status with { ReplicatedTokenIndex = index }));
-        _work = Task.WhenAll(loops);
+        if (copiesTokens)
+            loops.Add(CreateLoop(new ReplicatedTokens(), static (status, index) => status with { ReplicatedTokenIndex = index }));
+        _task.Start(loops, leadership);
         return default;
     }
 
     /// <inheritdoc/>
     public async ValueTask StopAsync()
     {
-        if (_leading is null) return;
-        await _leading.CancelAsync();
-        await _work;
-        _leading.Dispose();
-        _leading = null;
+        if (!_task.IsStarted) return;
+        await _task.StopAsync();
         Change(static _ => new AclReplicationStatus());
     }
 
-    private Task Run<TListed, T>(ReplicatedKind<TListed, T> kind, Func<AclReplicationStatus, ulong, AclReplicationStatus> reached)
+    private Func<CancellationToken, Task> CreateLoop<TListed, T>(
+        ReplicatedKind<TListed, T> kind, Func<AclReplicationStatus, ulong, AclReplicationStatus> reached)
     {
         var replicator = new AclReplicator<TListed, T>(kind, acl, token, logger);
         var primary = new PrimaryReader(acl.Server, acl.Others, token, logger);
@@ -81,7 +79,7 @@ internal sealed class AclReplication(AclContext acl, bool copiesTokens, Func<str
         {
             Succeeded = index => Change(status => reached(status, index) with { LastSuccess = acl.Now.RoundToSecond() }),
         };
-        return loop.RunAsync(_leading!.Token);
+        return loop.RunAsync;
     }
 
     private void Change(Func<AclReplicationStatus, AclReplicationStatus> change)

@@ -1,3 +1,4 @@
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Replication;
@@ -34,7 +35,7 @@ internal sealed class ReplicationLoop(
     public async Task RunAsync(CancellationToken leading)
     {
         var pace = new RateLimiter(1 / s_step.TotalSeconds, Burst, server.Time);
-        TimeSpan backoff = s_step;
+        var backoff = new Backoff(s_step * 2, s_backoffMax);
         while (!leading.IsCancellationRequested)
         {
             if (!replicator.IsWanted || !pace.TryTake())
@@ -48,15 +49,15 @@ internal sealed class ReplicationLoop(
             Report(error);
             if (error is null or { IsPartialSuccess: true })
             {
-                backoff = s_step;
+                backoff.Reset();
                 continue;
             }
 
             primary.SkipNextWait();
             // Don't back off on "No path to datacenter": the check is local, and the error is expected at startup.
             bool hasNoRoute = RpcErrors.IsNoPathToDatacenter(error.Message);
-            backoff = hasNoRoute ? s_step : backoff * 2 < s_backoffMax ? backoff * 2 : s_backoffMax;
-            await WaitAsync(backoff, leading);
+            if (hasNoRoute) backoff.Reset();
+            await WaitAsync(hasNoRoute ? s_step : backoff.Next(), leading);
         }
     }
 
