@@ -65,7 +65,8 @@ internal sealed class MemoryNetwork
 
         private void SendSnapshot(IRaftInbox target, InstallSnapshotRequest request, ReplyPath reply)
         {
-            Stream state = snapshots.Open(snapshots.List().Single(s => s.Index == request.LastLogIndex));
+            // A requested snapshot can have the same index as the one before it.
+            Stream state = snapshots.Open(snapshots.List().First(s => s.Index == request.LastLogIndex));
             target.OnSnapshot(request, network.WrapSnapshot?.Invoke(state) ?? state, reply);
         }
 
