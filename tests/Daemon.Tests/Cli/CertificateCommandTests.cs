@@ -4,7 +4,9 @@ using Consul.Fast.Net.Tests.Tls;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>Certificates that the command line makes. The files stand in the current directory, so the names here have a path.</summary>
+/// <summary>
+/// Tests the <c>tls</c> commands. They write files relative to the current directory, so the names used here include a path.
+/// </summary>
 public sealed class CertificateCommandTests : IDisposable
 {
     private const string Warning = """
@@ -32,7 +34,7 @@ public sealed class CertificateCommandTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public async Task Authority_is_made_once()
+    public async Task Ca_create_does_not_overwrite_an_existing_ca()
     {
         CliRun run = await CliRun.Of("tls", "ca", "create", $"-domain={_domain}", "-days=10");
         Assert.Equal((0, $"==> Saved {Authority}\n==> Saved {AuthorityKey}\n", ""), (run.Exit, run.Out, run.Error));
@@ -53,7 +55,7 @@ public sealed class CertificateCommandTests : IDisposable
     {
         await MakeAuthorityAsync();
         string[] node = kind == "server" ? ["-node=n1"] : [];
-        // Without a folder in the names of files there would be one in the names of the certificate.
+        // The directory that redirects the output files also ends up in the certificate's names.
         string old = Directory.GetCurrentDirectory();
         CliRun run = await CliRun.Of(
             ["tls", "cert", "create", $"-{kind}", $"-ca={Authority}", $"-key={AuthorityKey}", $"-dc={_datacenter}", "-domain=corp",
@@ -71,7 +73,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Renewed_certificate_has_the_names_of_the_old_one_and_another_file()
+    public async Task Renewed_certificate_keeps_its_names_and_is_saved_to_a_new_file()
     {
         await MakeAuthorityAsync();
         string prefix = await MakeCertificateAsync();
@@ -95,7 +97,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Authority_of_another_kind_of_key_signs_too()
+    public async Task Ca_with_an_rsa_key_can_sign()
     {
         using RSA key = RSA.Create(2048);
         var request = new CertificateRequest("CN=Old", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
@@ -112,7 +114,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_made_is_refused_with_the_reason_and_leaves_no_file()
+    public async Task Invalid_request_is_rejected_with_the_reason_and_writes_no_file()
     {
         CliRun made = await CliRun.Of("tls", "ca", "create", $"-domain={_domain}", "-name-constraint", "-additional-name-constraint=corp.test", "-cluster-id=Aa");
         Assert.Equal(0, made.Exit);

@@ -4,12 +4,12 @@ using Consul.Fast.Daemon.Host;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>One call of the command line inside the test process.</summary>
+/// <summary>The result of one in-process CLI invocation.</summary>
 internal sealed record CliRun(int Exit, string Out, string Error)
 {
     public static Task<CliRun> Of(params string[] args) => Of(args, []);
 
-    /// <param name="commands">Null for all of the program.</param>
+    /// <param name="commands">The available commands, or null for all of the binary's commands.</param>
     public static async Task<CliRun> Of(
         string[] args, Dictionary<string, string> environment, byte[]? input = null, IReadOnlyList<ICommand>? commands = null,
         CancellationToken cancellation = default)

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Config.Flags;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>How the commands find their agent and what they send it.</summary>
+/// <summary>Tests how commands locate the agent and what they send to it.</summary>
 public sealed class ClientSettingsTests
 {
     [Fact]
@@ -27,7 +27,7 @@ public sealed class ClientSettingsTests
     [Theory]
     [InlineData("tökén", "'ö' at position 2")]
     [InlineData("a\nb", "'\\n' at position 2")]
-    public async Task Token_that_no_header_can_carry_is_refused(string token, string expected)
+    public async Task Token_with_invalid_header_characters_is_rejected(string token, string expected)
     {
         using var agent = new StubAgent();
         string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-token-").FullName, "token");

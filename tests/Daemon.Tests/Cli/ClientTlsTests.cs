@@ -7,13 +7,13 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>The command line meets a server that demands a certificate.</summary>
+/// <summary>Tests the CLI against a server that requires a client certificate.</summary>
 public sealed class ClientTlsTests
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Certificate_is_shown_with_its_issuers()
+    public async Task Client_certificate_is_sent_with_its_chain()
     {
         using var authority = new TestAuthority();
         using var intermediate = new TestAuthority("Intermediate", authority);
@@ -42,7 +42,7 @@ public sealed class ClientTlsTests
     [Theory]
     [InlineData("")]
     [InlineData("server.dc1.consul")]
-    public async Task Handshake_without_an_answer_has_an_end(string serverName)
+    public async Task Stalled_handshake_times_out(string serverName)
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();

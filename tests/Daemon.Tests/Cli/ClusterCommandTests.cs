@@ -88,7 +88,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task Maint_switches_and_lists()
+    public async Task Maint_enables_disables_and_lists()
     {
         using StubAgent agent = new StubAgent()
             .Answer("PUT /v1/agent/maintenance?enable=true&reason=disk%20swap", "")
@@ -122,7 +122,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task Leave_and_reload_report()
+    public async Task Leave_and_reload_print_their_result()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/leave", "").Answer("PUT /v1/agent/reload", "");
         Assert.Equal(new CliRun(0, "Graceful leave complete\n", ""), await agent.Run("leave"));
@@ -133,7 +133,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task A_missing_agent_and_wrong_settings_are_named()
+    public async Task Unreachable_agent_and_invalid_settings_are_reported()
     {
         Assert.Equal("Error listing datacenters: Get \"http://127.0.0.1:1/v1/catalog/datacenters\": "
             + "dial tcp 127.0.0.1:1: connect: connection refused\n", (await CliRun.Of("catalog", "datacenters", "-http-addr=127.0.0.1:1")).Error);

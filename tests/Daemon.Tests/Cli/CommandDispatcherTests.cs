@@ -19,7 +19,7 @@ public sealed class CommandDispatcherTests
     [Theory]
     [InlineData("-h")]
     [InlineData("--help")]
-    public async Task Help_of_the_program_goes_to_stdout(string line)
+    public async Task Top_level_help_goes_to_stdout(string line)
     {
         CliRun run = await CliRun.Of(Words(line));
         Assert.Equal(0, run.Exit);
@@ -50,7 +50,7 @@ public sealed class CommandDispatcherTests
         Assert.Contains("Subcommands:\n    delete    Removes", run.Error);
     }
 
-    /// <summary>Last, where the eye is when a screen full of help has gone by.</summary>
+    /// <summary>The error is printed last so that it stays visible after a full screen of help text.</summary>
     [Theory]
     [InlineData("membres", "Unknown command: membres (did you mean members?)")]
     [InlineData("service register", "Unknown command: service (did you mean services?)")]
@@ -63,7 +63,7 @@ public sealed class CommandDispatcherTests
     [InlineData("agent -datadir=/x", "==> error parsing flags: flag provided but not defined: -datadir (did you mean -data-dir?)")]
     [InlineData("members -status", "flag needs an argument: -status")]
     [InlineData("join 10.0.0.1 -wan", "Flags go before the arguments, but -wan stands behind them")]
-    public async Task A_slip_is_named_last_with_what_was_meant(string line, string last)
+    public async Task Typo_is_reported_last_with_a_suggestion(string line, string last)
     {
         CliRun run = await CliRun.Of(Words(line));
         Assert.NotEqual(0, run.Exit);
@@ -71,7 +71,7 @@ public sealed class CommandDispatcherTests
     }
 
     [Fact]
-    public async Task Flags_before_the_command_are_refused()
+    public async Task Flags_before_the_command_are_rejected()
     {
         CliRun run = await CliRun.Of("-stale=1", "info");
         Assert.Equal(1, run.Exit);
@@ -80,7 +80,7 @@ public sealed class CommandDispatcherTests
     }
 
     [Fact]
-    public async Task An_unknown_flag_prints_the_plain_list()
+    public async Task An_unknown_flag_prints_the_flag_usage()
     {
         CliRun run = await CliRun.Of("reload", "-bogus");
         Assert.Equal(1, run.Exit);
@@ -88,7 +88,7 @@ public sealed class CommandDispatcherTests
     }
 
     [Fact]
-    public async Task Every_command_has_help_within_the_layout()
+    public async Task Every_command_has_help_that_fits_80_columns()
     {
         foreach (Daemon.Cli.ICommand command in Daemon.Host.CommandList.All())
         {
@@ -100,7 +100,7 @@ public sealed class CommandDispatcherTests
     }
 
     [Fact]
-    public async Task Whatever_a_command_throws_is_a_message_and_a_code()
+    public async Task Unhandled_exception_becomes_a_message_and_exit_code()
     {
         Assert.Equal((1, "Error: a bug\n"), await RunAsync([new Broken()], "broken"));
     }

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>The recorded calls of <c>config</c>, made again against a server that holds what the recorded one held.</summary>
+/// <summary>Replays <c>config</c> commands recorded from Consul against a server with the same state.</summary>
 public sealed class ConfigCommandTests : IAsyncLifetime
 {
     private static readonly Dictionary<string, string> s_files = new()
@@ -40,7 +40,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Output_is_that_of_the_original()
+    public async Task Output_matches_Consul()
     {
         _server.Raft.LastIndex = 10;
         await WriteAsync("""{"Kind":"proxy-defaults","Name":"global","Config":{"local_connect_timeout_ms":3000},"MeshGateway":{"Mode":"local"}}""");
@@ -54,7 +54,7 @@ public sealed class ConfigCommandTests : IAsyncLifetime
             if (args[0] != "config") continue;
             string input = recorded.RootElement.TryGetProperty("stdin", out JsonElement typed) ? typed.GetString()! : "";
             CliRun run = await RunAsync(args, input);
-            // Names of the test's own directory say nothing.
+            // Strip the test's temporary directory from paths.
             string error = run.Error.Replace(_directory + Path.DirectorySeparatorChar, "", StringComparison.Ordinal);
             string call = string.Join(' ', args) + input + "\n";
             Assert.Equal(

@@ -5,7 +5,7 @@ public sealed class ConnectCommandTests
     private const string Path = "/v1/connect/ca/configuration";
 
     [Fact]
-    public async Task Get_config_prints_the_answer_with_tabs()
+    public async Task Get_config_prints_tab_indented_json()
     {
         using StubAgent agent = new StubAgent().Answer(
             "GET " + Path, """{"Provider":"consul","Config":{"LeafCertTTL":"50h"},"State":null,"ForceWithoutCrossSigning":false,"CreateIndex":5,"ModifyIndex":21}""");

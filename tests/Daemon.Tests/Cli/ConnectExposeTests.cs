@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary><c>connect expose</c> against a server.</summary>
+/// <summary>Tests <c>connect expose</c> against a server.</summary>
 public sealed class ConnectExposeTests : IAsyncLifetime
 {
     private const string Updated = "Successfully updated config entry for ingress service \"ing\"\n";
@@ -49,7 +49,7 @@ public sealed class ConnectExposeTests : IAsyncLifetime
     [InlineData("-service=web -ingress-gateway=ing", "A port must be provided")]
     [InlineData("-service=web -ingress-gateway=ing -port=70000", "Invalid port 70000")]
     [InlineData("-service=web -ingress-gateway=ing -port=1 -protocol=http", "Error writing ingress config entry: ")]
-    public async Task What_is_refused_allows_nothing(string flags, string error)
+    public async Task Rejected_command_creates_no_intention(string flags, string error)
     {
         Assert.StartsWith("1 " + error, await RunAsync(flags), StringComparison.Ordinal);
         Assert.Equal(404, (await _server.GetAsync(Intention)).Status);

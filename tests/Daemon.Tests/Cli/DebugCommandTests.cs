@@ -23,7 +23,7 @@ public sealed class DebugCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Everything_the_agent_gives_is_in_the_archive_and_what_it_refuses_is_named_once()
+    public async Task Archive_contains_all_captures_and_each_failed_capture_is_reported_once()
     {
         CliRun run = await Run("-duration=100ms", "-interval=20ms", "-output=" + Output);
         Assert.Equal(0, run.Exit);
@@ -45,7 +45,7 @@ public sealed class DebugCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Chosen_captures_stay_in_the_folder()
+    public async Task Selected_captures_stay_in_the_directory_without_archive()
     {
         CliRun run = await Run("-capture=agent", "-archive=false", "-output=" + Output);
         Assert.Equal((0, ""), (run.Exit, run.Error));
@@ -63,7 +63,7 @@ public sealed class DebugCommandTests : IDisposable
     [InlineData("Capture validation failed: target not found: zz", "-capture=zz")]
     [InlineData("Capture validation failed: output directory already exists: /", "-output=/")]
     [InlineData("debug: Too many arguments provided, expected 0", "word")]
-    public async Task Wrong_wishes_are_refused_before_anything_is_captured(string fault, string argument)
+    public async Task Invalid_arguments_are_rejected_before_capturing(string fault, string argument)
     {
         CliRun run = await _agent.Run("debug", argument);
         Assert.Equal(new CliRun(1, "", $"==> {fault}\n"), run);

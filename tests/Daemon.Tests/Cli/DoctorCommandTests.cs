@@ -7,7 +7,7 @@ public sealed class DoctorCommandTests
         """;
 
     [Fact]
-    public async Task Each_fault_of_a_server_is_named_with_what_mends_it()
+    public async Task Each_server_problem_is_reported_with_its_fix()
     {
         const string Sick = """
             "Report":{"Version":"0.2.0","Clock":1,"DiskBytes":100000000000,"DiskFreeBytes":50000,"CertificateEnd":1700000000,"Leader":"10.0.0.1:8300"}
@@ -41,7 +41,7 @@ public sealed class DoctorCommandTests
     [Theory]
     [InlineData("true", "WARNING   quorum: s2 is a non-voter")]
     [InlineData("false", "CRITICAL  quorum: the cluster is not bootstrapped yet")]
-    public async Task Servers_without_a_vote_are_found(string isFormed, string finding)
+    public async Task Non_voters_are_reported(string isFormed, string finding)
     {
         using StubAgent agent = Healthy($$"""
             [{"ID":"a","Node":"s1","Status":"alive","InRaft":{{isFormed}},"Voter":{{isFormed}},"Answers":true,{{Report}} },
@@ -54,7 +54,7 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
-    public async Task Gossip_keys_and_dead_services_are_found()
+    public async Task Gossip_key_problems_and_dead_services_are_reported()
     {
         using StubAgent agent = Healthy("[]")
             .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"s1"},"Stats":{"serf_lan":{"encrypted":"true"}}}""")
@@ -78,7 +78,7 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
-    public async Task Servers_of_Consul_are_judged_by_their_autopilot()
+    public async Task Consul_servers_are_checked_through_autopilot_state()
     {
         using StubAgent agent = Healthy("").Answer("GET /v1/operator/servers", "", status: 404)
             .Answer("GET /v1/operator/autopilot/state", """
@@ -92,7 +92,7 @@ public sealed class DoctorCommandTests
     }
 
     [Fact]
-    public async Task What_a_token_does_not_show_is_named_and_counts_in_the_exit_code()
+    public async Task Checks_denied_by_acls_are_reported_and_affect_the_exit_code()
     {
         using StubAgent agent = new StubAgent { Otherwise = (403, "Permission denied") }.Answer("GET /v1/status/leader", "\"10.0.0.1:8300\"");
         CliRun run = await agent.Run("doctor");

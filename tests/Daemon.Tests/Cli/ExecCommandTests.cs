@@ -8,7 +8,7 @@ public sealed class ExecCommandTests
     [InlineData("exec -tag=t true", "Cannot provide tag filter without service filter.")]
     [InlineData("exec -node=( true", "Failed to compile node filter regexp: error parsing regexp: missing closing ): `(`")]
     [InlineData("exec -shell=false -", "Cannot configure -shell=false when reading from stdin")]
-    public async Task Wrong_use_is_refused_before_anything_is_asked(string line, string expected)
+    public async Task Invalid_usage_is_rejected_before_any_request(string line, string expected)
     {
         using var agent = new StubAgent();
         Assert.Equal(new CliRun(1, "", expected + "\n"), await agent.Run(line.Split(' ')));
@@ -59,12 +59,12 @@ public sealed class ExecCommandTests
                 """PUT /v1/event/fire/_rexec?node=n {"Prefix":"_rexec","Session":"s1"}""",
             ],
             agent.Requests[..4]);
-        // No agent may write any more when the results are removed.
+        // The session is destroyed first so that no agent can write after the results are deleted.
         Assert.Equal(["PUT /v1/session/destroy/s1", $"DELETE {Folder}?recurse="], agent.Requests[^2..]);
     }
 
     [Fact]
-    public async Task Node_that_never_ends_is_a_failure()
+    public async Task Node_that_never_completes_is_a_failure()
     {
         using StubAgent agent = Agent("n1/ack");
         CliRun run = await agent.Run("exec", "-shell=false", "-wait=20ms", "a", "b c");
@@ -73,7 +73,7 @@ public sealed class ExecCommandTests
     }
 
     [Fact]
-    public async Task Other_datacenter_lends_a_node_for_the_session()
+    public async Task Session_in_a_remote_datacenter_uses_a_server_node_there()
     {
         using var agent = new StubAgent { Otherwise = (500, "no") };
         agent.Answer("GET /v1/agent/self?dc=dc2", """{"Config":{"NodeName":"n1","Datacenter":"dc1"}}""")

@@ -36,7 +36,7 @@ public sealed class FlagSetTests
     [InlineData("-wait=2", "invalid value \"2\" for flag -wait: parse error")]
     [InlineData("-meta=x", "invalid value \"x\" for flag -meta: Missing \"=\" value in argument: x")]
     [InlineData("---name", "bad flag syntax: ---name")]
-    public void A_wrong_flag_is_reported_in_gos_words(string arg, string expected)
+    public void Invalid_flag_error_matches_Go(string arg, string expected)
     {
         Assert.False(All().TryParse([arg], out string error));
         Assert.Equal(expected, error);
@@ -56,7 +56,7 @@ public sealed class FlagSetTests
     }
 
     [Fact]
-    public void The_plain_list_names_types_and_defaults()
+    public void Usage_lists_types_and_defaults()
     {
         var flags = new FlagSet();
         flags.Bool("b", "A switch.");

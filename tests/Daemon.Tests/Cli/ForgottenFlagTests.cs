@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>A flag counts or is refused; none is dropped without a word.</summary>
+/// <summary>Checks that every flag either takes effect or is rejected, and is never silently ignored.</summary>
 public sealed class ForgottenFlagTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public sealed class ForgottenFlagTests
     [InlineData("services register web.json -name=x", "Flags go before the arguments, but -name=x stands behind them")]
     [InlineData("services deregister -id=x web.json", "Service deregistration requires arguments or -id, not both.")]
     [InlineData("kv get k -recurse", "Flags go before the arguments, but -recurse stands behind them")]
-    public async Task Flag_without_effect_is_refused(string line, string expected)
+    public async Task Flag_without_effect_is_rejected(string line, string expected)
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
         Assert.Equal(new CliRun(1, "", expected + "\n"), await agent.Run(line.Split(' ')));
@@ -29,7 +29,7 @@ public sealed class ForgottenFlagTests
     }
 
     [Fact]
-    public async Task Files_without_a_service_are_no_silent_success()
+    public async Task Files_without_a_service_print_a_warning()
     {
         string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-services-").FullName, "a.json");
         await File.WriteAllTextAsync(file, """{"check":{"name":"c","ttl":"1m"}}""");

@@ -3,17 +3,17 @@ using Consul.Fast.Daemon.Host;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>Every command shows how it is used, with flags that it has.</summary>
+/// <summary>Checks that every command's help has a usage example, and that examples use only existing flags.</summary>
 public sealed class HelpExampleTests
 {
     private const string Prompt = "$ consul ";
 
     [Fact]
-    public void Every_command_has_examples_of_itself()
+    public void Every_command_has_a_valid_usage_example()
     {
         IReadOnlyList<ICommand> all = CommandList.All();
         var faults = new List<string>();
-        // Some are there only to say why there is nothing to do.
+        // Skip commands that exist only to explain why they do nothing.
         foreach (ICommand command in all.Where(static each =>
             each is not CommandGroup && each.Name != "agent" && !each.Help.Contains("does nothing", StringComparison.Ordinal)))
         {

@@ -4,10 +4,10 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>Commands about intentions say what the recorded ones said.</summary>
+/// <summary>Compares the output of the <c>intention</c> commands with output recorded from Consul.</summary>
 public sealed partial class IntentionCommandTests
 {
-    /// <summary>What there was already.</summary>
+    /// <summary>The config entries that existed before the recorded commands ran.</summary>
     private static readonly string[] s_before =
     [
         """{"Kind":"service-defaults","Name":"web","Protocol":"http"}""",
@@ -26,7 +26,7 @@ public sealed partial class IntentionCommandTests
     ];
 
     [Fact]
-    public async Task Commands_say_what_they_said_before()
+    public async Task Output_matches_the_recording()
     {
         await using TestServer server = await TestServer.StartAsync();
         await server.MigrateIntentionsAsync();
@@ -39,7 +39,7 @@ public sealed partial class IntentionCommandTests
         {
             JsonElement recorded = JsonDocument.Parse(line).RootElement;
             string[] args = [.. recorded.GetProperty("args").EnumerateArray().Select(arg => arg.GetString()!.Replace("i.json", file))];
-            // An entry that was made later.
+            // The Later row is removed from the output: that intention was created later in the recording.
             string expected = Text(recorded, "stdout") + Text(recorded, "stderr") + recorded.GetProperty("exit").GetInt32();
             CliRun run = await CliRun.Of(args, environment);
             string given = Lasting(run.Out).Replace(Later, "") + Lasting(run.Error) + run.Exit;

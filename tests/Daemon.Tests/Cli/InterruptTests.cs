@@ -1,15 +1,15 @@
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>Commands that catch signals end all the same when their agent hangs.</summary>
+/// <summary>Checks that commands that handle signals still exit when the agent hangs.</summary>
 public sealed class InterruptTests
 {
     private const string Reason = "interrupted, and the agent does not answer";
 
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(1);
 
-    /// <summary>All at once, since each waits for some seconds.</summary>
+    /// <summary>The cases run concurrently because each one waits for several seconds.</summary>
     [Fact]
-    public Task Agent_that_hangs_is_given_up() => Task.WhenAll(
+    public Task Interrupted_command_exits_when_the_agent_hangs() => Task.WhenAll(
         GivesUpAsync("Error writing the first key: Put", "bench"),
         GivesUpAsync("Failed to create session: Put", "exec", "true"),
         GivesUpAsync("Lock acquisition failed: failed to create session: Put", "lock", "p", "true"),

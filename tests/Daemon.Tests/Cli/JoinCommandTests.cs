@@ -1,12 +1,14 @@
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary><c>join</c>, <c>force-leave</c>, <c>leave</c>, <c>keygen</c>: output and exit codes of Consul 1.10.</summary>
+/// <summary>
+/// Checks that <c>join</c>, <c>force-leave</c>, <c>leave</c> and <c>keygen</c> match the output and exit codes of Consul 1.10.
+/// </summary>
 public sealed class JoinCommandTests
 {
     private const string Refused = "1 error occurred:\n\t* Failed to join 127.0.0.1:1: dial tcp 127.0.0.1:1: connect: connection refused\n\n";
 
     [Fact]
-    public async Task Join_counts_who_answered_and_names_who_did_not()
+    public async Task Join_counts_successes_and_reports_failed_addresses()
     {
         using StubAgent agent = new StubAgent()
             .Answer("PUT /v1/agent/join/a", "").Answer("PUT /v1/agent/join/b:7", "").Answer("PUT /v1/agent/join/127.0.0.1:1", Refused, 500);
@@ -19,7 +21,7 @@ public sealed class JoinCommandTests
     }
 
     [Fact]
-    public async Task Join_fails_when_nobody_answered()
+    public async Task Join_fails_when_no_node_responds()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/join/127.0.0.1:1?wan=1", Refused, 500);
         Assert.Equal(
@@ -28,7 +30,7 @@ public sealed class JoinCommandTests
     }
 
     [Fact]
-    public async Task Join_keeps_the_name_of_the_member_and_brackets()
+    public async Task Join_preserves_the_node_name_and_ipv6_brackets()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/join/n2/%5B::1%5D:7", "");
         Assert.Equal("Successfully joined cluster by contacting 1 nodes.\n", (await agent.Run("join", "n2/[::1]:7")).Out);
@@ -38,7 +40,7 @@ public sealed class JoinCommandTests
     [InlineData("At least one address to join must be specified.", "join")]
     [InlineData("A single node name must be specified to force leave.", "force-leave")]
     [InlineData("A single node name must be specified to force leave.", "force-leave", "a", "b")]
-    public async Task Missing_argument_brings_the_help(string message, params string[] words)
+    public async Task Missing_argument_prints_the_help(string message, params string[] words)
     {
         CliRun run = await CliRun.Of(words);
         Assert.Equal((1, ""), (run.Exit, run.Out));
@@ -46,7 +48,7 @@ public sealed class JoinCommandTests
     }
 
     [Fact]
-    public async Task Force_leave_says_nothing_on_success()
+    public async Task Force_leave_prints_nothing_on_success()
     {
         using StubAgent agent = new StubAgent()
             .Answer("PUT /v1/agent/force-leave/n2", "").Answer("PUT /v1/agent/force-leave/n2?prune=1", "")
@@ -59,7 +61,7 @@ public sealed class JoinCommandTests
     }
 
     [Fact]
-    public async Task Leave_tells_when_it_is_done()
+    public async Task Leave_reports_completion()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/leave", "");
         Assert.Equal(new CliRun(0, "Graceful leave complete\n", ""), await agent.Run("leave"));
@@ -78,7 +80,7 @@ public sealed class JoinCommandTests
     }
 
     [Fact]
-    public async Task Members_without_a_build_are_older_than_the_tag()
+    public async Task Members_without_a_build_tag_are_shown_as_older_than_0_3()
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/agent/members?wan=1", """
             [{"Name":"n1.dc1","Addr":"fd00::1","Port":8302,"Tags":{"role":"consul","vsn":"2","dc":"dc1"},"Status":4}]

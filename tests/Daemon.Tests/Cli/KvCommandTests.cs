@@ -17,7 +17,7 @@ public sealed class KvCommandTests
     }
 
     [Fact]
-    public async Task Get_writes_bytes_that_are_no_text()
+    public async Task Get_writes_binary_values()
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/kv/k", """[{"Key":"k","Value":"/wD+"}]""");
         Assert.Equal("\u00ff\u0000\u00fe\n", (await agent.Run("kv", "get", "k")).Out);
@@ -44,7 +44,7 @@ public sealed class KvCommandTests
     }
 
     [Fact]
-    public async Task Get_of_nothing_is_an_error_for_one_key_only()
+    public async Task Get_of_a_missing_key_fails_unless_recursive()
     {
         using var agent = new StubAgent();
         Assert.Equal(new CliRun(1, "", "Error! No key exists at: nope\n"), await agent.Run("kv", "get", "nope"));
@@ -57,7 +57,7 @@ public sealed class KvCommandTests
     [InlineData("", "Error! Failed writing data: ")]
     [InlineData("-cas ", "Error! Did not write to /lead: ")]
     [InlineData("-acquire -session=s ", "Error! Failed writing data: ")]
-    public async Task Put_takes_no_key_that_begins_with_a_slash(string flags, string before)
+    public async Task Put_rejects_a_key_with_a_leading_slash(string flags, string before)
     {
         using var agent = new StubAgent();
         CliRun run = await agent.Run($"kv put {flags}/lead 1".Split(' '));
@@ -65,7 +65,7 @@ public sealed class KvCommandTests
     }
 
     [Fact]
-    public async Task Put_leaves_it_to_the_agent_to_refuse_an_empty_key()
+    public async Task Put_lets_the_agent_reject_an_empty_key()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/kv/", "Missing key name", 400);
         Assert.Equal(
@@ -73,7 +73,7 @@ public sealed class KvCommandTests
     }
 
     [Fact]
-    public async Task Put_sends_data_flags_and_reports()
+    public async Task Put_sends_data_and_flags_and_prints_the_result()
     {
         using StubAgent agent = new StubAgent()
             .Answer("PUT /v1/kv/k%20%3F?flags=42", "true").Answer("PUT /v1/kv/k?acquire=s", "false")
@@ -110,7 +110,7 @@ public sealed class KvCommandTests
     [InlineData("-modify-index=3 k", "", "Cannot specify -modify-index without -cas!\n")]
     [InlineData("-cas -recurse -modify-index=3 k", "", "Cannot specify both -cas and -recurse!\n")]
     [InlineData("", "", "Error! Missing KEY argument\n")]
-    public async Task Delete_reports(string line, string expectedOut, string expectedError)
+    public async Task Delete_prints_the_result(string line, string expectedOut, string expectedError)
     {
         using StubAgent agent = new StubAgent()
             .Answer("DELETE /v1/kv/k", "true").Answer("DELETE /v1/kv/k?recurse=", "true").Answer("DELETE /v1/kv/k?cas=3", "false");

@@ -13,7 +13,7 @@ public sealed class KvImportTests
     [InlineData("""[{"key":"k","value":{}}]""", "json: cannot unmarshal object into Go struct field Entry.value of type string")]
     [InlineData("[] x", "line 1, column 4: invalid character 'x' after top-level value")]
     [InlineData("[", "unexpected end of JSON input")]
-    public async Task Import_writes_nothing_before_all_of_the_document_is_read(string data, string error)
+    public async Task Import_writes_nothing_until_the_whole_document_is_parsed(string data, string error)
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
         Assert.Equal(new CliRun(1, "", $"Cannot unmarshal data: {error}\n"), await agent.Run("kv", "import", data));
@@ -21,7 +21,7 @@ public sealed class KvImportTests
     }
 
     [Fact]
-    public async Task Import_reads_a_file_as_it_was_saved()
+    public async Task Import_detects_the_file_encoding()
     {
         string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-import-").FullName, "kv.json");
         using var agent = new StubAgent { Otherwise = (200, "true") };
@@ -35,7 +35,7 @@ public sealed class KvImportTests
     }
 
     [Fact]
-    public async Task Import_reads_names_without_regard_to_case_and_decodes_strictly()
+    public async Task Import_ignores_field_name_case_and_decodes_base64_strictly()
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
         CliRun run = await agent.Run("kv", "import", """[{"KEY":"k","Flags":3,"vaLue":"dg==","other":1},{"key":"n"}]""");

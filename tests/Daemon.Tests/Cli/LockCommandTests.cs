@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>The keys and sessions of <c>consul lock</c>, which all users of Consul must agree on.</summary>
+/// <summary>Tests the keys and sessions of <c>consul lock</c>, which must be compatible with all other Consul clients.</summary>
 public sealed class LockCommandTests
 {
     private const string Self = "GET /v1/agent/self";
@@ -19,7 +19,7 @@ public sealed class LockCommandTests
     [InlineData("lock -try=-1s p true", "Timeout must be positive")]
     [InlineData("lock -monitor-retry=-1 p true", "Number for 'monitor-retry' must be >= 0")]
     [InlineData("lock -n=2 / true", "Lock setup failed: missing prefix")]
-    public async Task Wrong_use_is_refused_before_anything_is_asked(string line, string expected)
+    public async Task Invalid_usage_is_rejected_before_any_request(string line, string expected)
     {
         using var agent = new StubAgent();
         Assert.Equal(new CliRun(1, "", expected + "\n"), await agent.Run(line.Split(' ')));
@@ -27,7 +27,7 @@ public sealed class LockCommandTests
     }
 
     [Fact]
-    public async Task Lock_is_taken_given_back_and_removed()
+    public async Task Lock_is_acquired_released_and_deleted()
     {
         using StubAgent agent = Agent()
             .Answer($"PUT /v1/kv/p/.lock?acquire=s1&flags={LockFlags}", "true")
@@ -60,7 +60,7 @@ public sealed class LockCommandTests
     }
 
     [Fact]
-    public async Task Semaphore_names_its_holders()
+    public async Task Semaphore_records_its_holders()
     {
         const string entry = """{"Limit":2,"Holders":{"dead":true,"s0":true}}""";
         using StubAgent agent = Agent()
@@ -83,7 +83,7 @@ public sealed class LockCommandTests
     [InlineData("""{"Limit":3}""", SemaphoreFlags, "semaphore limit conflict (lock: 3, local: 2)")]
     [InlineData("""{"Limit":2}""", LockFlags, "Existing key does not match semaphore use")]
     [InlineData("""{"Limit":"a"}""", SemaphoreFlags, "lock decoding failed: json: cannot unmarshal string into Go value of type uint64")]
-    public async Task Semaphore_that_others_use_differently_is_refused(string entry, string flags, string expected)
+    public async Task Semaphore_with_conflicting_settings_is_rejected(string entry, string flags, string expected)
     {
         using StubAgent agent = Agent()
             .Answer($"PUT /v1/kv/p/s1?acquire=s1&flags={SemaphoreFlags}", "true")
@@ -93,7 +93,7 @@ public sealed class LockCommandTests
     }
 
     [Fact]
-    public async Task Lock_of_another_is_waited_for_until_the_time_is_over()
+    public async Task Lock_held_by_another_session_is_awaited_until_the_timeout()
     {
         using StubAgent agent = Agent($$"""[{"Key":"p/.lock","Flags":{{LockFlags}},"Session":"other"}]""");
         CliRun run = await agent.Run("lock", "-timeout=50ms", "p", "true");
@@ -101,7 +101,7 @@ public sealed class LockCommandTests
         Assert.DoesNotContain(agent.Requests, static request => request.Contains("acquire", StringComparison.Ordinal));
     }
 
-    /// <param name="otherwise">The answer to what has none prepared.</param>
+    /// <param name="otherwise">The response body for requests that have no canned response.</param>
     private static StubAgent Agent(string? otherwise = null) => new StubAgent { Otherwise = (otherwise is null ? 404 : 200, otherwise ?? "") }
         .Answer(Self, SelfBody)
         .Answer("PUT /v1/session/create", """{"ID":"s1"}""")

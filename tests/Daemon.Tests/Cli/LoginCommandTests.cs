@@ -86,7 +86,7 @@ public sealed class LoginCommandTests : IDisposable
     [InlineData("Auth method not found with name \"zz\"", "read", "-name=zz")]
     [InlineData("Must specify the -name parameter", "read")]
     [InlineData("Must specify the -name parameter", "delete")]
-    public async Task Auth_method_commands_refuse(string error, params string[] arguments)
+    public async Task Auth_method_commands_reject_invalid_arguments(string error, params string[] arguments)
     {
         using var agent = new StubAgent { Otherwise = (404, "") };
         CliRun run = await agent.Run(["acl", "auth-method", .. arguments]);
@@ -95,7 +95,7 @@ public sealed class LoginCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Update_keeps_what_is_not_given()
+    public async Task Update_preserves_omitted_fields()
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/acl/auth-method/k", Kubernetes).Answer("PUT /v1/acl/auth-method/k", Kubernetes);
         Assert.Equal(0, (await agent.Run("acl", "auth-method", "update", "-name=k", "-kubernetes-host=new")).Exit);
@@ -114,7 +114,7 @@ public sealed class LoginCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Binding_rules_are_found_by_the_beginning_of_their_id()
+    public async Task Binding_rules_are_found_by_id_prefix()
     {
         string other = Rule.Replace(Id, "8a6" + Id[3..], StringComparison.Ordinal);
         using StubAgent agent = new StubAgent().Answer("GET /v1/acl/binding-rules", $"[{Rule},{other}]").Answer($"GET /v1/acl/binding-rule/{Id}", Rule);
@@ -138,7 +138,7 @@ public sealed class LoginCommandTests : IDisposable
             await agent.Run("acl", "binding-rule", "delete", "-id=zz"));
     }
 
-    /// <summary>A type that is not given stays, though the flag has a value of its own.</summary>
+    /// <summary>The bind type is preserved when its flag is omitted, even though the flag has a default value.</summary>
     [Fact]
     public async Task Binding_rule_is_changed()
     {
@@ -156,7 +156,7 @@ public sealed class LoginCommandTests : IDisposable
     [InlineData("Cannot update a binding rule without specifying the -id parameter", "update")]
     [InlineData("Must specify the -id parameter.", "read")]
     [InlineData("Must specify the -id parameter", "delete")]
-    public async Task Binding_rule_commands_refuse(string error, params string[] arguments)
+    public async Task Binding_rule_commands_reject_invalid_arguments(string error, params string[] arguments)
     {
         using var agent = new StubAgent();
         CliRun run = await agent.Run(["acl", "binding-rule", .. arguments]);
@@ -178,7 +178,7 @@ public sealed class LoginCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Login_refuses()
+    public async Task Login_reports_invalid_arguments_and_denial()
     {
         await File.WriteAllTextAsync(Bearer, "\n");
         using var agent = new StubAgent { Otherwise = (403, "Permission denied") };
@@ -195,7 +195,7 @@ public sealed class LoginCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Logout_says_nothing_when_it_succeeds()
+    public async Task Logout_prints_nothing_on_success()
     {
         using StubAgent agent = new StubAgent().Answer("POST /v1/acl/logout", "true");
         Assert.Equal(new CliRun(0, "", ""), await agent.Run("logout", "-token=x"));

@@ -7,7 +7,7 @@ public sealed class MonitorCommandTests
     [Theory]
     [InlineData("one\n\ntwo\n", "one\n\ntwo\n")]
     [InlineData("one\ncut", "one\ncut\n")]
-    public async Task Lines_are_shown_as_they_are_until_the_agent_ends(string sent, string shown)
+    public async Task Lines_are_printed_verbatim_until_the_stream_ends(string sent, string shown)
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/agent/monitor?logjson=true&loglevel=debug", sent);
         Assert.Equal(new CliRun(1, shown + Ended, ""), await agent.Run("monitor", "-log-level=debug", "-log-json"));
@@ -16,7 +16,7 @@ public sealed class MonitorCommandTests
     [Theory]
     [InlineData("loglevel=zz", "", "monitor")]
     [InlineData("logjson=true&loglevel=zz", "-log-json", "JSON monitor")]
-    public async Task Refusal_of_the_agent_is_shown(string query, string flag, string what)
+    public async Task Agent_error_is_printed(string query, string flag, string what)
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/agent/monitor?" + query, "Bad request: Unknown log level: zz", 400);
         string[] flags = flag.Length == 0 ? [] : [flag];

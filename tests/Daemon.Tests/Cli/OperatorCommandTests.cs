@@ -38,7 +38,7 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
-    public async Task Set_config_changes_what_is_given_and_keeps_the_rest()
+    public async Task Set_config_changes_only_the_given_settings()
     {
         using StubAgent agent = new StubAgent()
             .Answer("GET /v1/operator/autopilot/configuration", Configuration)
@@ -58,7 +58,7 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
-    public async Task Set_config_reports_a_lost_race_and_faults()
+    public async Task Set_config_reports_cas_failures_and_errors()
     {
         using StubAgent lost = new StubAgent()
             .Answer("GET /v1/operator/autopilot/configuration", Configuration)
@@ -91,7 +91,7 @@ public sealed class OperatorCommandTests
     [InlineData("-cleanup-dead-servers=maybe",
         "invalid boolean value \"maybe\" for -cleanup-dead-servers: strconv.ParseBool: parsing \"maybe\": invalid syntax")]
     [InlineData("-bad", "flag provided but not defined: -bad")]
-    public async Task Set_config_tells_what_is_wrong_with_a_value(string flag, string error)
+    public async Task Set_config_explains_invalid_values(string flag, string error)
     {
         CliRun run = await CliRun.Of(["operator", "autopilot", "set-config", flag], []);
         Assert.Equal(1, run.Exit);

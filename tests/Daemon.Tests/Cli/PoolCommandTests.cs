@@ -44,7 +44,7 @@ public sealed class PoolCommandTests
     }
 
     [Fact]
-    public async Task Event_reports_what_the_agent_says()
+    public async Task Event_reports_agent_errors()
     {
         using (StubAgent agent = new StubAgent().Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n1"}}""")
             .Answer("PUT /v1/event/fire/e", "No path to datacenter", 500))
@@ -125,7 +125,7 @@ public sealed class PoolCommandTests
     [InlineData("Error parsing relay factor: Relay factor must be in range: [0, 5]", "-use=x", "-relay-factor=-1")]
     [InlineData("Error validating local-only: local-only can only be set for list requests", "-use=x", "-local-only")]
     [InlineData("Error validating local-only: local-only can only be set for list requests", "-list-primary", "-local-only")]
-    public async Task Keyring_refuses_what_makes_no_sense(string error, string first, string second)
+    public async Task Keyring_rejects_invalid_flags(string error, string first, string second)
     {
         using var agent = new StubAgent();
         Assert.Equal(new CliRun(1, "", error + "\n"), await agent.Run("keyring", first, second));

@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>Nothing happens before somebody has named the servers that are given up.</summary>
+/// <summary>Checks that recovery does nothing until the operator names the lost servers.</summary>
 public sealed class RecoverCommandTests
 {
     private const string Servers = """
@@ -20,7 +20,7 @@ public sealed class RecoverCommandTests
     [InlineData("s2\n", false)]
     [InlineData("s1 s2 s3\n", false)]
     [InlineData("", false)]
-    public async Task The_names_have_to_be_typed(string typed, bool works)
+    public async Task Lost_server_names_must_be_typed_to_confirm(string typed, bool works)
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/operator/servers", Servers)
             .Answer("PUT /v1/operator/raft/recover?give-up=b&give-up=c", "\"s1\"").Answer("PUT /v1/operator/raft/recover?give-up=c&give-up=b", "\"s1\"");
@@ -33,7 +33,7 @@ public sealed class RecoverCommandTests
     }
 
     [Fact]
-    public async Task A_refusal_of_the_servers_is_shown()
+    public async Task Server_error_is_printed()
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/operator/servers", Servers)
             .Answer("PUT /v1/operator/raft/recover?give-up=b&give-up=c", "s2 is alive in the gossip pool", status: 500);

@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 public sealed class ServicesCommandTests
 {
     [Fact]
-    public async Task Register_sends_what_the_flags_say()
+    public async Task Register_builds_the_request_from_flags()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/service/register", "");
         CliRun run = await agent.Run("services", "register", "-name=web", "-id=web1", "-port=80", "-tag=a", "-tag=b", "-meta=k=v",
@@ -48,11 +48,11 @@ public sealed class ServicesCommandTests
     [InlineData("services register -name=a -tagged-address=lan=x", "Invalid Tagged Address: address x: missing port in address\n")]
     [InlineData("services deregister", "Service deregistration requires at least one argument or -id.\n")]
     [InlineData("services deregister -id=a file", "Service deregistration requires arguments or -id, not both.\n")]
-    public async Task Wrong_calls_are_explained(string line, string error) =>
+    public async Task Invalid_usage_is_explained(string line, string error) =>
         Assert.Equal(new CliRun(1, "", error), await CliRun.Of(line.Split(' ')));
 
     [Fact]
-    public async Task Faults_of_the_agent_and_of_files_are_shown()
+    public async Task Agent_and_file_errors_are_printed()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/agent/service/register", "Missing service name", 400);
         Assert.Equal("Error registering service \"x\": Unexpected response code: 400 (Missing service name)\n",

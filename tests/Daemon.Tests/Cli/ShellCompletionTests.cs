@@ -19,7 +19,7 @@ public sealed class ShellCompletionTests : IDisposable
     [InlineData("consul-fast agent -config-d", null, "-config-dir")]
     [InlineData("consul-fast -v", null, "-version")]
     [InlineData("consul-fast nothing", null, "")]
-    public async Task A_shell_gets_what_fits(string line, int? point, string expected)
+    public async Task Completion_lists_matching_words(string line, int? point, string expected)
     {
         var environment = new Dictionary<string, string> { ["COMP_LINE"] = line };
         if (point is { } end) environment["COMP_POINT"] = $"{end}";
@@ -28,7 +28,7 @@ public sealed class ShellCompletionTests : IDisposable
     }
 
     [Fact]
-    public void Files_of_shells_get_their_lines_once_and_lose_them_again()
+    public void Completion_is_installed_once_in_shell_rc_files_and_uninstalled()
     {
         string bash = Path.Combine(_home, ".bashrc");
         string zsh = Path.Combine(_home, ".zshrc");

@@ -40,7 +40,7 @@ public sealed class SnapshotCommandTests
     }
 
     [Fact]
-    public async Task Inspect_cuts_and_filters_keys()
+    public async Task Inspect_truncates_and_filters_keys()
     {
         string file = await Archive();
         Assert.Contains("\n a             2          90B\n", (await CliRun.Of("snapshot", "inspect", "-kvdetails", "-kvdepth=1", file)).Out);
@@ -72,11 +72,11 @@ public sealed class SnapshotCommandTests
     [InlineData("debug state-diff a", "Two snapshots are needed (expected 2 arguments, got 1)\n")]
     [InlineData("debug state-diff -limit=-1 a b", "Invalid limit: it must not be negative\n")]
     [InlineData("debug state-diff a b", "Error opening snapshot: open a: no such file or directory\n")]
-    public async Task Wrong_calls_are_explained(string line, string error) =>
+    public async Task Invalid_usage_is_explained(string line, string error) =>
         Assert.Equal(new CliRun(1, "", error), await CliRun.Of(line.Split(' ')));
 
     [Fact]
-    public async Task Verify_tells_what_a_snapshot_holds_and_what_is_wrong()
+    public async Task Verify_reports_snapshot_contents_and_warnings()
     {
         Assert.Equal(new CliRun(0, """
              ID         2-56-1795403247716
@@ -107,7 +107,7 @@ public sealed class SnapshotCommandTests
     }
 
     [Fact]
-    public async Task State_diff_names_what_differs()
+    public async Task State_diff_lists_the_differences()
     {
         string one = await Archive(), other = await Archive(State("changed"));
         Assert.Equal(new CliRun(0, "The states are the same\n", ""), await CliRun.Of("debug", "state-diff", one, one));
@@ -118,7 +118,7 @@ public sealed class SnapshotCommandTests
     }
 
     [Fact]
-    public async Task Restore_tells_what_was_left_out()
+    public async Task Restore_reports_skipped_records()
     {
         using StubAgent agent = new StubAgent().Answer("PUT /v1/snapshot", "skipped 2 of a\nskipped 1 of b\n");
         Assert.Equal(
@@ -127,7 +127,7 @@ public sealed class SnapshotCommandTests
     }
 
     [Fact]
-    public async Task Save_keeps_no_archive_that_does_not_verify()
+    public async Task Save_deletes_a_snapshot_that_fails_verification()
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/snapshot", "no archive");
         string file = Path.Combine(Directory.CreateTempSubdirectory().FullName, "x.snap");
@@ -165,7 +165,7 @@ public sealed class SnapshotCommandTests
         return file;
     }
 
-    /// <summary>Two keys below <c>a/b</c>, one more, one index row.</summary>
+    /// <summary>Builds a state with two keys under <c>a/b</c>, one other key and one index row.</summary>
     private static byte[] State(string last = "z")
     {
         var buffer = new ArrayBufferWriter<byte>();

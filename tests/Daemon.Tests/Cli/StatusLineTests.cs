@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 public sealed class StatusLineTests
 {
     [Fact]
-    public async Task Long_work_shows_on_a_terminal_only_and_leaves_nothing()
+    public async Task Progress_is_shown_only_on_a_terminal_and_then_erased()
     {
         using StringWriter terminal = new(), file = new();
         var work = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -4,7 +4,7 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>An HTTP server with prepared answers, and a record of what it was asked.</summary>
+/// <summary>An HTTP server that returns canned responses and records the requests it receives.</summary>
 internal sealed class StubAgent : IDisposable
 {
     private readonly HttpListener _listener = new();
@@ -24,18 +24,18 @@ internal sealed class StubAgent : IDisposable
         _ = ServeAsync();
     }
 
-    /// <summary>A call has come that waits for ever.</summary>
+    /// <summary>Raised when a request arrives that is configured to hang.</summary>
     public event Action? Hanging;
 
     public string Address { get; }
 
-    /// <summary><c>PUT /v1/kv/k?flags=1 body</c>, in order.</summary>
+    /// <summary>The received requests in order, each formatted as <c>PUT /v1/kv/k?flags=1 body</c>.</summary>
     public List<string> Requests { get; } = [];
 
-    /// <summary>The answer to what has none prepared.</summary>
+    /// <summary>The response for requests that have no canned response.</summary>
     public (int Status, string Body) Otherwise { get; init; } = (404, "");
 
-    /// <param name="status">0 for a call that waits for ever.</param>
+    /// <param name="status">The HTTP status code, or 0 to make the request hang.</param>
     public StubAgent Answer(string call, string body, int status = 200, ulong index = 0)
     {
         _answers[call] = (status, body);
@@ -71,7 +71,7 @@ internal sealed class StubAgent : IDisposable
         }
         catch (Exception closed) when (closed is HttpListenerException or ObjectDisposedException)
         {
-            // The test is over.
+            // The listener was closed at the end of the test.
         }
     }
 }

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Cli;
 
-/// <summary>Whatever a server answers, a command ends with a code and a line, never with an exception.</summary>
+/// <summary>Checks that for any server response, a command exits with a code and a message instead of throwing.</summary>
 public sealed class UnexpectedReplyTests
 {
     private static readonly string Archive = Path.Combine(Path.GetTempPath(), $"unexpected-reply-{Environment.ProcessId}.snap");
@@ -38,7 +38,7 @@ public sealed class UnexpectedReplyTests
                 CliRun run = await agent.Run(command);
                 Assert.True(run.Exit is 0 or 1 or 2, what);
                 Assert.True(run.Exit != 1 || run.Error.Length + run.Out.Length > 0, what);
-                // The last resort is for faults that nobody thought of.
+                // The catch-all handler, which prints this prefix, is only for unanticipated exceptions.
                 Assert.False(run.Error.StartsWith("Error: ", StringComparison.Ordinal), $"{what}: {run.Error}");
             }
         }
@@ -52,14 +52,14 @@ public sealed class UnexpectedReplyTests
     [InlineData("catalog services", "[1]", "Error listing services: json: cannot unmarshal array into Go value of type object\n")]
     [InlineData("members", "{", "Error retrieving members: unexpected EOF\n")]
     [InlineData("info", "", "Error querying agent: EOF\n")]
-    public async Task Reply_of_another_shape_is_the_commands_error(string command, string reply, string error)
+    public async Task Unexpected_response_shape_is_reported_as_a_command_error(string command, string reply, string error)
     {
         using var agent = new StubAgent { Otherwise = (200, reply) };
         Assert.Equal(new CliRun(1, "", error), await agent.Run(command.Split(' ')));
     }
 
     [Fact]
-    public async Task Services_of_an_unknown_node_are_none()
+    public async Task Unknown_node_has_no_services()
     {
         using StubAgent agent = new StubAgent().Answer("GET /v1/catalog/node/nope", "null");
         CliRun run = await agent.Run("catalog", "services", "-node=nope");

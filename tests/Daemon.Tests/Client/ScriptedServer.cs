@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Client;
 
-/// <summary>A server on loopback whose Status.Leader and KVS.Apply answer as the test says.</summary>
+/// <summary>A loopback RPC server whose Status.Leader and KVS.Apply replies are scripted by the test.</summary>
 internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
 {
     private readonly TimerWheel _timers = new();
@@ -17,7 +17,7 @@ internal sealed class ScriptedServer : IProtocolHandlers, IAsyncDisposable
     private readonly TcpAcceptor _acceptor;
     private int _calls;
 
-    /// <param name="answer">The leader's address, or an error; given the number of the call, from 1.</param>
+    /// <param name="answer">Maps the 1-based RPC number to the leader's address or an error.</param>
     public ScriptedServer(string node, Func<int, RpcResult<string>> answer)
     {
         RpcRegistry registry = new MethodTable()

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Client;
 
-/// <summary>Which server gets a call, and when it is made again.</summary>
+/// <summary>Tests which server receives an RPC and when the RPC is retried.</summary>
 public sealed class ServerCallerTests : AsyncDisposableTest
 {
     private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(800);
@@ -31,10 +31,10 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Without_a_server_there_is_the_known_error() => Assert.Equal("No known Consul servers", (await Read()).Error);
+    public async Task Rpc_without_known_servers_fails_with_the_Consul_error() => Assert.Equal("No known Consul servers", (await Read()).Error);
 
     [Fact]
-    public async Task Calls_above_the_rate_are_refused_at_once()
+    public async Task Rpcs_over_the_rate_limit_are_rejected_immediately()
     {
         await using var server = new ScriptedServer("a", static _ => "x");
         _servers.Add(server.Address);
@@ -56,7 +56,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_of_a_failed_call_goes_to_the_end_of_the_list()
+    public async Task Failed_rpc_moves_its_server_to_the_end_of_the_list()
     {
         await using var first = new ScriptedServer("a", static _ => RpcResult<string>.Fail("Permission denied"));
         await using var second = new ScriptedServer("b", static _ => "leader");
@@ -69,7 +69,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Call_is_held_while_there_is_no_leader()
+    public async Task Rpc_is_retried_while_there_is_no_leader()
     {
         await using var server = new ScriptedServer("a", static call => call < 3 ? RpcResult<string>.Fail("No cluster leader") : "x");
         _servers.Add(server.Address);
@@ -78,7 +78,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_that_leaves_or_has_no_leader_is_left_for_the_next_one()
+    public async Task Rpc_fails_over_when_a_server_is_leaving_or_has_no_leader()
     {
         await using var leaving = new ScriptedServer("a", static _ => RpcResult<string>.Fail("No cluster leader"));
         await using var lost = new ScriptedServer("b", static _ => RpcResult<string>.Fail("rpc error making call: No cluster leader"));
@@ -90,7 +90,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Call_that_reaches_nobody_is_made_at_the_next_server_at_once()
+    public async Task Rpc_that_cannot_connect_is_retried_on_the_next_server_immediately()
     {
         _servers.Add(await GoneAsync("a"));
         _servers.Add(await GoneAsync("b"));
@@ -102,7 +102,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Call_that_reaches_nobody_is_held_until_a_server_appears()
+    public async Task Rpc_that_cannot_connect_waits_until_a_server_appears()
     {
         _servers.Add(await GoneAsync("a"));
         RpcResult<bool> refused = await Write();
@@ -115,7 +115,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Agent_that_ends_holds_no_calls()
+    public async Task Rpc_is_not_retried_during_shutdown()
     {
         _servers.Add(await GoneAsync("a"));
         await _pool.DisposeAsync();
@@ -124,7 +124,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
         Assert.Equal(0, time.Pauses);
     }
 
-    /// <summary>A server that takes no connections any more.</summary>
+    /// <summary>Returns the address of a stopped server, which refuses connections.</summary>
     private static async Task<RpcServerAddress> GoneAsync(string node)
     {
         await using var server = new ScriptedServer(node, static _ => "x");
@@ -132,7 +132,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Hold_time_ends_with_the_last_error()
+    public async Task Hold_timeout_returns_the_last_error()
     {
         await using var server = new ScriptedServer("a", static _ => RpcResult<string>.Fail("No cluster leader"));
         _servers.Add(server.Address);
@@ -141,7 +141,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Read_that_broke_is_repeated_and_a_write_is_not()
+    public async Task Interrupted_read_is_retried_and_a_write_is_not()
     {
         await using var server = new ScriptedServer("a", static call => call % 2 == 1 ? RpcResult<string>.Fail("stream closed") : "x");
         _servers.Add(server.Address);
@@ -151,7 +151,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Cancelled_read_ends_at_once()
+    public async Task Cancelled_read_returns_immediately()
     {
         await using var server = new ScriptedServer("a", static _ => RpcResult<string>.Fail("No cluster leader"));
         _servers.Add(server.Address);
@@ -163,7 +163,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Forgotten_server_is_not_called()
+    public async Task Removed_server_is_not_called()
     {
         await using var server = new ScriptedServer("a", static _ => "x");
         _servers.Add(server.Address);

@@ -14,7 +14,7 @@ public sealed class ServerRebalancerTests
     }
 
     [Fact]
-    public async Task Server_that_answers_comes_first()
+    public async Task Responsive_server_comes_first()
     {
         await using var rebalancer = new ServerRebalancer(
             _servers, server => Task.FromResult(server.Node == "s2"), static () => 3, TimeProvider.System, NullLogger.Instance);
@@ -24,7 +24,7 @@ public sealed class ServerRebalancerTests
     }
 
     [Fact]
-    public async Task Order_stays_when_no_server_answers()
+    public async Task Order_is_unchanged_when_no_server_responds()
     {
         await using var rebalancer = new ServerRebalancer(
             _servers, static _ => Task.FromResult(false), static () => 3, TimeProvider.System, NullLogger.Instance);
@@ -33,7 +33,7 @@ public sealed class ServerRebalancerTests
     }
 
     [Fact]
-    public void Order_leaves_out_who_is_gone_and_keeps_who_is_new()
+    public void Reorder_drops_removed_servers_and_keeps_new_servers()
     {
         _servers.Remove("s3");
         _servers.Add(Server("s4"));
@@ -48,7 +48,7 @@ public sealed class ServerRebalancerTests
     [InlineData(3, 1, 0.5, 150)]
     [InlineData(64_000, 5, 0.5, 200)]
     [InlineData(64_000, 0, 0.5, 1000)]
-    public void Large_clusters_shuffle_more_rarely(int nodes, int servers, double chance, int seconds) =>
+    public void Large_clusters_rebalance_less_often(int nodes, int servers, double chance, int seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), ServerRebalancer.Pause(nodes, servers, chance));
 
     private static RpcServerAddress Server(string name) => new("dc1", name, new IPEndPoint(IPAddress.Loopback, 8300), 2);

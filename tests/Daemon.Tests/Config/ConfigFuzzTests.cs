@@ -6,7 +6,7 @@ using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Whatever a text holds, reading it gives a tree or the configuration error, never anything else.</summary>
+/// <summary>Checks that parsing any input returns a tree or throws a configuration error, and never fails in another way.</summary>
 public sealed class ConfigFuzzTests
 {
     private static readonly string[] Pieces =
@@ -22,16 +22,16 @@ public sealed class ConfigFuzzTests
     ];
 
     [Fact]
-    public void Bytes_are_read_or_refused() =>
+    public void Random_bytes_are_parsed_or_rejected() =>
         Gen.Byte.Array[0, 200].Select(Gen.Bool).Holds((bytes, json) => Read(bytes, json), rounds: 3_000);
 
     [Fact]
-    public void Words_are_read_or_refused() =>
+    public void Random_tokens_are_parsed_or_rejected() =>
         AnyOf(Pieces).Array[0, 40]
             .Select(Gen.Bool).Holds((words, json) => Read(Encoding.UTF8.GetBytes(string.Concat(words)), json), rounds: 5_000);
 
     [Fact]
-    public void Templates_are_evaluated_or_refused() => AnyOf(TemplatePieces).Array[0, 25].Holds(
+    public void Templates_are_evaluated_or_rejected() => AnyOf(TemplatePieces).Array[0, 25].Holds(
         static words =>
         {
             try

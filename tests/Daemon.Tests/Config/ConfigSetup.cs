@@ -7,7 +7,7 @@ using Consul.Fast.Daemon.Config.Templates;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Loads configurations on a made-up host.</summary>
+/// <summary>Loads configurations on a fake host.</summary>
 internal sealed class ConfigSetup : INetworkInterfaces
 {
     public static readonly InterfaceAddress Loopback =
@@ -26,7 +26,7 @@ internal sealed class ConfigSetup : INetworkInterfaces
 
     public IReadOnlyList<InterfaceAddress> List() => Interfaces;
 
-    /// <summary>Loads with the given flags; <c>-hcl</c> serves for what would stand in files.</summary>
+    /// <summary>Loads a configuration from the given flags. Use <c>-hcl</c> in place of config files.</summary>
     public LoadedConfig Load(params string[] flags)
     {
         var set = new FlagSet();
@@ -39,13 +39,13 @@ internal sealed class ConfigSetup : INetworkInterfaces
             environment);
     }
 
-    /// <summary>A small valid server and the given fragments.</summary>
+    /// <summary>Loads a minimal valid server configuration plus the given HCL fragments.</summary>
     public static LoadedConfig Server(params string[] hcl) =>
         new ConfigSetup().Load([.. ServerFlags, .. hcl.Select(static text => $"-hcl={text}")]);
 
     public static readonly string[] ServerFlags = ["-server", "-data-dir=/tmp/consul-fast-none", "-bind=127.0.0.1"];
 
-    /// <summary>The text of the refusal.</summary>
+    /// <summary>Asserts that the configuration is rejected and returns the error message.</summary>
     public static string Refusal(params string[] hcl) => Assert.Throws<ConfigException>(() => Server(hcl)).Message;
 
     public static ConfigObject Parse(string text, bool json = false) => FileSource.Parse(Encoding.UTF8.GetBytes(text), json, "source");

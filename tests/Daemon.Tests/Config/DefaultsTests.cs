@@ -54,7 +54,7 @@ public sealed class DefaultsTests
     }
 
     [Fact]
-    public void Dependent_values_follow()
+    public void Dependent_values_are_derived()
     {
         AgentConfig config = ConfigSetup.Server(
             "datacenter = \"EAST\"", "acl_datacenter = \"Main\"", "enable_script_checks = true", "verify_server_hostname = true",
@@ -93,7 +93,7 @@ public sealed class DefaultsTests
     }
 
     [Fact]
-    public void Recursors_lose_repeats_and_get_the_port()
+    public void Recursors_are_deduplicated_and_get_the_default_port()
     {
         AgentConfig config = ConfigSetup.Server("recursors = [\"8.8.8.8\", \"8.8.8.8:53\", \"host\", \"host:99\", \"::1\"]").Config;
         Assert.Equal(["8.8.8.8:53", "host:53", "host:99", "[::1]:53"], config.Dns.Recursors);
@@ -109,11 +109,11 @@ public sealed class DefaultsTests
         Assert.Empty(loaded.NotYetEffective);
     }
 
-    /// <summary>A template may give several addresses; a text without one is kept whole, blanks and all.</summary>
+    /// <summary>A template may expand to several addresses. A value without a template is kept verbatim, including spaces.</summary>
     [Theory]
     [InlineData("start_join")]
     [InlineData("retry_join")]
-    public void Addresses_to_join_come_from_templates(string key)
+    public void Join_addresses_expand_templates(string key)
     {
         LoadedConfig loaded = ConfigSetup.Server(
             $"{key} = [\"{{{{ GetAllInterfaces | join \\\"address\\\" \\\" \\\" }}}}\", \"\", \"a b\", \"provider=aws tag_key=k\", \"{{{{ GetInterfaceIP \\\"eth0\\\" }}}}:99\"]");
@@ -122,7 +122,7 @@ public sealed class DefaultsTests
     }
 
     [Fact]
-    public void Key_of_a_missing_part_is_reported()
+    public void Key_of_an_unimplemented_feature_is_reported()
     {
         LoadedConfig loaded = ConfigSetup.Server("telemetry { circonus_api_app = \"app\" }", "datacenter = \"x\"");
         Assert.Equal(["telemetry.circonus_api_app"], loaded.NotYetEffective);

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Config;
 public sealed class DefinitionTests
 {
     [Fact]
-    public void Service_of_a_file_has_all_its_fields()
+    public void Service_definition_has_all_its_fields()
     {
         AgentConfig config = ConfigSetup.Server("""
             service {
@@ -47,7 +47,7 @@ public sealed class DefinitionTests
     }
 
     [Fact]
-    public void Check_takes_the_other_spellings()
+    public void Check_accepts_alternative_key_spellings()
     {
         AgentConfig config = ConfigSetup.Server("""
             {"check":{"id":"c","ServiceID":"s","ScriptArgs":["a","b"],"DockerContainerID":"d","TLSSkipVerify":true,

@@ -2,7 +2,9 @@ using Consul.Fast.Daemon.Config;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>What templates, scripts and Compose files leave of a variable that is not set counts as not set.</summary>
+/// <summary>
+/// Checks that empty values, which templates, scripts and Compose files produce for undefined variables, are treated as unset.
+/// </summary>
 public sealed class EmptyValueTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-empty-").FullName;
@@ -34,9 +36,9 @@ public sealed class EmptyValueTests : IDisposable
         Assert.Empty(loaded.Warnings);
     }
 
-    /// <summary>An earlier source that has a value keeps it; values inside definitions and maps are what they are.</summary>
+    /// <summary>A value from an earlier source is preserved. Empty strings inside definitions and maps are kept as they are.</summary>
     [Fact]
-    public void Empty_texts_of_files_count_as_not_set()
+    public void Empty_strings_in_files_count_as_not_set()
     {
         AgentConfig config = ConfigSetup.Server(
             "node_name = \"n\"\nlog_level = \"WARN\"\nretry_interval = \"\"", "node_name = \"\"\nnode_meta { a = \"\" }\nsegments = []").Config;
@@ -48,14 +50,14 @@ public sealed class EmptyValueTests : IDisposable
     [Theory]
     [InlineData("datacenter")]
     [InlineData("bind_addr")]
-    public void Default_in_the_place_of_an_essential_value_is_named(string key)
+    public void Empty_essential_value_produces_a_warning(string key)
     {
         string[] flags = ["-server", "-data-dir=/tmp/consul-fast-none", $"-hcl={key} = \"\""];
         Assert.Equal([$"{key} is empty and counts as not set"], new ConfigSetup().Load(flags).Warnings);
     }
 
     [Fact]
-    public void Skipped_file_is_named_with_what_is_missing()
+    public void Missing_value_error_mentions_the_skipped_file()
     {
         File.WriteAllText(Path.Combine(_folder, "agent.conf"), "data_dir = \"/x\"");
         string message = Assert.Throws<ConfigException>(() => new ConfigSetup().Load($"-config-dir={_folder}")).Message;
@@ -68,7 +70,7 @@ public sealed class EmptyValueTests : IDisposable
     }
 
     [Fact]
-    public void Named_link_to_a_file_without_an_extension_is_read()
+    public void Symlink_with_an_extension_to_a_file_without_one_is_read()
     {
         string target = Path.Combine(_folder, "rendered"), link = Path.Combine(_folder, "agent.hcl");
         File.WriteAllText(target, "data_dir = \"/x\"");

@@ -10,10 +10,10 @@ using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Configuration entries as users write them, right and wrong.</summary>
+/// <summary>Tests decoding of valid and invalid user-written config entries.</summary>
 public sealed class EntryDecoderTests
 {
-    /// <summary>Values that somebody may have put in the wrong place.</summary>
+    /// <summary>Values that a user might put in the wrong place.</summary>
     private static readonly string[] s_strange =
     [
         "null", "1.5", "-1", "5000000000", "1e30", "\"\"", "\"x\"", "\"10s\"", "\"0x1F\"", "true", "[]", "[null]", "[1,2]", "[\"a\"]", "{}",
@@ -30,7 +30,7 @@ public sealed class EntryDecoderTests
     ];
 
     [Fact]
-    public void Whatever_is_written_is_refused_with_a_reason_or_shown_as_it_was_taken() => Gen.Select(
+    public void Any_entry_is_rejected_with_a_reason_or_round_trips() => Gen.Select(
         OneOf(s_written), Gen.Select(Gen.Int[0, 200], OneOf(s_strange)).Array[0, 3]).Holds(
         static (written, changes) =>
         {
@@ -55,7 +55,7 @@ public sealed class EntryDecoderTests
     [InlineData("""{"Kind":"proxy-defaults","Config":{"a":{"b":[1,{"c":null}]}}}""", "'Config[a].b[1].c' is null")]
     [InlineData("""{"Kind":"service-router","Name":"a","Routes":[{"Destination":{"NumRetries":4294967296}}]}""", "4294967296 overflows uint32")]
     [InlineData("""{"Kind":"service-intentions","Name":"a","Sources":[{"note":1}]}""", "invalid config key \"Sources[0].note\"")]
-    public void What_would_stop_other_servers_is_refused(string body, string reason)
+    public void Entry_that_would_break_other_servers_is_rejected(string body, string reason)
     {
         Assert.False(ConfigEntryInput.TryRead(Encoding.UTF8.GetBytes(body), out _, out string error));
         Assert.Contains(reason, error, StringComparison.Ordinal);
@@ -78,7 +78,7 @@ public sealed class EntryDecoderTests
     }
 
     [Fact]
-    public void Null_that_came_by_another_way_is_refused_too()
+    public void Null_that_bypasses_the_decoder_is_rejected_too()
     {
         var entry = new ProxyConfigEntry { Config = new([new("a", new Storage.Records.FreeMap([new("b", null)]))]) };
         Assert.Equal("Config has no value for \"b\": null is not allowed there, leave the key out", ConfigEntryRules.Check(entry));
@@ -93,7 +93,7 @@ public sealed class EntryDecoderTests
         return Encoding.UTF8.GetString(output.WrittenSpan);
     }
 
-    /// <summary>Puts a value in the place of one of those in a tree, counted through from the top.</summary>
+    /// <summary>Replaces the value at the given breadth-first position in the tree.</summary>
     private static void Replace(JsonNode tree, int place, JsonNode? value)
     {
         var places = new List<(JsonNode Holder, string? Key, int Index)>();

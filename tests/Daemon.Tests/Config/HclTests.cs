@@ -25,7 +25,7 @@ public sealed class HclTests
     public void Value_is_read(string text, object expected) => Assert.Equal(expected, Read(text)["a"]);
 
     [Fact]
-    public void Block_forms_mean_the_same()
+    public void Block_forms_are_equivalent()
     {
         foreach (string text in new[] { "b { c = 1 }", "b = { c = 1 }", "\"b\" { \"c\" = 1 }", "b { c = 1, d = 2 }" })
         {
@@ -42,7 +42,7 @@ public sealed class HclTests
     }
 
     [Fact]
-    public void List_takes_objects_and_a_final_comma()
+    public void List_accepts_objects_and_a_trailing_comma()
     {
         List<object?> list = Assert.IsType<List<object?>>(Read("a = [1, \"x\", { b = 2 },]")["a"]);
         Assert.Equal([1L, "x"], list.Take(2));
@@ -61,14 +61,14 @@ public sealed class HclTests
     [InlineData("a = <<EOF\nx", "At 1:5: heredoc not terminated")]
     [InlineData("/* x", "At 1:1: comment not terminated")]
     [InlineData("a = ?", "At 1:5: illegal character ?")]
-    public void Fault_is_placed(string text, string expected)
+    public void Syntax_error_has_line_and_column(string text, string expected)
     {
         Assert.False(HclReader.TryParse(text, out _, out string error));
         Assert.Equal(expected, error);
     }
 
     [Fact]
-    public void Deep_nesting_is_refused_not_fatal()
+    public void Deep_nesting_is_rejected_without_crashing()
     {
         Assert.False(HclReader.TryParse(string.Concat(Enumerable.Repeat("a {", 100_000)), out _, out _));
         Assert.False(HclReader.TryParse("a = " + new string('[', 100_000), out _, out _));

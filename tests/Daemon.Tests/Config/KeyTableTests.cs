@@ -7,10 +7,12 @@ using Consul.Fast.Daemon.Config.Sources;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>The table of keys against the documented list, and what each key does.</summary>
+/// <summary>Checks the key table against the documented keys, and the effect of each key.</summary>
 public sealed class KeyTableTests
 {
-    /// <summary>Values for keys that do not take any text or number; the others get a value by their type.</summary>
+    /// <summary>
+    /// Sample values for keys that do not accept arbitrary strings or numbers. Other keys get a value based on their type.
+    /// </summary>
     private static readonly Dictionary<string, string> Samples = new(StringComparer.Ordinal)
     {
         ["advertise_addr"] = "\"10.9.9.9\"",
@@ -63,11 +65,14 @@ public sealed class KeyTableTests
         ["default_intention_policy"] = "\"allow\"",
     };
 
-    /// <summary>Beginnings of keys that nobody misses, because their part cannot be asked for or the same comes out without them.</summary>
+    /// <summary>
+    /// Prefixes of keys that are not reported as ineffective, because their feature cannot be enabled or the behavior is the same without
+    /// them.
+    /// </summary>
     private static readonly List<string> Quiet =
         ["acl", "protocol", "use_streaming_backend"];
 
-    /// <summary>What turns the part of a key on.</summary>
+    /// <summary>Maps a key prefix to the HCL that enables its feature.</summary>
     private static readonly Dictionary<string, string> Switches = new(StringComparer.Ordinal)
     {
         ["connect."] = "connect { enabled = true }",
@@ -95,7 +100,7 @@ public sealed class KeyTableTests
         {
             (string flag, string path, string type, string unit, bool reloadable, string tier) = (row[0], row[1], row[2], row[4], row[5] == "yes", row[6]);
             if (flag.Length > 0 && path.Length > 0) Assert.Contains(FlagTable.All, known => "-" + known.Name == flag && known.Path == path);
-            // Fields of watches belong to the watch part, which takes them as they are.
+            // Watch fields are passed through unchanged to the watch subsystem.
             if (path.Length == 0 || path.StartsWith("watches[]", StringComparison.Ordinal)) continue;
             Assert.True(keys.TryGetValue(path, out ConfigKey? key), path);
             Assert.Equal((path, TypeOf(type, unit), tier, reloadable), (key.Path, key.Type, key.Tier?.ToString() ?? tier, key.Reloadable));
@@ -112,7 +117,7 @@ public sealed class KeyTableTests
         Assert.Equal(listed.Order(StringComparer.Ordinal), KeyTable.All().Select(static key => $"{key.Path} {key.Effect}").Order(StringComparer.Ordinal));
     }
 
-    /// <summary>An effective key must reach the configuration, any other must be accepted and reported, or be refused.</summary>
+    /// <summary>An effective key must change the configuration. Any other key must be either accepted and reported, or rejected.</summary>
     [Theory]
     [MemberData(nameof(Paths))]
     public void Key_does_what_the_table_says(string path)
@@ -202,7 +207,7 @@ public sealed class KeyTableTests
         return setup.Load([.. ConfigSetup.ServerFlags, .. role, .. gateway, .. switches, .. extra]);
     }
 
-    /// <summary>The JSON of one key, with what its surroundings need.</summary>
+    /// <summary>Returns the JSON that sets one key, including its enclosing blocks and any fields they require.</summary>
     private static string Wrap(string path, string value)
     {
         foreach (string level in ConfigKey.Segments(path).Reverse())
@@ -250,7 +255,7 @@ public sealed class KeyTableTests
     private static IEnumerable<string[]> Rows(string file) =>
         File.ReadLines(Path.Combine(AppContext.BaseDirectory, "Vectors", file)).Select(static line => line.Split('\t'));
 
-    /// <summary>All values of a record, deep.</summary>
+    /// <summary>Formats all values of a record recursively.</summary>
     private static string Dump(object? value)
     {
         switch (value)

@@ -9,7 +9,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>The values in <c>docs/limits.md</c> are those of the code.</summary>
+/// <summary>Checks that the values in <c>docs/limits.md</c> match the code.</summary>
 public sealed partial class LimitsPageTests
 {
     private static readonly string[][] s_rows =
@@ -100,7 +100,7 @@ public sealed partial class LimitsPageTests
     [InlineData("profile duration", "ProfileEndpoint.SecondsMax")]
     [InlineData("keyring relay factor", "OperatorKeyringEndpoint.RelayFactorMax")]
     [InlineData("keys per page", "InternalUiEndpoint.MostKeys")]
-    public void Value_is_that_of_the_constant(string row, string member)
+    public void Documented_value_matches_the_constant(string row, string member)
     {
         Match value = Quantity().Match(s_rows.First(cells => cells[0].StartsWith(row, StringComparison.Ordinal))[1]);
         long unit = value.Groups[2].Value switch { "KiB" => 1024, "MiB" => 1024 * 1024, "h" => 3600, "days" => 86_400, _ => 1 };

@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Config;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Nothing is open that its owner asked to close.</summary>
+/// <summary>Checks that no security setting requested by the operator is silently ignored.</summary>
 public sealed class MissingGuardTests
 {
     [Theory]
@@ -10,21 +10,21 @@ public sealed class MissingGuardTests
     [InlineData("acl { enabled = false }\nacl_datacenter = \"dc1\"")]
     [InlineData("acl { default_policy = \"allow\", enable_token_replication = false, tokens { agent = \"a\", default = \"d\" } }")]
     [InlineData("ports { https = -1 }\nauto_config { enabled = false }")]
-    public void Who_asks_for_no_protection_is_served(string hcl)
+    public void Config_that_requests_no_protection_is_accepted(string hcl)
     {
         AgentConfig config = ConfigSetup.Server(hcl).Config;
         Assert.Equal((false, "allow"), (config.Acl.Enabled, config.Acl.AppliedPolicy));
     }
 
     [Fact]
-    public void Access_control_is_taken_as_asked_for()
+    public void Acl_settings_are_applied_as_configured()
     {
         AgentConfig config = ConfigSetup.Server("acl { enabled = true, default_policy = \"deny\", tokens { agent = \"a\", default = \"d\" } }").Config;
         Assert.Equal((true, "deny", "a", "d"), (config.Acl.Enabled, config.Acl.AppliedPolicy, config.Acl.Tokens.Agent, config.Acl.Tokens.Default));
     }
 
     [Fact]
-    public void Flags_and_variables_are_refused_alike()
+    public void Unsupported_setting_is_rejected_in_flags_and_variables()
     {
         Assert.StartsWith(
             "connect.enable_mesh_gateway_wan_federation: ",

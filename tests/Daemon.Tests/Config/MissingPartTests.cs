@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Only who asked for a part that is missing hears of it.</summary>
+/// <summary>Checks that an unimplemented feature is reported only when the configuration requests it.</summary>
 public sealed class MissingPartTests
 {
     [Theory]
@@ -15,10 +15,10 @@ public sealed class MissingPartTests
     [InlineData("acl { enabled = false, default_policy = \"deny\", down_policy = \"extend-cache\", token_ttl = \"30s\" }")]
     [InlineData("domain = \"consul\"\ndatacenter = \"east\"\nprimary_datacenter = \"west\"")]
     [InlineData("verify_incoming = true\nverify_incoming_https = true\naddresses { https = \"127.0.0.1\" }")]
-    public void Nothing_is_missed(string hcl) => Assert.Empty(ConfigSetup.Server(hcl).NotYetEffective);
+    public void No_unimplemented_feature_is_reported(string hcl) => Assert.Empty(ConfigSetup.Server(hcl).NotYetEffective);
 
     [Theory]
     [InlineData("telemetry { circonus_api_app = \"app\" }", "telemetry.circonus_api_app")]
-    public void Part_is_named(string hcl, string expected) =>
+    public void Unimplemented_feature_is_reported(string hcl, string expected) =>
         Assert.Equal(expected.Split(','), ConfigSetup.Server(hcl).NotYetEffective);
 }

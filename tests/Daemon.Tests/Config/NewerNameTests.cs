@@ -3,11 +3,11 @@ using Consul.Fast.Daemon.Config.Runtime;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Settings by the names that Consul has given them since.</summary>
+/// <summary>Tests the setting names introduced by later Consul versions.</summary>
 public sealed class NewerNameTests
 {
     [Fact]
-    public void Listener_wins_over_the_defaults()
+    public void Listener_settings_override_tls_defaults()
     {
         TlsConfig tls = ConfigSetup.Server("""
             tls {
@@ -31,9 +31,9 @@ public sealed class NewerNameTests
         Assert.Equal("v", setup.Load([.. ConfigSetup.ServerFlags]).Config.Tls.CaFile);
     }
 
-    /// <summary>Verification that was asked for under one name is not taken back under another.</summary>
+    /// <summary>Verification enabled under one name cannot be disabled under another.</summary>
     [Fact]
-    public void Verification_stays()
+    public void Verification_stays_enabled()
     {
         TlsConfig tls = ConfigSetup.Server("verify_incoming = true", "tls { defaults { verify_incoming = false } }").Config.Tls;
         Assert.True(tls.VerifyIncoming);
@@ -45,24 +45,24 @@ public sealed class NewerNameTests
     [InlineData("tls { grpc { verify_outgoing = true } }",
         "tls.grpc.verify_outgoing (verify_outgoing is not valid in the tls.grpc stanza)")]
     [InlineData("tls { http = true }", "tls.http (this looks like a configuration of Nomad)")]
-    public void Other_key_is_explained(string hcl, string expected) =>
+    public void Invalid_tls_key_is_explained(string hcl, string expected) =>
         Assert.Contains($"invalid config key {expected}", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("tls { https { tls_min_version = \"TLSv1_3\", tls_cipher_suites = \"TLS_RSA_WITH_AES_128_CBC_SHA\" } }", "tls.https")]
     [InlineData("tls { defaults { tls_min_version = \"TLSv1_3\" } internal_rpc { tls_cipher_suites = \"x\" } }", "tls.internal_rpc")]
-    public void Cipher_suites_cannot_be_chosen_for_the_newest_version(string hcl, string block) => Assert.Contains(
+    public void Cipher_suites_are_not_configurable_for_tls_1_3(string hcl, string block) => Assert.Contains(
         $"{block}.tls_cipher_suites: TLS 1.3 cipher suites are not configurable", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
 
-    /// <summary>Files for this version may say both, and always could.</summary>
+    /// <summary>Consul 1.10 config files are allowed to set both.</summary>
     [Fact]
-    public void Cipher_suites_without_effect_are_noted() => Assert.Contains(
+    public void Ineffective_cipher_suites_produce_a_warning() => Assert.Contains(
         ConfigSetup.Server("tls_min_version = \"tls13\"\ntls_cipher_suites = \"TLS_RSA_WITH_AES_128_CBC_SHA\"").Warnings,
         static warning => warning.StartsWith("tls_cipher_suites: nobody can choose", StringComparison.Ordinal));
 
-    /// <summary>What the official chart for Kubernetes writes for every server.</summary>
+    /// <summary>The settings that the official Helm chart generates for every server.</summary>
     [Fact]
-    public void Settings_of_a_chart_load_and_those_without_effect_are_named()
+    public void Helm_chart_settings_load_and_ineffective_keys_are_reported()
     {
         const string Chart = """
             limits { request_limits { mode = "disabled" read_rate = -1 write_rate = -1 } }
@@ -84,19 +84,19 @@ public sealed class NewerNameTests
     [InlineData("raft_logstore { wal { segment_size_mb = 2000 } }", "raft_logstore.wal.segment_size_mb cannot be greater than 1024 (1GiB)")]
     [InlineData("locality { zone = \"a\" }", "locality is invalid: zone cannot be set without region")]
     [InlineData("snapshot_schedule { interval = \"1h\" }", "snapshot_schedule.path cannot be empty")]
-    public void Values_are_checked_also_where_they_have_no_effect(string hcl, string expected) =>
+    public void Values_are_validated_even_when_they_have_no_effect(string hcl, string expected) =>
         Assert.Contains(expected, ConfigSetup.Refusal(hcl), StringComparison.Ordinal);
 
-    /// <summary>Files for newer versions name ports that nothing opens here yet.</summary>
+    /// <summary>Config files for newer versions set ports that this agent does not listen on yet.</summary>
     [Fact]
-    public void Port_of_a_part_to_come_is_noted()
+    public void Port_of_an_unimplemented_feature_is_reported()
     {
         Assert.Equal(["ports.grpc_tls"], ConfigSetup.Server("ports { grpc_tls = 8503 }").NotYetEffective);
         Assert.Empty(ConfigSetup.Server("ports { grpc_tls = -1 }").NotYetEffective);
     }
 
     [Fact]
-    public void Https_shares_what_it_does_not_set()
+    public void Https_inherits_unset_tls_settings()
     {
         TlsConfig tls = ConfigSetup.Server("""
             ca_file = "ca"
@@ -113,7 +113,7 @@ public sealed class NewerNameTests
     }
 
     [Fact]
-    public void Tokens_have_their_newer_names()
+    public void Newer_token_names_are_accepted()
     {
         AgentConfig config = ConfigSetup.Server("server = false\nacl { tokens { initial_management = \"m\", agent_recovery = \"r\" } }").Config;
         Assert.Equal(("m", "r"), (config.Acl.Tokens.Master, config.Acl.Tokens.AgentMaster));

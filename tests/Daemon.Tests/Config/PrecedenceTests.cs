@@ -10,7 +10,7 @@ public sealed class PrecedenceTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Later_files_beat_earlier_ones_in_byte_order_of_names()
+    public void Later_files_override_earlier_files_in_lexical_order()
     {
         Write("b.hcl", "datacenter = \"b\"\nnode_meta { x = \"b\", z = \"b\" }\nretry_join = [\"b\"]");
         Write("B.json", """{"datacenter":"B","node_meta":{"x":"B","y":"B"},"retry_join":["B"]}""");
@@ -26,7 +26,7 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
-    public void Flags_beat_the_environment_and_the_environment_beats_files()
+    public void Flags_override_the_environment_which_overrides_files()
     {
         Write("a.hcl", "datacenter = \"file\"\ndomain = \"file\"\nlog_level = \"TRACE\"\nports { http = 1 }\nperformance { raft_multiplier = 2 }");
         _setup.Variables["CONSUL_FAST_DATACENTER"] = "env";
@@ -38,10 +38,10 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
-    public void Fragments_beat_flags() => Assert.Equal("hcl", Load("-datacenter=flag", "-hcl=datacenter = \"hcl\"").Config.Node.Datacenter);
+    public void Hcl_fragments_override_flags() => Assert.Equal("hcl", Load("-datacenter=flag", "-hcl=datacenter = \"hcl\"").Config.Node.Datacenter);
 
     [Fact]
-    public void Lists_join_flags_first_and_lists_in_blocks_last()
+    public void Flag_values_come_first_in_top_level_lists_and_last_in_nested_lists()
     {
         Write("a.hcl", "retry_join = [\"file\"]\nhttp_config { allow_write_http_from = [\"10.0.0.0/8\"] }");
         _setup.Variables["CONSUL_FAST_RETRY_JOIN"] = "env1, env2";
@@ -51,7 +51,7 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
-    public void Variables_named_after_flags_work_and_name_files()
+    public void Variables_named_after_flags_work_and_can_select_files()
     {
         Write("a.hcl", "node_name = \"from-file\"");
         _setup.Variables["CONSUL_FAST_CONFIG_DIR"] = _folder;
@@ -69,7 +69,7 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
-    public void Entries_of_maps_have_variables_of_their_own()
+    public void Map_entries_can_be_set_by_individual_variables()
     {
         _setup.Variables["CONSUL_FAST_NODE_META"] = "a:1,b:2";
         _setup.Variables["CONSUL_FAST_NODE_META__b"] = "3";
@@ -87,7 +87,7 @@ public sealed class PrecedenceTests : IDisposable
     [InlineData("CONSUL_FAST_NODE_META__", " (did you mean CONSUL_FAST_NODE_META?)")]
     [InlineData("CONSUL_FAST_datacenter", " (did you mean CONSUL_FAST_DATACENTER?)")]
     [InlineData("CONSUL_FAST_DATADIR", " (did you mean CONSUL_FAST_DATA_DIR?)")]
-    public void Variable_that_sets_nothing_is_named_in_a_warning(string name, string hint = "")
+    public void Unknown_variable_produces_a_warning(string name, string hint = "")
     {
         _setup.Variables[name] = "x";
         _setup.Variables["CONSUL_HTTP_ADDR"] = "127.0.0.1:1";
@@ -100,14 +100,14 @@ public sealed class PrecedenceTests : IDisposable
     [InlineData("CONSUL_FAST_PORTS__HTTP", "x", "failed to parse environment variable CONSUL_FAST_PORTS__HTTP: invalid value \"x\"")]
     [InlineData("CONSUL_FAST_SERVICES", "[{},]", "failed to parse environment variable CONSUL_FAST_SERVICES: line 1, column 5: a comma before \"]\", where nothing follows it")]
     [InlineData("CONSUL_FAST_SERVICES", "web", "failed to parse environment variable CONSUL_FAST_SERVICES: a JSON object or array is expected")]
-    public void Wrong_variable_is_named(string name, string value, string expected)
+    public void Invalid_variable_is_reported(string name, string value, string expected)
     {
         _setup.Variables[name] = value;
         Assert.Equal(expected, Assert.Throws<ConfigException>(() => Load()).Message);
     }
 
     [Fact]
-    public void Missing_file_is_named()
+    public void Missing_file_is_reported()
     {
         string path = Path.Combine(_folder, "none.hcl");
         Assert.Equal($"config: Open failed on {path}. open {path}: no such file or directory", Assert.Throws<ConfigException>(() => Load($"-config-file={path}")).Message);

@@ -3,18 +3,19 @@ using Consul.Fast.Daemon.Config.Schema;
 namespace Consul.Fast.Daemon.Tests.Config;
 
 /// <summary>
-/// Makes the manual's table of settings from the tables of keys and flags. Value and meaning are written in the page, and carried over.
+/// Generates the manual's settings table from the key and flag tables. The value and meaning columns are written by hand in the page and
+/// are preserved.
 /// </summary>
 public sealed class ReferencePageTests
 {
     private const string Variable = "CONSUL_FAST_WRITE_DOCS";
     private const string Head = "| key | flag | value, default | reload | meaning |\n|---|---|---|---|---|\n";
 
-    /// <summary>Their keys have the names of the HTTP API.</summary>
+    /// <summary>Blocks left out of the table because their keys use the HTTP API's names.</summary>
     private static readonly string[] s_definitions = ["service.", "services[].", "check.", "checks[]."];
 
     [Fact]
-    public void Table_of_settings_is_the_generated_one()
+    public void Settings_table_is_up_to_date()
     {
         string path = Path.Combine(Checkout.Root(), "docs", "configuration.md");
         string[] parts = File.ReadAllText(path).Split(Head);

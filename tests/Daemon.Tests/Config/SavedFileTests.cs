@@ -4,7 +4,9 @@ using Consul.Fast.Net.Text;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Files as editors, shells and templates leave them: understood, or refused with the place and the remedy.</summary>
+/// <summary>
+/// Checks that files produced by editors, shells and templates are either parsed, or rejected with the position and a fix.
+/// </summary>
 public sealed class SavedFileTests
 {
     private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Vectors", "saved");
@@ -21,7 +23,7 @@ public sealed class SavedFileTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void File_is_understood_or_refused_in_words_that_help(string name, string expected)
+    public void File_is_parsed_or_rejected_with_a_helpful_message(string name, string expected)
     {
         string flag = $"-config-file={Path.Combine(Folder, name)}";
         if (expected != "valid")
@@ -42,18 +44,18 @@ public sealed class SavedFileTests
     [InlineData("{\"a\":\u00a01}", "line 1, column 6: a special blank (U+00A0) where an ordinary one belongs")]
     [InlineData("{\"a\":\"\\ud800\"}", "a text has half a character: \\ud800 to \\udfff go in pairs")]
     [InlineData("{\"a\":True}", "line 1, column 6: invalid character 'T' looking for beginning of value")]
-    public void Slip_in_json_is_placed_and_named(string text, string expected) =>
+    public void Json_typo_is_reported_with_its_position(string text, string expected) =>
         Assert.Equal($"failed to parse source: {expected}", ConfigSetup.ParseRefusal(text, json: true));
 
     [Theory]
     [InlineData("a = “x”", "At 1:5: texts stand in straight double quotes (\"), not in “")]
     [InlineData("a =\u00a01", "At 1:4: a special blank (U+00A0) where an ordinary one belongs")]
     [InlineData("data_dir = \"x\",,", "At 1:16: object expected: IDENT | STRING got: COMMA")]
-    public void Slip_in_hcl_is_placed_and_named(string text, string expected) =>
+    public void Hcl_typo_is_reported_with_its_position(string text, string expected) =>
         Assert.Equal($"failed to parse source: {expected}", ConfigSetup.ParseRefusal(text));
 
     [Fact]
-    public void Text_is_read_in_every_encoding_that_tells_itself()
+    public void Text_is_decoded_from_every_detectable_encoding()
     {
         const string Text = "{\"é\":1}";
         byte[][] saved =

@@ -14,7 +14,7 @@ public sealed class SourceTests
     [InlineData("service { }\nservice { }", "failed to parse source: 1 error(s) decoding:\n\n* 'service' expected a map, got 'slice'")]
     [InlineData("check { script = \"x\" }", "failed to parse source: 1 error occurred:\n\t* invalid config key check.script (\"script\" is gone, use \"args\": args = [\"/bin/sh\", \"-c\", \"...\"])\n\n")]
     [InlineData("datacenter = true", "failed to parse source: 1 error(s) decoding:\n\n* 'datacenter' expected type 'string', got unconvertible type 'bool', value: 'true' (write \"true\", in quotes)")]
-    public void Hcl_fault_is_told_in_the_known_words(string text, string expected) =>
+    public void Hcl_error_uses_Consul_wording(string text, string expected) =>
         Assert.Equal(expected, ConfigSetup.ParseRefusal(text));
 
     [Theory]
@@ -22,7 +22,7 @@ public sealed class SourceTests
     [InlineData("""{"Data_Center":"x"}""", "failed to parse source: 1 error occurred:\n\t* invalid config key Data_Center (did you mean datacenter?)\n\n")]
     [InlineData(" \n", "failed to parse source: unexpected end of JSON input")]
     [InlineData("{\"service\":\n", "failed to parse source: unexpected end of JSON input")]
-    public void Json_fault_is_told_in_the_known_words(string text, string expected) =>
+    public void Json_error_uses_Consul_wording(string text, string expected) =>
         Assert.Equal(expected, ConfigSetup.ParseRefusal(text, json: true));
 
     [Theory]
@@ -34,7 +34,7 @@ public sealed class SourceTests
     public void Json_syntax_is_strict(string text) => Assert.StartsWith("failed to parse source: ", ConfigSetup.ParseRefusal(text, json: true), StringComparison.Ordinal);
 
     [Fact]
-    public void Json_keys_match_without_case_and_null_is_unset()
+    public void Json_keys_are_case_insensitive_and_null_is_unset()
     {
         var source = ConfigSetup.Parse("""{"DATACENTER":"x","server":null,"non_voting_server":true,"ports":{"dns":53.9}}""", json: true);
         Assert.Equal("x", source["datacenter"]);
@@ -47,7 +47,7 @@ public sealed class SourceTests
     public void Json_text_in_an_hcl_source_is_read_as_json() => Assert.Equal("x", ConfigSetup.Parse(" \n{\"datacenter\":\"x\"}")["datacenter"]);
 
     [Fact]
-    public void Single_definition_joins_its_list()
+    public void Single_definition_is_appended_to_its_list()
     {
         var source = ConfigSetup.Parse("service { name = \"b\" }\nservices { name = \"a\" }\ncheck { name = \"c\" }");
         Assert.Equal(["a", "b"], ((List<object?>)source["services"]!).Cast<Daemon.Config.Sources.ConfigObject>().Select(static s => (string)s["name"]!));

@@ -35,7 +35,7 @@ public sealed class TemplateTests
     [InlineData("{{ range $i, $a := GetPrivateInterfaces }}{{ $i }}={{ attr \"address\" $a }};{{ end }}", "0=10.1.2.3;1=192.168.1.9;2=fd00::5;")]
     [InlineData("{{ $x := GetPrivateIP }}a {{- $x -}} b", "a10.1.2.3b")]
     [InlineData("{{/* nothing */}}{{ . | include \"name\" \"eth0\" | attr \"netmask\" }}", "255.255.255.0")]
-    public void Template_gives(string template, string expected) => Assert.Equal(expected, new AddressTemplate(Host).Evaluate(template));
+    public void Template_evaluates_to_the_expected_value(string template, string expected) => Assert.Equal(expected, new AddressTemplate(Host).Evaluate(template));
 
     [Theory]
     [InlineData("{{ range $ }}", "", "{{ end }}", "template takes too many steps")]
@@ -72,11 +72,11 @@ public sealed class TemplateTests
     [InlineData("{{ if GetPrivateIP }}x", "unexpected EOF")]
     [InlineData("{{ end }}", "unexpected {{end}}")]
     [InlineData("{{ attr }}", "wrong number of args for attr: got 0")]
-    public void Wrong_template_is_explained(string template, string expected) =>
+    public void Invalid_template_is_explained(string template, string expected) =>
         Assert.Equal(expected, Assert.Throws<TemplateException>(() => new AddressTemplate(Host).Evaluate(template)).Message);
 
     [Fact]
-    public void Template_serves_in_addresses()
+    public void Template_is_expanded_in_address_settings()
     {
         var loaded = new ConfigSetup().Load(
             "-server", "-data-dir=/tmp/consul-fast-none", "-bind={{ GetPrivateIP }}", "-hcl=client_addr = \"{{ GetInterfaceIP \\\"eth0\\\" }} 127.0.0.1\"");

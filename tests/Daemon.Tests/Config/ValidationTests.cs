@@ -56,7 +56,7 @@ public sealed class ValidationTests
     [InlineData("server = true, connect { enabled = true, ca_provider = \"vault\" }", "connect.ca_provider = \"vault\" is not supported: only \"consul\" is")]
     [InlineData("auto_encrypt { tls = true }", "auto_encrypt.tls can only be used on a client.")]
     [InlineData("advertise_reconnect_timeout = \"1h\"", "advertise_reconnect_timeout can only be used on a client")]
-    public void Unusable_value_is_refused(string hcl, string expected) => Assert.Equal(expected, ConfigSetup.Refusal(hcl));
+    public void Invalid_value_is_rejected(string hcl, string expected) => Assert.Equal(expected, ConfigSetup.Refusal(hcl));
 
     [Theory]
     [InlineData("session_ttl_min = \"zz\"", "session_ttl_min: invalid duration: \"zz\": time: invalid duration \"zz\"")]
@@ -83,7 +83,7 @@ public sealed class ValidationTests
     [InlineData("start_join_wan")]
     [InlineData("retry_join")]
     [InlineData("retry_join_wan")]
-    public void Template_among_addresses_to_join_must_be_one(string key) => Assert.StartsWith(
+    public void Invalid_template_in_join_addresses_is_rejected(string key) => Assert.StartsWith(
         $"1 error occurred:\n\t* {key}: error parsing \"{{{{ Nonsense }}}}\": ", ConfigSetup.Refusal($"{key} = [\"{{{{ Nonsense }}}}\"]"), StringComparison.Ordinal);
 
     [Fact]
@@ -105,17 +105,17 @@ public sealed class ValidationTests
         ConfigSetup.Refusal("session_ttl_min = \"a\"", "retry_interval = \"b\""));
 
     [Fact]
-    public void Allowed_networks_have_their_own_list() => Assert.Equal(
+    public void Allowed_cidr_errors_form_a_nested_list() => Assert.Equal(
         "1 error occurred:\n\t* serf_lan_allowed_cidrs: 1 error occurred:\n\t* invalid cidr: zz\n\n\n\n",
         ConfigSetup.Refusal("serf_lan_allowed_cidrs = [\"zz\"]"));
 
     [Fact]
-    public void Proxy_without_destination_is_refused() => Assert.StartsWith(
+    public void Proxy_without_destination_is_rejected() => Assert.StartsWith(
         "service \"p\": 1 error occurred:\n\t* Proxy.DestinationServiceName must be non-empty for Connect proxy services\n",
         ConfigSetup.Refusal("service { name = \"p\", kind = \"connect-proxy\", port = 1 }"), StringComparison.Ordinal);
 
     [Fact]
-    public void Expected_server_in_dev_mode_is_refused() => Assert.Equal(
+    public void Bootstrap_expect_in_dev_mode_is_rejected() => Assert.Equal(
         "'bootstrap_expect > 0' not allowed in dev mode",
         Assert.Throws<ConfigException>(() => new ConfigSetup().Load("-dev", "-bootstrap-expect=1")).Message);
 
@@ -134,14 +134,14 @@ public sealed class ValidationTests
     [InlineData("telemetry { prefix_filter = [\"x\"] }", "Filter rule must begin with either '+' or '-': \"x\"")]
     [InlineData("node_name = \"a_b\"", "Node name \"a_b\" will not be discoverable via DNS due to invalid characters. Valid characters include all alpha-numerics and dashes.")]
     [InlineData("encrypt_verify_incoming = true", "encrypt_verify_incoming = true has no effect without a key: gossip is not encrypted. Set 'encrypt'.")]
-    public void Remark_is_made(string hcl, string expected) => Assert.Contains(expected, ConfigSetup.Server(hcl).Warnings);
+    public void Warning_is_reported(string hcl, string expected) => Assert.Contains(expected, ConfigSetup.Server(hcl).Warnings);
 
     [Fact]
-    public void Single_expected_server_is_told_to_be_bootstrap_mode() => Assert.Equal(
+    public void Bootstrap_expect_1_warns_about_bootstrap_mode() => Assert.Equal(
         ["BootstrapExpect is set to 1; this is the same as Bootstrap mode."], ConfigSetup.Server("bootstrap_expect = 1").Warnings);
 
     [Fact]
-    public void Plain_server_has_no_remarks()
+    public void Plain_server_has_no_warnings()
     {
         LoadedConfig loaded = ConfigSetup.Server();
         Assert.Empty(loaded.Warnings);

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Datacenters.Core;
 
 namespace Consul.Fast.Daemon.Tests.Datacenters;
 
-/// <summary>The order of servers and the times of their checks, under a simulated clock.</summary>
+/// <summary>Tests server order and health check scheduling with a simulated clock.</summary>
 public sealed class DatacenterRouteTests
 {
     private static readonly RpcServerAddress S1 = Server("s1");
@@ -21,7 +21,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Servers_are_asked_in_the_order_of_their_coming_until_the_first_check()
+    public void Servers_are_used_in_join_order_until_the_first_check()
     {
         Assert.Equal([S1, S2, S3], _route.Servers);
         Assert.Equal(TimeSpan.FromMinutes(2), _route.CheckDue - _now);
@@ -29,7 +29,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Change_of_a_server_replaces_it_in_its_place()
+    public void Updated_server_keeps_its_position()
     {
         RpcServerAddress moved = S2 with { EndPoint = new IPEndPoint(IPAddress.Loopback, 9300) };
         _route.Put(moved, _now);
@@ -37,7 +37,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Failed_call_moves_its_server_to_the_end_once_and_asks_for_a_check()
+    public void Failed_rpc_moves_its_server_to_the_end_once_and_schedules_a_check()
     {
         _route.Fail(S1, _now);
         Assert.Equal([S2, S3, S1], _route.Servers);
@@ -47,7 +47,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Server_that_cannot_serve_is_passed_over_without_a_check()
+    public void Server_that_cannot_serve_is_rotated_without_a_check()
     {
         _route.Rotate(S1);
         Assert.Equal([S2, S3, S1], _route.Servers);
@@ -55,7 +55,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Dead_server_of_the_pool_goes_to_the_end_and_stays()
+    public void Failed_member_moves_to_the_end_but_is_not_removed()
     {
         _route.Suspect("s2", _now);
         Assert.Equal([S1, S3, S2], _route.Servers);
@@ -64,7 +64,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Many_failures_make_one_check_a_second()
+    public void Failures_trigger_at_most_one_check_per_second()
     {
         int checks = 0;
         for (int i = 0; i < 1000; i++, _now += TimeSpan.FromMilliseconds(10))
@@ -79,7 +79,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Check_without_an_answer_closes_the_route_until_one_comes()
+    public void Failed_check_marks_the_route_offline_until_a_server_replies()
     {
         _route.Fail(S1, _now);
         Check();
@@ -99,7 +99,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Server_that_joins_opens_the_route_and_comes_first()
+    public void Joining_server_brings_the_route_online_and_comes_first()
     {
         Check();
         _route.Put(S2, _now);
@@ -108,7 +108,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Server_that_joins_during_a_check_was_not_asked_by_it()
+    public void Server_that_joins_during_a_failed_check_keeps_the_route_online()
     {
         _now = _route.CheckDue;
         Assert.Equal(3, _route.StartCheck(_now).Count);
@@ -119,9 +119,9 @@ public sealed class DatacenterRouteTests
         Assert.Equal(DatacenterRoute.OfflinePauseMin, _route.CheckDue - _now);
     }
 
-    /// <summary>Callers spread over near servers, and use far ones last.</summary>
+    /// <summary>Load is spread across nearby servers, and distant servers are used last.</summary>
     [Fact]
-    public void Near_servers_take_turns_in_front_of_far_ones()
+    public void Nearby_servers_alternate_ahead_of_distant_servers()
     {
         var fronts = new Dictionary<string, int>();
         for (int i = 0; i < 300; i++)
@@ -138,7 +138,7 @@ public sealed class DatacenterRouteTests
     }
 
     [Fact]
-    public void Places_that_were_never_measured_count_as_equal()
+    public void Servers_with_unknown_distance_rank_equally()
     {
         var fronts = new HashSet<string>();
         for (int i = 0; i < 50; i++)
@@ -151,15 +151,15 @@ public sealed class DatacenterRouteTests
     }
 
     /// <summary>
-    /// Servers go up and down at random, calls go to whoever is in front. A route is never closed for long while a server is up, and a
-    /// caller never meets dead servers for long.
+    /// Servers go up and down at random, and RPCs go to the first server. The route must never stay offline for long while a server is up,
+    /// and callers must never be routed to dead servers for long.
     /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Living_servers_are_found_within_seconds(int seed)
+    public void Live_servers_are_found_within_seconds(int seed)
     {
         var random = new Random(seed);
         var up = new HashSet<RpcServerAddress> { S1, S2, S3 };

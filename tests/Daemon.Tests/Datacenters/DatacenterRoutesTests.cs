@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Datacenters;
 
-/// <summary>Routes as the events of the WAN pool and the answers to pings make them.</summary>
+/// <summary>Tests how WAN pool events and ping replies update the routes.</summary>
 public sealed class DatacenterRoutesTests : AsyncDisposableTest
 {
     private readonly SteppedTime _time = new();
@@ -20,7 +20,7 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
     public override ValueTask DisposeAsync() => _routes.DisposeAsync();
 
     [Fact]
-    public void Datacenter_is_there_while_a_server_of_it_is()
+    public void Datacenter_has_a_route_while_it_has_a_server()
     {
         Assert.Equal(RpcErrors.NoPathToDatacenter, _routes.Next("dc2").Error);
         Tell(MemberEventKind.Join, "s1", "dc2");
@@ -39,7 +39,7 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Route_closes_when_nobody_answers_and_opens_again()
+    public async Task Route_goes_offline_when_no_server_replies_and_recovers()
     {
         Tell(MemberEventKind.Join, "s1", "dc2");
         Tell(MemberEventKind.Join, "s2", "dc2");
@@ -52,7 +52,7 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
     }
 
     [Fact]
-    public void Members_from_before_the_start_are_taken_over()
+    public void Existing_members_are_added_at_startup()
     {
         _routes.Start(new FakePool
         {
@@ -80,7 +80,7 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
     private ValueTask<string?> PingAsync(RpcServerAddress server, CancellationToken cancellation) =>
         new(_dead.Contains(server.Node) ? "connection refused" : null);
 
-    /// <summary>Checks run on other threads, while the clock only moves here.</summary>
+    /// <summary>Advances the clock until the condition holds. Checks run on other threads, but the clock advances only here.</summary>
     private async Task UntilAsync(Func<bool> condition)
     {
         for (int i = 0; !condition(); i++)

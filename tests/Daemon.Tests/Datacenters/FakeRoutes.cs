@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Datacenters;
 
 namespace Consul.Fast.Daemon.Tests.Datacenters;
 
-/// <summary>Routes that a test puts in, in the order of asking.</summary>
+/// <summary>Routes configured by the test. Servers are tried in the order in which they were added.</summary>
 internal sealed class FakeRoutes : IDatacenterRoutes
 {
     private readonly Dictionary<string, List<RpcServerAddress>> _servers = [];
@@ -13,7 +13,7 @@ internal sealed class FakeRoutes : IDatacenterRoutes
 
     public List<string> Unable { get; } = [];
 
-    /// <summary>Datacenters none of whose servers answers.</summary>
+    /// <summary>Datacenters in which no server is reachable.</summary>
     public HashSet<string> Offline { get; } = [];
 
     public void Add(string datacenter, string node, IPEndPoint address)

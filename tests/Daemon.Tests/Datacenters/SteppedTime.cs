@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Datacenters;
 
-/// <summary>A clock that stands until it is moved; its timers run while it moves.</summary>
+/// <summary>A manually advanced clock. Timers that are due fire synchronously when it is advanced.</summary>
 internal sealed class SteppedTime : TimeProvider
 {
     private readonly Lock _gate = new();

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;
 
-/// <summary>What the configuration, the client and the servers change in answers.</summary>
+/// <summary>Tests how the configuration, the client and the servers affect DNS responses.</summary>
 public sealed class AnswerRuleTests
 {
     private const int Many = 12;
@@ -23,7 +23,7 @@ public sealed class AnswerRuleTests
     private static readonly byte[] s_web = DnsMessage.Query("web.service.consul", "A");
 
     [Fact]
-    public async Task Warnings_count_as_failures_when_only_passing_instances_are_wanted()
+    public async Task Only_passing_excludes_instances_with_warnings()
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { OnlyPassing = true });
         Assert.Equal("NXDOMAIN", (await lab.AskAsync("db.service.consul", "A")).Code);
@@ -35,7 +35,7 @@ public sealed class AnswerRuleTests
     [InlineData(512, false, 3, 3, "qr aa tc rd")]
     [InlineData(600, false, Many, 12, "qr aa rd")]
     [InlineData(null, true, Many, Many, "qr aa rd")]
-    public async Task Clients_that_take_little_get_few_answers(int? payload, bool isStream, int addresses, int services, string flags)
+    public async Task Clients_with_a_small_buffer_get_truncated_responses(int? payload, bool isStream, int addresses, int services, string flags)
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { EnableTruncate = true }, isEmpty: true);
         await RegisterMany(lab);
@@ -47,7 +47,7 @@ public sealed class AnswerRuleTests
     }
 
     [Fact]
-    public async Task Limits_hold_for_addresses_and_order_changes()
+    public async Task A_record_limit_applies_and_records_are_shuffled()
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { ARecordLimit = 2, UdpAnswerLimit = 20 }, isEmpty: true);
         await RegisterMany(lab);
@@ -64,7 +64,7 @@ public sealed class AnswerRuleTests
     }
 
     [Fact]
-    public async Task Names_are_written_out_for_clients_that_want_it()
+    public async Task Name_compression_can_be_disabled()
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { DisableCompression = true });
         byte[] question = DnsMessage.Query("db.service.consul", "SRV");
@@ -73,7 +73,7 @@ public sealed class AnswerRuleTests
     }
 
     [Fact]
-    public async Task Client_networks_are_answered_for_all()
+    public async Task Client_subnet_is_echoed_with_global_scope()
     {
         await using DnsLab lab = await DnsLab.StartAsync();
         byte[] subnet = Convert.FromHexString("0008000700011800c00002");
@@ -82,14 +82,14 @@ public sealed class AnswerRuleTests
     }
 
     [Fact]
-    public async Task A_change_is_answered_at_once_and_other_changes_make_no_new_answer()
+    public async Task Change_is_visible_immediately_and_unrelated_changes_keep_the_response()
     {
         await using DnsLab lab = await DnsLab.StartAsync();
         byte[] question = DnsMessage.Query("web.service.consul", "AAAA");
         Assert.Single((await lab.AskAsync(question)).Answers);
         long queries = Queries(lab);
         for (int i = 0; i < 10; i++) await lab.AskAsync(question);
-        // A second may have passed, after which the state is asked in any case.
+        // A second may have passed, after which the state store is queried regardless.
         Assert.InRange(Queries(lab), queries, queries + 1);
         Assert.Equal("true", (await lab.Server.PutAsync("/v1/kv/a", "b")).Body);
         Assert.Single((await lab.AskAsync(question)).Answers);
@@ -103,7 +103,7 @@ public sealed class AnswerRuleTests
     }
 
     [Fact]
-    public async Task Known_answers_allocate_nothing()
+    public async Task Cached_responses_allocate_nothing()
     {
         await using DnsLab lab = await DnsLab.StartAsync();
         await RegisterMany(lab);
@@ -124,7 +124,7 @@ public sealed class AnswerRuleTests
     }
 
     [Fact]
-    public async Task Prepared_queries_keep_their_order_their_time_and_the_network()
+    public async Task Prepared_queries_preserve_order_ttl_and_client_subnet()
     {
         string ttl = "30s";
         PreparedQueryExecuteRequest? asked = null;
@@ -162,7 +162,7 @@ public sealed class AnswerRuleTests
     [InlineData("rpc error making call: Query not found", "NXDOMAIN")]
     [InlineData("No cluster leader", "SERVFAIL")]
     [InlineData("ACL not found", "SERVFAIL")]
-    public async Task Failures_of_servers_are_told(string error, string code)
+    public async Task Rpc_errors_map_to_response_codes(string error, string code)
     {
         var servers = new FakeServers(_ => (error, TimeSpan.Zero, null));
         DnsMessage answer = await servers.AskAsync(new DnsConfig(), s_web);
@@ -170,7 +170,7 @@ public sealed class AnswerRuleTests
     }
 
     [Fact]
-    public async Task An_answer_that_is_too_old_is_asked_of_the_leader()
+    public async Task Result_older_than_max_stale_is_requeried_from_the_leader()
     {
         var servers = new FakeServers(static request =>
             (null, request.AllowStale ? TimeSpan.FromSeconds(20) : TimeSpan.Zero, Array.Empty<CheckServiceNode>()));
@@ -184,9 +184,9 @@ public sealed class AnswerRuleTests
         Assert.Equal([false], servers.Stale);
     }
 
-    /// <summary>What the agent keeps is not fetched again, and its answer is not made again.</summary>
+    /// <summary>A result in the agent cache is not fetched again, and its response is not rebuilt.</summary>
     [Fact]
-    public async Task The_cache_of_the_agent_answers_when_it_is_allowed_to()
+    public async Task Agent_cache_is_used_when_enabled()
     {
         var servers = new FakeServers(static request => request.MinQueryIndex > 0
             ? ("no news", TimeSpan.Zero, null)
@@ -202,14 +202,14 @@ public sealed class AnswerRuleTests
         new NodeService { Service = "near", Address = $"192.0.2.{number}", Port = number },
         []);
 
-    /// <summary>Reads of the state.</summary>
+    /// <summary>Returns the number of state store queries so far.</summary>
     private static long Queries(DnsLab lab) => lab.Server.Metrics.All()
         .Where(static series => series.Name.EndsWith("rpc.query", StringComparison.Ordinal)).Sum(static series => series.ReadTotals().Count);
 
     private static Task RegisterMany(DnsLab lab) => lab.RegisterAsync([.. Enumerable.Range(1, Many).Select(static i =>
         $$$"""{"Node":"m{{{i}}}","Address":"10.2.0.{{{i}}}","Service":{"Service":"many","Port":{{{i}}}}}""")]);
 
-    /// <summary>Servers that answer as a test wants, and note how fresh the answers should have been.</summary>
+    /// <summary>Fake servers that return scripted replies and record the consistency mode of each request.</summary>
     private sealed class FakeServers : IMethodBinder
     {
         private readonly Func<QueryRequest, (string? Error, TimeSpan Age, object? Value)> _answer;
@@ -224,7 +224,7 @@ public sealed class AnswerRuleTests
 
         public ConcurrentQueue<bool> Stale { get; } = [];
 
-        /// <summary>The index that each request had already.</summary>
+        /// <summary>The MinQueryIndex of each request.</summary>
         public ConcurrentQueue<ulong> Known { get; } = [];
 
         public Func<TRequest, ValueTask<RpcResult<TReply>>> Bind<TRequest, TReply>(ServiceMethod<TRequest, TReply> method) => request =>

@@ -4,8 +4,8 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;
 
 /// <summary>
-/// Questions with their whole answers as text: a line with name and type, then what <see cref="DnsMessage.Text"/> gives without the
-/// question, the sections sorted, and without the record of EDNS. Blank lines stand between them.
+/// Runs a script of DNS queries and their full expected responses. Each block is a line with the name and type, followed by the output of
+/// <see cref="DnsMessage.Text"/> with sorted sections and without the question or the EDNS record. Blank lines separate the blocks.
 /// </summary>
 internal static class AnswerScript
 {

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;
 
-/// <summary>What answers DNS over a real state, without sockets.</summary>
+/// <summary>A DNS responder backed by a real state store, without sockets.</summary>
 internal sealed class DnsLab : IAsyncDisposable
 {
     private static readonly PeerAddress s_client = PeerAddress.From(System.Net.IPAddress.Parse("10.9.9.9"), 5353);
@@ -33,7 +33,7 @@ internal sealed class DnsLab : IAsyncDisposable
 
     public string Token { get; set; } = "";
 
-    /// <summary>As if the state were that of another process.</summary>
+    /// <summary>Simulates a state store that is in another process.</summary>
     public bool IsRemote { get; set; }
 
     public static async Task<DnsLab> StartAsync(DnsConfig? dns = null, bool isEmpty = false)

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;
 
-/// <summary>Every form of name with its whole answer.</summary>
+/// <summary>Checks the full response for every form of query name.</summary>
 public sealed class ZoneAnswerTests
 {
     private const string NodeAnswers = """
@@ -335,14 +335,14 @@ public sealed class ZoneAnswerTests
     }
 
     [Fact]
-    public async Task Services_at_names_of_hosts()
+    public async Task Services_with_hostname_addresses()
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { EnableAdditionalNodeMetaTxt = false });
         await AnswerScript.CheckAsync(lab, HostAnswers);
     }
 
     [Fact]
-    public async Task Addresses_zones_and_what_is_outside()
+    public async Task Addr_zone_and_out_of_zone_queries()
     {
         var soa = new SoaConfig { Refresh = 1, Retry = 2, Expire = 3, MinTtl = 4 };
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { NodeTtl = TimeSpan.FromSeconds(9), Soa = soa, AltDomain = "Other.Zone." });

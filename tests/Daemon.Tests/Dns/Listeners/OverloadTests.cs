@@ -5,11 +5,11 @@ using Consul.Fast.Net.Datagrams;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Listeners;
 
-/// <summary>What goes when more comes than can be answered: the oldest.</summary>
+/// <summary>Checks that the oldest queries are dropped under overload.</summary>
 public sealed class OverloadTests
 {
     [Fact]
-    public void The_oldest_questions_are_dropped()
+    public void The_oldest_queries_are_dropped()
     {
         using var queue = new DatagramQueue();
         for (int i = 0; i < DatagramQueue.BatchesMax + 5; i++)
@@ -45,7 +45,7 @@ public sealed class OverloadTests
     }
 
     [Fact]
-    public void The_question_that_waits_longest_makes_room()
+    public void The_longest_waiting_query_is_evicted()
     {
         var settings = new DnsSettings(new AgentConfig());
         Search[] searches = [.. Enumerable.Range(0, 4).Select(_ => new Search(default, settings, 0))];

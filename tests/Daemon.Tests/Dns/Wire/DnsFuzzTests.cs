@@ -4,8 +4,8 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Daemon.Tests.Dns.Wire;
 
 /// <summary>
-/// Damaged and random messages, and random answers in random room. Runs with new seeds for as many seconds as
-/// <c>CONSUL_FAST_FUZZ_SECONDS</c> says; without it, some thousand fixed ones.
+/// Fuzzes corrupted and random messages, and random responses with random size limits. Runs with fresh seeds for
+/// <c>CONSUL_FAST_FUZZ_SECONDS</c> seconds if that variable is set, and otherwise with a few thousand fixed seeds.
 /// </summary>
 public sealed class DnsFuzzTests
 {
@@ -27,7 +27,7 @@ public sealed class DnsFuzzTests
     ];
 
     [Fact]
-    public void No_message_does_harm() => Run(seed =>
+    public void Any_message_is_handled_safely() => Run(seed =>
     {
         var random = new Random(seed);
         byte[] message = Damage(random);
@@ -46,9 +46,9 @@ public sealed class DnsFuzzTests
             Assert.All(records, static record => Assert.InRange(record.Data.Length, 1, DnsName.BytesMax));
     });
 
-    /// <summary>Whatever is in an answer and however little room there is: the reply fits, can be read, and holds nothing else.</summary>
+    /// <summary>For any records and any size limit, the response fits, can be parsed and contains no extraneous records.</summary>
     [Fact]
-    public void Every_answer_fits_its_room() => Run(seed =>
+    public void Every_response_fits_its_size_limit() => Run(seed =>
     {
         var random = new Random(seed);
         AnswerSection answers = Section(random, 40, random.Next(2) == 0), authority = Section(random, 4, !answers.IsShuffled);
@@ -93,7 +93,7 @@ public sealed class DnsFuzzTests
         if (message.Length > 0 && !ReferenceEquals(message, sample) && random.Next(8) == 0) random.NextBytes(message.AsSpan(random.Next(message.Length)));
         for (int changes = random.Next(6); changes > 0 && message.Length > 0; changes--)
             message[random.Next(message.Length)] = (byte)(random.Next(3) == 0 ? 0xc0 | random.Next(64) : random.Next(256));
-        // A question more often than an answer.
+        // Clear the QR bit so that queries are more common than responses.
         if (message.Length > 2 && random.Next(2) == 0) message[2] &= 0x7f;
         return random.Next(3) == 0 ? message[..random.Next(message.Length + 1)] : message;
     }

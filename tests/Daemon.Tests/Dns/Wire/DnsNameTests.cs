@@ -11,11 +11,11 @@ public sealed class DnsNameTests
     [InlineData("a b\\c", "a\\032b\\\\c.")]
     [InlineData("", ".")]
     [InlineData(".", ".")]
-    public void Text_becomes_a_name_and_text_again(string text, string expected) =>
+    public void Name_round_trips_through_text(string text, string expected) =>
         Assert.Equal(expected, DnsName.Format(DnsName.Parse(text)));
 
     [Fact]
-    public void A_text_that_is_no_name_is_refused()
+    public void Invalid_name_is_rejected()
     {
         Assert.Null(DnsName.Parse("a..b"));
         Assert.Null(DnsName.Parse(".a"));
@@ -34,15 +34,15 @@ public sealed class DnsNameTests
     [InlineData("xconsul", "consul", -1)]
     [InlineData("consul.x", "consul", -1)]
     [InlineData("x", "consul", -1)]
-    public void A_zone_begins_at_a_label(string name, string zone, int rest)
+    public void Zone_matches_only_at_a_label_boundary(string name, string zone, int rest)
     {
         bool isWithin = DnsName.IsWithin(DnsName.Parse(name), DnsName.Parse(zone), out int found);
         Assert.Equal(rest, isWithin ? found : -1);
     }
 
-    /// <summary>The label looks like the length and the letters of the zone.</summary>
+    /// <summary>The label contains the zone's length byte and characters.</summary>
     [Fact]
-    public void Letters_that_look_like_a_zone_are_none()
+    public void Zone_bytes_inside_a_label_do_not_match()
     {
         byte[] name = [8, (byte)'x', 6, .. "consul"u8, 0];
         Assert.False(DnsName.IsWithin(name, DnsName.Parse("consul"), out _));
@@ -63,7 +63,7 @@ public sealed class DnsNameTests
     [InlineData("400000", 0, null, 0)]
     [InlineData("800000", 0, null, 0)]
     [InlineData("", 0, null, 0)]
-    public void Pointers_lead_back_or_nowhere(string hex, int at, string? expected, int next)
+    public void Compression_pointers_must_point_backward(string hex, int at, string? expected, int next)
     {
         byte[] message = Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));
         byte[] name = new byte[DnsName.BytesMax];
@@ -73,9 +73,9 @@ public sealed class DnsNameTests
     }
 
     [Fact]
-    public void A_name_that_pointers_make_too_long_is_refused()
+    public void Name_that_is_too_long_after_decompression_is_rejected()
     {
-        // Each label of 63 letters points to the one before.
+        // Each 63-byte label is followed by a pointer to the previous label.
         var message = new List<byte> { 0 };
         int before = 0;
         for (int i = 0; i < 5; i++)
