@@ -42,7 +42,7 @@ public class FilterExpressionTests
     ]);
 
     [Theory]
-    // Texts.
+    // Strings.
     [InlineData("Node.Node == \"node-1\"", true)]
     [InlineData("Node.Node == \"Node-1\"", false)]
     [InlineData("Node.Node != \"node-1\"", false)]
@@ -51,7 +51,7 @@ public class FilterExpressionTests
     [InlineData("Node.Node matches \"^node-[0-9]$\"", true)]
     [InlineData("Node.Node matches \"ode\"", true)]
     [InlineData("Node.Node not matches \"^x\"", true)]
-    // Numbers and flags.
+    // Numbers and booleans.
     [InlineData("Service.Port == 8080", true)]
     [InlineData("Service.Port == \"0x1f90\"", true)]
     [InlineData("Service.Port == \"017620\"", true)]
@@ -62,7 +62,7 @@ public class FilterExpressionTests
     [InlineData("Service.EnableTagOverride == false", true)]
     [InlineData("Service.Connect.Native == T", true)]
     [InlineData("Service.Connect.Native != 1", false)]
-    // Lists of texts.
+    // String lists.
     [InlineData("Service.Tags contains primary", true)]
     [InlineData("prim in Service.Tags", false)]
     [InlineData("v2 not in Service.Tags", true)]
@@ -85,10 +85,10 @@ public class FilterExpressionTests
     [InlineData("Service.Meta.none matches x", true)]
     [InlineData("Service.Meta.none not matches x", true)]
     [InlineData("Service.TaggedAddresses.none.Port == 80", false)]
-    public void Field_decides_an_instance(string text, bool? expected) => AssertDecision(text, expected);
+    public void Field_expressions_are_evaluated(string text, bool? expected) => AssertDecision(text, expected);
 
     [Theory]
-    // Lists of records: any item.
+    // Lists of records match if any item matches.
     [InlineData("Checks.Status == warning", true)]
     [InlineData("Checks.Status != warning", true)]
     [InlineData("Checks.Status == critical", false)]
@@ -101,12 +101,12 @@ public class FilterExpressionTests
     [InlineData("Service.Proxy.Expose.Checks == true", true)]
     [InlineData("Service.Proxy.MeshGateway.Mode == local", true)]
     [InlineData("Service.Proxy.TransparentProxy.DialedDirectly == false", true)]
-    // Junctions.
+    // Logical operators.
     [InlineData("Node.Node == x or Service.Port == 8080", true)]
     [InlineData("Node.Node == x or Service.Port == 8080 and Service.Port == 1", false)]
     [InlineData("not (Node.Node == x or Service.Port == 8080)", false)]
     [InlineData("not Node.Node == x and Service.Port == 8080", true)]
-    public void Items_and_junctions_decide_an_instance(string text, bool? expected) => AssertDecision(text, expected);
+    public void List_items_and_logical_operators_are_evaluated(string text, bool? expected) => AssertDecision(text, expected);
 
     [Theory]
     [InlineData("Nope == x", "Selector \"Nope\" is not valid")]
@@ -136,14 +136,14 @@ public class FilterExpressionTests
     [InlineData("Node.Node matches \"(\"", "Failed to compile regular expression \"(\": error parsing regexp: missing closing ): `(`")]
     [InlineData("Node.Node == x and Bogus == 1", "Selector \"Bogus\" is not valid")]
     [InlineData("Node.Node ==", "1:13 (12): no match found, expected: \"-\", \"0\", \"\\\"\", \"`\", [ \\t\\r\\n], [1-9] or [a-zA-Z]")]
-    public void Fault_is_told(string text, string expected)
+    public void Invalid_expression_is_reported(string text, string expected)
     {
         Assert.False(FilterExpression.TryCompile(text, FilterSelectors.CheckServiceNode, out _, out string error));
         Assert.Equal("Failed to create boolean expression evaluator: " + expected, error);
     }
 
     [Fact]
-    public void Empty_text_keeps_everything()
+    public void Empty_filter_matches_everything()
     {
         Assert.True(FilterExpression.TryCompile("", FilterSelectors.Node, out Predicate<Node>? test, out _));
         Assert.Null(test);
@@ -165,7 +165,7 @@ public class FilterExpressionTests
     }
 
     [Fact]
-    public void Every_data_set_knows_its_selectors()
+    public void Every_result_type_has_its_selectors()
     {
         AssertSelectable(FilterSelectors.Node, "ID Node Address Datacenter TaggedAddresses.x Meta.x");
         AssertSelectable(
@@ -183,7 +183,7 @@ public class FilterExpressionTests
     }
 
     [Fact]
-    public void Local_lists_report_an_unknown_selector_by_its_bare_text()
+    public void Agent_local_lists_report_an_unknown_selector_without_a_prefix()
     {
         Assert.True(FilterExpression.TryParse("Bogus == 1", out FilterExpression? expression, out _));
         Assert.False(expression!.TryBind(FilterSelectors.HealthCheck, out _, out string error));

@@ -63,14 +63,14 @@ public class FilterParserTests
     [InlineData("Port == 12x", "1:11 (10): rule \"number\": Invalid number literal")]
     [InlineData("Port == 010", "1:10 (9): rule \"number\": Invalid number literal")]
     [InlineData("Address == 10.0.0.1", "1:16 (15): rule \"number\": Invalid number literal")]
-    public void Fault_is_told_with_its_place(string text, string expected)
+    public void Syntax_error_is_reported_with_its_position(string text, string expected)
     {
         Assert.False(FilterParser.TryParse(text, out _, out string error));
         Assert.Equal(expected, error);
     }
 
     [Fact]
-    public void Deep_nesting_is_refused()
+    public void Deep_nesting_is_rejected()
     {
         Assert.False(FilterParser.TryParse(new string('(', 100_000), out _, out string error));
         Assert.Contains("nested too deeply", error);

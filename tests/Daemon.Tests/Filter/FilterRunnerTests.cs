@@ -27,7 +27,7 @@ public sealed class FilterRunnerTests
     {
         Predicate<HealthCheck> test = Compile(@"Output matches `(\w+\s*){1,10}error`");
 
-        // The first run never ends by itself.
+        // The first attempt loops until it is aborted and moved to the filter queue.
         RpcResult<bool> result = await FilterRunner.RunAsync(test, static test =>
         {
             while (!HeavyWorkQueue.Filters.IsCurrent) test(s_check);
@@ -50,7 +50,7 @@ public sealed class FilterRunnerTests
 
     [Fact]
     public void Cheap_filter_completes_synchronously() =>
-        // A preempted trial moves to the queue, so one of several attempts must suffice.
+        // An attempt whose thread is preempted moves to the queue, so only one of several attempts has to complete synchronously.
         Assert.Contains(Enumerable.Range(0, 20), static _ =>
             FilterRunner.SelectAsync([s_check], Compile("Output matches `^all`")).AsTask().IsCompletedSuccessfully);
 

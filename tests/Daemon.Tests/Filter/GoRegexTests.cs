@@ -3,7 +3,7 @@ using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Filter;
 
-/// <summary>Expected results and texts are those of RE2's syntax, taken from its own library.</summary>
+/// <summary>The expected results and error messages follow RE2 syntax and were taken from its library.</summary>
 public class GoRegexTests
 {
     private static readonly string[] s_texts =
@@ -55,7 +55,7 @@ public class GoRegexTests
     [InlineData("^(a|b)*c$", "000000000000010000000000000000000110000")]
     [InlineData("\\x{1F600}", "000000000000000000001000000000000000000")]
     [InlineData("^\\D$", "000000000000000000001111100010010000011")]
-    public void Pattern_matches_the_same_texts(string pattern, string expected)
+    public void Pattern_matches_the_same_strings_as_RE2(string pattern, string expected)
     {
         Assert.True(GoRegex.TryCompile(pattern, out GoRegex? regex, out string error), error);
         Assert.Equal(expected, string.Concat(s_texts.Select(text => regex!.IsMatch(text) ? '1' : '0')));
@@ -115,7 +115,7 @@ public class GoRegexTests
     [InlineData("\\G", "error parsing regexp: invalid escape sequence: `\\G`")]
     [InlineData("[\\b]", "error parsing regexp: invalid escape sequence: `\\b`")]
     [InlineData("\\é", "error parsing regexp: invalid escape sequence: `\\é`")]
-    public void Broken_pattern_is_refused_with_the_known_words(string pattern, string expected)
+    public void Invalid_pattern_is_rejected_with_the_Go_message(string pattern, string expected)
     {
         Assert.False(GoRegex.TryCompile(pattern, out _, out string error));
         Assert.EndsWith(": " + expected, error, StringComparison.Ordinal);
@@ -168,7 +168,7 @@ public class GoRegexTests
     }
 
     [Fact]
-    public void Hostile_patterns_are_refused_or_fast()
+    public void Hostile_patterns_are_rejected_or_fast()
     {
         string[] hostile =
         [

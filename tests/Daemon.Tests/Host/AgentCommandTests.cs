@@ -12,7 +12,7 @@ public sealed class AgentCommandTests
     [InlineData("-bogus", "flag provided but not defined: -bogus\nUsage:\n")]
     [InlineData("-bootstrap-expect=x", "invalid value \"x\" for flag -bootstrap-expect: strconv.Atoi: parsing \"x\": invalid syntax\nUsage:\n")]
     [InlineData("-dev=zz", "invalid boolean value \"zz\" for -dev: strconv.ParseBool: parsing \"zz\": invalid syntax\nUsage:\n")]
-    public async Task Wrong_flag_is_followed_by_the_flags(string flag, string expected)
+    public async Task Invalid_flag_prints_the_usage(string flag, string expected)
     {
         (int exitCode, _, string error) = await RunAsync(flag);
         Assert.Equal(1, exitCode);
@@ -29,7 +29,7 @@ public sealed class AgentCommandTests
     [InlineData(new[] { "-dev", "-hcl=ca_file = \"/none/ca.pem\"" }, "==> Error loading from /none/ca.pem: open /none/ca.pem: no such file or directory (correct ca_file)\n")]
     [InlineData(new[] { "-dev", "-protocol=4" }, "==> Protocol version '4' too high. Must be in range: [2, 3]\n")]
     [InlineData(new[] { "-dev", "-node-id=zz" }, "==> failed to setup node ID: specified NodeID is invalid: zz\n")]
-    public async Task Unusable_configuration_ends_with_the_text(string[] flags, string expected)
+    public async Task Invalid_configuration_exits_with_its_error(string[] flags, string expected)
     {
         (int exitCode, _, string error) = await RunAsync(flags);
         Assert.Equal((1, expected), (exitCode, error));

@@ -23,7 +23,7 @@ public sealed class AgentRunnerTests : IDisposable
     [Theory]
     [InlineData(PosixSignal.SIGTERM)]
     [InlineData(PosixSignal.SIGINT)]
-    public async Task Server_ends_at_once_by_default(PosixSignal signal)
+    public async Task Server_exits_without_leaving_by_default(PosixSignal signal)
     {
         (int exitCode, string log) = await RunAsync(new NodeConfig { LeaveOnTerminate = false, SkipLeaveOnInterrupt = true }, signal);
         Assert.Equal(1, exitCode);
@@ -44,7 +44,7 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Second_signal_ends_a_leave_that_hangs()
+    public async Task Second_signal_aborts_a_hanging_leave()
     {
         _process.Leaving = new TaskCompletionSource().Task;
         (int exitCode, string log) = await RunAsync(new NodeConfig(), PosixSignal.SIGTERM, PosixSignal.SIGTERM);
@@ -53,7 +53,7 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Failed_leave_ends_with_an_error()
+    public async Task Failed_leave_exits_with_an_error()
     {
         _process.Leaving = Task.FromException(new IOException("no"));
         (int exitCode, string log) = await RunAsync(new NodeConfig(), PosixSignal.SIGTERM);
@@ -62,7 +62,7 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Hangup_reloads_and_a_wrong_configuration_changes_nothing()
+    public async Task Sighup_reloads_and_an_invalid_configuration_changes_nothing()
     {
         int reads = 0;
         _readConfig = () => ++reads == 1 ? new AgentConfig() : throw new ConfigException("bad");
@@ -72,7 +72,7 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Agent_that_ends_by_itself_gives_the_exit_code()
+    public async Task Agent_that_stops_itself_sets_the_exit_code()
     {
         _process.End.SetResult(7);
         Assert.Equal(7, (await RunAsync(new NodeConfig())).ExitCode);
@@ -88,7 +88,7 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Damaged_data_fails_the_start_with_its_message_alone()
+    public async Task Corrupt_data_fails_startup_without_a_stack_trace()
     {
         _process.Starting = static _ => throw new InvalidDataException("state.lz4 is damaged at byte 9");
         (int exitCode, string log) = await RunAsync(new NodeConfig());
@@ -98,7 +98,7 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Unexpected_fault_of_the_start_is_logged_whole()
+    public async Task Unexpected_startup_exception_is_logged_with_a_stack_trace()
     {
         _process.Starting = static _ => throw new InvalidOperationException("a bug");
         (int exitCode, string log) = await RunAsync(new NodeConfig());
@@ -109,7 +109,7 @@ public sealed class AgentRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Signals_during_the_start_cancel_it_but_hangup_does_not()
+    public async Task Signals_other_than_sighup_cancel_startup()
     {
         _process.Starting = static cancellation => Task.Delay(Timeout.Infinite, cancellation);
         (int exitCode, string log) = await RunAsync(new NodeConfig(), PosixSignal.SIGHUP, PosixSignal.SIGTERM);
@@ -118,7 +118,10 @@ public sealed class AgentRunnerTests : IDisposable
         Assert.DoesNotContain("Consul agent running!", log, StringComparison.Ordinal);
     }
 
-    /// <summary>Signals are sent one after the other; during the start when that takes long, else once the agent runs.</summary>
+    /// <summary>
+    /// Runs the agent and sends the signals in order: during startup if the test overrides startup, and otherwise once the agent is
+    /// running.
+    /// </summary>
     private async Task<(int ExitCode, string Log)> RunAsync(NodeConfig node, params PosixSignal[] signals)
     {
         int exitCode;
@@ -136,7 +139,7 @@ public sealed class AgentRunnerTests : IDisposable
         return (exitCode, Encoding.UTF8.GetString(_output.ToArray()));
     }
 
-    /// <summary>From a later turn, so that the start is over for those that come after it.</summary>
+    /// <summary>Sends the signals from another task, so that signals meant for a running agent arrive after startup has finished.</summary>
     private void Send(PosixSignal[] signals) => _ = Task.Run(async () =>
     {
         if (_process.Starting is null) await _process.RunningAsync();
@@ -159,7 +162,7 @@ public sealed class AgentRunnerTests : IDisposable
 
         public int Reloads { get; private set; }
 
-        /// <summary>Read first when the start is over.</summary>
+        /// <summary>The runner first reads this property when startup has finished.</summary>
         public Task<int> Ended
         {
             get

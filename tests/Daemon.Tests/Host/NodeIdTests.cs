@@ -11,7 +11,7 @@ public sealed class NodeIdTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void New_id_is_kept_in_the_data_dir()
+    public void New_id_is_persisted_in_the_data_dir()
     {
         var node = new NodeConfig { DataDir = _folder };
         string id = NodeIdFile.Resolve(node);
@@ -22,7 +22,7 @@ public sealed class NodeIdTests : IDisposable
     }
 
     [Fact]
-    public void Configured_id_wins_and_is_not_kept()
+    public void Configured_id_takes_precedence_and_is_not_persisted()
     {
         var node = new NodeConfig { DataDir = _folder, Id = "82161E1C-F6EE-10F4-4995-173320092809" };
         Assert.Equal("82161e1c-f6ee-10f4-4995-173320092809", NodeIdFile.Resolve(node));
@@ -30,7 +30,7 @@ public sealed class NodeIdTests : IDisposable
     }
 
     [Fact]
-    public void Wrong_ids_are_refused()
+    public void Invalid_ids_are_rejected()
     {
         Assert.Equal(
             "failed to setup node ID: specified NodeID is invalid: zz",
@@ -50,7 +50,7 @@ public sealed class NodeIdTests : IDisposable
     }
 
     [Fact]
-    public void Unusable_data_dir_is_named()
+    public void Unusable_data_dir_is_reported()
     {
         string file = Path.Combine(_folder, "file");
         File.WriteAllText(file, "");

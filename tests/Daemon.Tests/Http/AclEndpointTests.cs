@@ -12,7 +12,7 @@ public sealed class AclEndpointTests
     [InlineData("/v1/acl/policy/name/global-management", "GET")]
     [InlineData("/v1/acl/role/some-id", "DELETE")]
     [InlineData("/v1/internal/acl/authorize", "POST")]
-    public void Every_endpoint_is_known_with_its_methods(string path, string method)
+    public void Every_endpoint_is_routed_with_its_methods(string path, string method)
     {
         var routes = new RouteTable();
         AclEndpoint.MapDisabled(routes);

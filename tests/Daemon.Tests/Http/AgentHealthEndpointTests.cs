@@ -7,9 +7,9 @@ namespace Consul.Fast.Daemon.Tests.Http;
 
 public sealed class AgentHealthEndpointTests
 {
-    /// <summary>Looking at all checks for each instance takes many seconds with so many of both.</summary>
+    /// <summary>With this many instances and checks, scanning all checks for each instance would take many seconds.</summary>
     [Fact]
-    public async Task Health_of_thousands_of_instances_is_told_at_once()
+    public async Task Health_of_thousands_of_instances_is_returned_quickly()
     {
         const int Instances = 6000;
         await using AgentApi api = await AgentApi.StartAsync();

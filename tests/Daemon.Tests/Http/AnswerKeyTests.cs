@@ -4,11 +4,11 @@ using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>Which requests for the instances of a service may share a written answer.</summary>
+/// <summary>Tests which requests for a service's instances may share an encoded response.</summary>
 public sealed class AnswerKeyTests
 {
     [Fact]
-    public void Kept_answers_are_told_apart_by_all_that_picks_their_rows()
+    public void Cache_key_includes_every_parameter_that_selects_rows()
     {
         string?[] keys =
         [
@@ -23,7 +23,7 @@ public sealed class AnswerKeyTests
     }
 
     [Fact]
-    public void Rows_picked_anew_each_time_are_not_worth_keeping()
+    public void Rows_filtered_per_request_are_not_cached()
     {
         Assert.Null(KeyOf(static request => (request.Filter, request.UseCache) = ("a", false)));
         Assert.Equal("web", KeyOf(static request => request.UseCache = false));

@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Http;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>A body has a limit whether its length is declared or not, and a client that is refused gets to read why.</summary>
+/// <summary>Checks that the body limit applies with or without a Content-Length, and that a rejected client can read the error.</summary>
 public sealed class BodyLimitTests : IAsyncLifetime
 {
     private const int Limit = 100_000;
@@ -27,14 +27,14 @@ public sealed class BodyLimitTests : IAsyncLifetime
     [InlineData(Limit, true, 200, "100000")]
     [InlineData(Limit + 1, false, 413, "Request body(100001 bytes) too large, max size: 100000 bytes." + See)]
     [InlineData(Limit + 1, true, 413, "Request body too large, max size: 100000 bytes." + See)]
-    public async Task Body_is_taken_up_to_its_limit(int length, bool chunked, int status, string text)
+    public async Task Body_is_accepted_up_to_its_limit(int length, bool chunked, int status, string text)
     {
         using Socket socket = await _server.ConnectAsync();
         await SendHeadAsync(socket, "/v1/small", length, chunked);
         await SendPartAsync(socket, length, chunked);
         if (chunked) await socket.SendAsync("0\r\n\r\n"u8.ToArray());
         Assert.Equal((status, text), await ReadAnswerAsync(socket));
-        // The connection goes on with the next request.
+        // The connection stays usable for the next request.
         await SendHeadAsync(socket, "/v1/small", 3, chunked: false);
         await SendPartAsync(socket, 3, chunked: false);
         Assert.Equal((200, "3"), await ReadAnswerAsync(socket));
@@ -43,7 +43,7 @@ public sealed class BodyLimitTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Endpoint_without_a_limit_of_its_own_has_the_common_one(bool chunked)
+    public async Task Endpoint_without_its_own_limit_uses_the_default(bool chunked)
     {
         using Socket socket = await _server.ConnectAsync();
         int length = (int)BodyLimit.Definition.Bytes + 1;
@@ -54,11 +54,11 @@ public sealed class BodyLimitTests : IAsyncLifetime
         Assert.Contains("too large, max size: 4194304 bytes.", text, StringComparison.Ordinal);
     }
 
-    /// <summary>The server would give a client that is still sending five seconds, then cut the connection.</summary>
+    /// <summary>By default, Kestrel gives a client that is still sending five seconds and then closes the connection.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Client_that_sends_all_before_it_reads_gets_the_answer(bool chunked)
+    public async Task Client_that_sends_the_whole_body_before_reading_gets_the_response(bool chunked)
     {
         using Socket socket = await _server.ConnectAsync();
         const int Part = 50_000, Parts = 140;

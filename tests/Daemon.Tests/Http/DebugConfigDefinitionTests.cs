@@ -5,7 +5,7 @@ using Consul.Fast.Daemon.Tests.Config;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>Definitions in the dump of the configuration, as Consul 1.10.12 shows them for the same file.</summary>
+/// <summary>Checks that the definitions in DebugConfig match the output of Consul 1.10.12 for the same file.</summary>
 public sealed class DebugConfigDefinitionTests
 {
     private const string File = """
@@ -28,7 +28,7 @@ public sealed class DebugConfigDefinitionTests
         """;
 
     [Fact]
-    public void Every_member_is_shown()
+    public void Every_field_is_shown()
     {
         AgentConfig config = ConfigSetup.Server(File).Config;
         using var buffer = new MemoryStream();

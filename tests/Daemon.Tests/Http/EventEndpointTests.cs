@@ -24,7 +24,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task Fired_event_goes_to_a_server_and_is_shown()
+    public async Task Fired_event_is_sent_to_a_server_and_returned()
     {
         RawAnswer answer = await _server.SendRawAsync(
             "PUT", "/v1/event/fire/deploy%20x?node=n.*&service=we%2Bb&tag=v1&dc=dc2&token=t", "rev<42>");
@@ -46,7 +46,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_a_body_of_declared_length_is_a_payload()
+    public async Task Only_a_body_with_content_length_is_a_payload()
     {
         using var content = new StreamContent(new MemoryStream("ignored"u8.ToArray()));
         using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/event/fire/e") { Content = content };
@@ -63,7 +63,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     [InlineData("/v1/event/fire/e?service=%5B", 500, "Invalid service filter: error parsing regexp: missing closing ]: `[`")]
     [InlineData("/v1/event/fire/e?service=a&tag=a**", 500,
         "Invalid tag filter: error parsing regexp: invalid nested repetition operator: `**`")]
-    public async Task What_cannot_be_fired_is_refused(string target, int status, string text)
+    public async Task Invalid_event_is_rejected(string target, int status, string text)
     {
         RawAnswer answer = await _server.SendRawAsync("PUT", target);
         Assert.Equal((status, text), (answer.Status, answer.Body));
@@ -74,7 +74,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     [InlineData("No path to datacenter", 500, "No path to datacenter")]
     [InlineData("rpc error making call: Permission denied", 403, "Permission denied")]
     [InlineData("ACL not found", 500, "ACL not found")]
-    public async Task Faults_of_the_server_come_through(string error, int status, string text)
+    public async Task Server_errors_are_passed_through(string error, int status, string text)
     {
         _internals.Error = error;
         RawAnswer answer = await _server.SendRawAsync("PUT", "/v1/event/fire/e");
@@ -90,7 +90,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task List_shows_what_came_and_the_last_one_is_the_index()
+    public async Task List_returns_received_events_with_the_index_of_the_last()
     {
         Take(First, "deploy", "x"u8.ToArray());
         Take(Second, "other", default);
@@ -109,7 +109,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Waiting_ends_with_the_next_event_of_the_name()
+    public async Task Blocking_query_returns_on_the_next_event_with_that_name()
     {
         Task<RawAnswer> waiting = _server.GetRawAsync("/v1/event/list?name=b&index=1&wait=60s");
         Take(First, "a", default);
@@ -122,7 +122,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Waiting_ends_in_time_and_another_index_waits_not_at_all()
+    public async Task Blocking_query_times_out_and_a_different_index_does_not_block()
     {
         Take(Second, "b", default);
         Assert.Equal("7", (await _server.GetRawAsync("/v1/event/list?index=7&wait=20ms")).Header("X-Consul-Index"));
@@ -133,7 +133,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
     [InlineData("wait=x", "Invalid wait time")]
     [InlineData("index=x", "Invalid index")]
     [InlineData("index=-1", "Invalid index")]
-    public async Task Wrong_waiting_is_refused(string query, string text)
+    public async Task Invalid_blocking_parameters_are_rejected(string query, string text)
     {
         RawAnswer answer = await _server.GetRawAsync("/v1/event/list?" + query);
         Assert.Equal((400, text), (answer.Status, answer.Body));

@@ -2,7 +2,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>A log that keeps the first line of a request's end.</summary>
+/// <summary>A logger that captures the first line that reports a request's outcome.</summary>
 internal sealed class FirstOutcome : ILogger
 {
     private const int Finished = 5200;

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Http;
 public sealed class GzipBodyTests
 {
     [Fact]
-    public async Task Equal_bodies_in_a_row_are_compressed_once_and_others_never_get_their_bytes()
+    public async Task Only_consecutive_equal_bodies_share_their_compressed_bytes()
     {
         HashSet<byte[]> made = [];
         for (int i = 0; i < 1000; i++)
@@ -19,7 +19,7 @@ public sealed class GzipBodyTests
             Assert.Equal(body, await reader.ReadToEndAsync());
         }
 
-        // Collections and other tests come in between.
+        // GCs and concurrent tests can evict the shared result.
         Assert.InRange(made.Count, 10, 300);
     }
 }

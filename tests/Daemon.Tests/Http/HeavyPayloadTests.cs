@@ -6,7 +6,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>Which thread decodes, encodes and compresses a payload.</summary>
+/// <summary>Tests which thread decodes, encodes and compresses a payload.</summary>
 public sealed class HeavyPayloadTests
 {
     [Theory]
@@ -52,7 +52,7 @@ public sealed class HeavyPayloadTests
         string body = $"[{new string(' ', padding)}{string.Join(',', Enumerable.Repeat("{}", objects))}]";
         string path = "/v1/body?" + new string('x', target);
 
-        // A request without a body cannot wait for it, and so stays on the thread that its target chose.
+        // A request without a body never waits for one, so it stays on the thread selected by the length of its target.
         RawAnswer response = await server.SendRawAsync("PUT", path, target > 0 ? "" : body, target > 0 ? ["Content-Length: 0"] : []);
 
         Assert.Equal(expected ? "true" : "false", response.Body);

@@ -11,7 +11,7 @@ public sealed class HttpConnectionListenerTests
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
 
     [Fact]
-    public async Task Clients_that_left_while_they_waited_do_not_hold_up_the_next()
+    public async Task Connections_reset_in_the_backlog_do_not_block_the_next()
     {
         await using IConnectionListener listener = await ListenAsync();
         for (int i = 0; i < 100; i++)
@@ -34,7 +34,7 @@ public sealed class HttpConnectionListenerTests
     }
 
     [Fact]
-    public async Task Closing_ends_the_wait_for_a_connection()
+    public async Task Unbind_completes_a_pending_accept()
     {
         await using IConnectionListener listener = await ListenAsync();
         Task<ConnectionContext?> accepting = listener.AcceptAsync().AsTask();
@@ -44,7 +44,7 @@ public sealed class HttpConnectionListenerTests
     }
 
     [Fact]
-    public async Task Address_in_use_is_told_as_such()
+    public async Task Address_in_use_throws_the_specific_exception()
     {
         await using IConnectionListener listener = await ListenAsync();
         var factory = new HttpListenerFactory(NullLogger.Instance);

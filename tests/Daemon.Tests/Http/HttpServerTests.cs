@@ -23,7 +23,7 @@ public sealed class HttpServerTests
     [InlineData(100_000, "gzip;q=0", false)]
     [InlineData(100_000, "deflate", false)]
     [InlineData(100_000, "", false)]
-    public async Task Body_is_compressed_from_a_size_on_when_accepted(int length, string accepted, bool compressed)
+    public async Task Body_is_compressed_above_a_threshold_when_gzip_is_accepted(int length, string accepted, bool compressed)
     {
         string text = new('x', length);
         await using HttpTestServer server = await HttpTestServer.StartAsync(r => r.Add("/v1/text", "GET", Answer(e => e.Text(200, text))));
@@ -89,7 +89,7 @@ public sealed class HttpServerTests
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { });
         using Socket connection = await server.ConnectAsync();
-        // The server looks at its time-outs once a second: two looks must pass.
+        // Kestrel checks its timeouts once per second, so run long enough for two checks.
         for (var watch = Stopwatch.StartNew(); watch.Elapsed < TimeSpan.FromSeconds(2.5);)
             Assert.Equal("Consul Agent", (await RoundTripAsync(connection)).Body);
     }
@@ -122,7 +122,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Head_above_the_limit_is_431()
+    public async Task Headers_above_the_limit_get_431()
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { }, new HttpOptions { MaxHeaderBytes = 1000 });
         Assert.Equal(200, (await server.GetRawAsync("/", "X-Fill: " + new string('x', 4000))).Status);
@@ -133,14 +133,14 @@ public sealed class HttpServerTests
     [Theory]
     [InlineData("\u0016\u0003\u0001\u0001\u003d\u0001\0\u0001\u0039\u0003\u0003 the hello of a TLS client\n")]
     [InlineData("no request\r\n\r\n")]
-    public async Task What_is_no_request_is_told_so(string sent)
+    public async Task Non_http_input_gets_400(string sent)
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { });
         RawAnswer answer = await server.ExchangeAsync(Encoding.Latin1.GetBytes(sent));
         Assert.Equal(
             "HTTP/1.1 400 Bad Request\r\nContent-Type: text/plain; charset=utf-8\r\nConnection: close\r\n\r\n400 Bad Request",
             $"{answer.Head}\r\n\r\n{answer.Body}");
-        // Also after a request that was one, and not in place of an answer of the agent.
+        // The same applies after a valid request, and the error must not replace the agent's own responses.
         RawAnswer second = await server.ExchangeAsync(Encoding.Latin1.GetBytes("GET /v1/none HTTP/1.1\r\nHost: x\r\n\r\n" + sent));
         Assert.Equal(404, second.Status);
         Assert.EndsWith("\r\n\r\n400 Bad Request", second.Body, StringComparison.Ordinal);
@@ -172,7 +172,7 @@ public sealed class HttpServerTests
     [Theory]
     [InlineData("127.0.0.0/8", 200)]
     [InlineData("10.0.0.0/8", 403)]
-    public async Task Writes_are_refused_from_other_networks(string network, int status)
+    public async Task Writes_are_denied_from_other_networks(string network, int status)
     {
         var options = new HttpOptions { AllowWriteFrom = [IPNetwork.Parse(network)] };
         await using HttpTestServer server = await HttpTestServer.StartAsync(
@@ -184,7 +184,7 @@ public sealed class HttpServerTests
 
     [Fact]
     [UnsupportedOSPlatform("windows")]
-    public async Task Unix_socket_replaces_a_file_and_refuses_restricted_writes()
+    public async Task Unix_socket_replaces_a_file_and_rejects_restricted_writes()
     {
         string path = Path.Combine(Path.GetTempPath(), $"consul-{Guid.NewGuid():N}.sock");
         await File.WriteAllTextAsync(path, "left behind");
@@ -212,7 +212,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Failing_handler_costs_only_its_connection()
+    public async Task Failing_handler_closes_only_its_connection()
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static r =>
         {
@@ -229,7 +229,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Request_whose_client_has_gone_is_no_error()
+    public async Task Client_disconnect_is_not_logged_as_an_error()
     {
         var log = new LogLines();
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -256,7 +256,7 @@ public sealed class HttpServerTests
     [Theory]
     [InlineData("/v1/sync")]
     [InlineData("/v1/async")]
-    public async Task Request_without_enough_memory_is_answered(string target)
+    public async Task Request_that_runs_out_of_memory_gets_500(string target)
     {
         var log = new FirstOutcome();
         await using HttpTestServer server = await HttpTestServer.StartAsync(
@@ -277,7 +277,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Client_that_leaves_cancels_its_wait()
+    public async Task Client_disconnect_cancels_its_request()
     {
         var cancelled = new TaskCompletionSource();
         await using HttpTestServer server = await HttpTestServer.StartAsync(r => r.Add("/v1/wait", "GET", async e =>
@@ -292,7 +292,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Answer_to_a_client_that_has_left_is_no_failure()
+    public async Task Response_to_a_disconnected_client_is_not_a_failure()
     {
         var log = new FirstOutcome();
         await using HttpTestServer server = await HttpTestServer.StartAsync(
@@ -364,7 +364,7 @@ public sealed class HttpServerTests
     }
 
     [Fact]
-    public async Task Old_protocol_version_is_served()
+    public async Task Http_1_0_is_served()
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { });
         RawAnswer answer = await server.ExchangeAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
@@ -385,7 +385,7 @@ public sealed class HttpServerTests
     [InlineData("rpc error: RPC rate limit exceeded", 429, "")]
     [InlineData("Rate limit reached, try again later", 429, "Rate limit reached, try again later")]
     [InlineData("No cluster leader", 500, "No cluster leader")]
-    public async Task Error_text_decides_the_status(string error, int status, string body)
+    public async Task Error_message_determines_the_status(string error, int status, string body)
     {
         await using HttpTestServer server = await HttpTestServer.StartAsync(r => r.Add("/v1/fail", "GET", Answer(e => e.Error(error))));
         RawAnswer answer = await server.GetRawAsync("/v1/fail");
@@ -421,7 +421,7 @@ public sealed class HttpServerTests
         exchange.Text(200, $"{body.Length}:{Encoding.UTF8.GetString(body.Span)}");
     }
 
-    /// <summary>One small request and answer on a connection that stays open.</summary>
+    /// <summary>Sends one small request and reads its response, leaving the connection open.</summary>
     private static async Task<RawAnswer> RoundTripAsync(Socket socket)
     {
         await socket.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>The real HTTP interface on a free loopback port.</summary>
+/// <summary>The real HTTP server on a free loopback port.</summary>
 internal sealed class HttpTestServer : IAsyncDisposable
 {
     private readonly HttpServer _server;
@@ -52,8 +52,8 @@ internal sealed class HttpTestServer : IAsyncDisposable
     }
 
     /// <summary>
-    /// Sends a GET whose path reaches the server exactly as written: once to be answered directly, once by the web server, which must
-    /// make no difference.
+    /// Sends a GET whose path reaches the server exactly as written. Sends it twice, once through the direct path and once through Kestrel,
+    /// and asserts that the responses match.
     /// </summary>
     public async Task<RawAnswer> GetRawAsync(string target, params string[] headers)
     {
@@ -102,16 +102,16 @@ internal sealed class HttpTestServer : IAsyncDisposable
         }
         catch (SocketException exception) when (exception.SocketErrorCode == SocketError.ConnectionReset)
         {
-            // A dropped connection ends what came over it as well.
+            // Treat a connection reset as the end of the stream.
             return all.ToArray();
         }
     }
 }
 
-/// <summary>One answer as it came over the wire.</summary>
+/// <summary>An HTTP response as received on the wire.</summary>
 internal sealed record RawAnswer(int Status, string Head, string Body)
 {
-    /// <summary>The second of two equal requests may be answered out of the cache.</summary>
+    /// <summary>Headers ignored in comparisons. The second of two identical requests may be served from the cache.</summary>
     private static readonly string[] s_changing = ["Date: ", "Age: ", "X-Cache: "];
 
     public static RawAnswer Parse(byte[] bytes)
@@ -122,7 +122,9 @@ internal sealed record RawAnswer(int Status, string Head, string Body)
         return new RawAnswer(int.Parse(text.AsSpan(9, 3)), text[..end], text[(end + 4)..]);
     }
 
-    /// <summary>Without what time changes, with headers in one order, and without leading zeros in the length of a piece.</summary>
+    /// <summary>
+    /// Returns the response normalized for comparison: no time-dependent headers, sorted headers, and no leading zeros in the chunk size.
+    /// </summary>
     public string Comparable() => string.Join('\n', [
         .. Head.Split("\r\n").Where(static line => !s_changing.Any(name => line.StartsWith(name, StringComparison.Ordinal)))
             .Order(StringComparer.Ordinal), "", Header("Transfer-Encoding") is null ? Body : Body.TrimStart('0')]);

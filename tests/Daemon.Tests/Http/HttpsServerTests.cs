@@ -12,7 +12,7 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>The HTTP interface inside TLS: the same answers, two versions of HTTP, and clients that do not do their part.</summary>
+/// <summary>Tests the HTTP API over TLS: identical responses, HTTP/1.1 and HTTP/2, and misbehaving clients.</summary>
 public sealed class HttpsServerTests : IDisposable
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
@@ -64,7 +64,7 @@ public sealed class HttpsServerTests : IDisposable
     [Theory]
     [InlineData("1.1")]
     [InlineData("2.0")]
-    public async Task Client_that_goes_away_ends_its_waiting_query(string version)
+    public async Task Client_disconnect_cancels_its_blocking_query(string version)
     {
         var asked = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var ended = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -85,7 +85,7 @@ public sealed class HttpsServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificate_of_the_client_is_demanded_when_it_is_verified()
+    public async Task Client_certificate_is_required_with_verify_incoming()
     {
         var log = new LogLines();
         await using HttpTestServer server = await StartAsync(static _ => { }, s => s with { VerifyIncomingHttps = true }, log: log);
@@ -109,7 +109,7 @@ public sealed class HttpsServerTests : IDisposable
     [InlineData("hello, hello", "")]
     [InlineData("", "")]
     [InlineData("\u0016\u0003\u0001", "")]
-    public async Task Client_without_tls_gets_its_answer_or_the_end(string sent, string expected)
+    public async Task Plaintext_client_gets_400_or_is_disconnected(string sent, string expected)
     {
         var options = new HttpOptions { HandshakeTimeout = TimeSpan.FromMilliseconds(300) };
         await using HttpTestServer server = await StartAsync(static _ => { }, options: options);
@@ -118,9 +118,9 @@ public sealed class HttpsServerTests : IDisposable
         Assert.Equal(expected, Encoding.Latin1.GetString(await HttpTestServer.ReadToEndAsync(socket)));
     }
 
-    /// <summary>Browsers and pools open connections that they use later.</summary>
+    /// <summary>Browsers and connection pools open connections before they need them.</summary>
     [Fact]
-    public async Task Connection_may_be_silent_after_the_handshake()
+    public async Task Connection_may_be_idle_after_the_handshake()
     {
         var options = new HttpOptions { HandshakeTimeout = TimeSpan.FromMilliseconds(500) };
         await using HttpTestServer server = await StartAsync(static _ => { }, options: options);
@@ -132,12 +132,12 @@ public sealed class HttpsServerTests : IDisposable
     }
 
     [Fact]
-    public async Task Connection_above_the_limit_is_told_inside_tls()
+    public async Task Connection_above_the_limit_gets_429_over_tls()
     {
         await using HttpTestServer server = await StartAsync(static _ => { }, options: new HttpOptions { MaxConnectionsPerClient = 1 });
         await using SslStream first = await HandshakeAsync(server);
         string answer = "";
-        // The answer is only for a client that shakes hands quickly, which a busy machine may not.
+        // Only a client that completes the handshake quickly gets the response, so retry in case the machine is busy.
         for (int i = 0; i < 50 && answer.Length == 0; i++)
         {
             try

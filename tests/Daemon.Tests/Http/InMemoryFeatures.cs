@@ -10,7 +10,9 @@ using Microsoft.Extensions.Primitives;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>A connection without a socket: what the server would hand to the application, counting nothing but our own work.</summary>
+/// <summary>
+/// The features that Kestrel would pass to the application, without a socket, so that tests measure only the application's own work.
+/// </summary>
 internal sealed class InMemoryFeatures : IFeatureCollection, IHttpRequestFeature, IHttpResponseFeature, IHttpResponseBodyFeature, IHostContextContainer<HttpExchange>
 {
     private readonly StubHeaders _requestHeaders = new();
@@ -118,7 +120,9 @@ internal sealed class InMemoryFeatures : IFeatureCollection, IHttpRequestFeature
         public override ValueTask<FlushResult> FlushAsync(CancellationToken cancellationToken = default) => default;
     }
 
-    /// <summary>Headers in two arrays: unlike the ordinary dictionary it keeps the length as a number, as the server does.</summary>
+    /// <summary>
+    /// Headers stored in two arrays. Like Kestrel's headers, and unlike the standard dictionary, it stores Content-Length as a number.
+    /// </summary>
     private sealed class StubHeaders : IHeaderDictionary
     {
         private readonly string[] _names = new string[16];

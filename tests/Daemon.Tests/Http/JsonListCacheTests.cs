@@ -18,7 +18,7 @@ public sealed class JsonListCacheTests
     [Theory]
     [InlineData("")]
     [InlineData("gzip")]
-    public async Task Readers_that_wait_for_the_same_large_answer_have_it_written_once(string encoding)
+    public async Task Large_response_is_encoded_once_for_concurrent_readers(string encoding)
     {
         await using HttpTestServer server = await StartAsync(isAnsweredHere: true, new ResponseCacheBudget());
         await ReadAllAsync(server, encoding);
@@ -28,7 +28,7 @@ public sealed class JsonListCacheTests
     }
 
     [Fact]
-    public async Task Rows_of_another_server_are_not_kept()
+    public async Task Rows_from_another_server_are_not_cached()
     {
         await using HttpTestServer server = await StartAsync(isAnsweredHere: false, new ResponseCacheBudget());
         await ReadAllAsync(server, "");
@@ -36,7 +36,7 @@ public sealed class JsonListCacheTests
     }
 
     [Fact]
-    public async Task Answer_above_the_bound_is_sent_and_forgotten()
+    public async Task Response_above_the_budget_is_sent_but_not_cached()
     {
         await using HttpTestServer server = await StartAsync(isAnsweredHere: true, new ResponseCacheBudget(limit: 1_000_000));
         await ReadAllAsync(server, "");

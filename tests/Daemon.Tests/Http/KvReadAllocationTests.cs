@@ -14,7 +14,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
-/// <summary>A read of one key allocates nothing between the server's parsed request and the filled response buffer.</summary>
+/// <summary>Checks that a single-key read allocates nothing between the parsed request and the filled response buffer.</summary>
 public sealed class KvReadAllocationTests
 {
     private const int Requests = 10_000;

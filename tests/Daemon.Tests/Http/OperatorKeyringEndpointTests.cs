@@ -35,7 +35,7 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     [InlineData("POST", "install")]
     [InlineData("PUT", "use")]
     [InlineData("DELETE", "remove")]
-    public async Task Changes_answer_nothing(string method, string operation)
+    public async Task Changes_return_an_empty_body(string method, string operation)
     {
         RawAnswer answer = await _server.SendRawAsync(method, Path + "?local-only=false", Body);
         Assert.Equal((200, ""), (answer.Status, answer.Body));
@@ -68,7 +68,7 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     [InlineData("GET", "?relay-factor=-1", "", "Invalid relay-factor: Relay factor must be in range: [0, 5]")]
     [InlineData("GET", "?local-only=maybe", "", "Error parsing local-only: strconv.ParseBool: parsing \"maybe\": invalid syntax")]
     [InlineData("PUT", "?local-only=1", Body, "Invalid use of local-only: local-only can only be set for list requests")]
-    public async Task Wrong_requests_are_refused(string method, string query, string body, string reason)
+    public async Task Invalid_requests_are_rejected(string method, string query, string body, string reason)
     {
         RawAnswer answer = await _server.SendRawAsync(method, Path + query, body);
         Assert.Equal((400, "Bad request: " + reason), (answer.Status, answer.Body));
@@ -86,7 +86,7 @@ public sealed class OperatorKeyringEndpointTests : IAsyncLifetime
     [InlineData("keyring operations must run against a server node")]
     [InlineData("Reading keyring denied by ACLs")]
     [InlineData("Modifying keyring denied due to ACLs")]
-    public async Task Refusals_are_internal_errors(string error)
+    public async Task Rpc_errors_and_acl_denials_return_500(string error)
     {
         _internals.Error = error;
         RawAnswer answer = await _server.GetRawAsync(Path);

@@ -16,7 +16,7 @@ public sealed class ProfileEndpointTests
     [InlineData("GET", "/debug/pprof/mutex", 501)]
     [InlineData("POST", "/debug/pprof/symbol", 501)]
     [InlineData("GET", "/debug/pprof/nope", 404)]
-    public async Task Profiles_are_refused_unless_debugging_is_enabled(string method, string path, int status)
+    public async Task Profiles_are_denied_unless_debugging_is_enabled(string method, string path, int status)
     {
         bool debug = false;
         await using HttpTestServer server = await StartAsync(() => debug);
@@ -31,7 +31,7 @@ public sealed class ProfileEndpointTests
     [InlineData("goroutine", "goroutine", "count", "threads")]
     [InlineData("profile?seconds=1", "cpu", "nanoseconds", "threads")]
     [InlineData("trace", "cpu", "nanoseconds", "threads")]
-    public async Task Profiles_hold_what_the_process_can_measure(string path, string type, string unit, string name)
+    public async Task Profiles_contain_the_expected_sample_types(string path, string type, string unit, string name)
     {
         await using HttpTestServer server = await StartAsync(static () => true);
         await using var profile = new GZipStream(
@@ -39,7 +39,7 @@ public sealed class ProfileEndpointTests
         using var content = new MemoryStream();
         await profile.CopyToAsync(content);
         string text = Encoding.Latin1.GetString(content.ToArray());
-        // The table of texts: the empty one first, each behind its tag and its length.
+        // The pprof string table starts with the empty string, and each string is preceded by its tag and length.
         Assert.Contains($"2\02{(char)type.Length}{type}2{(char)unit.Length}{unit}2", text, StringComparison.Ordinal);
         Assert.Contains($"2{(char)name.Length}{name}2", text, StringComparison.Ordinal);
     }

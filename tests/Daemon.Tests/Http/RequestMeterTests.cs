@@ -6,14 +6,14 @@ namespace Consul.Fast.Daemon.Tests.Http;
 public sealed class RequestMeterTests
 {
     [Fact]
-    public void Without_requests_no_time_is_known()
+    public void Percentiles_are_null_without_requests()
     {
         var meter = new RequestMeter();
         Assert.Equal(new RequestMeter.Figures(0, null, null), meter.Take());
     }
 
     [Fact]
-    public void Half_and_nearly_all_requests_stay_below_their_times()
+    public void P50_and_p99_reflect_the_recorded_latencies()
     {
         var meter = new RequestMeter();
         for (int i = 0; i < 98; i++) meter.Record(Ago(10));
@@ -26,7 +26,7 @@ public sealed class RequestMeterTests
     }
 
     [Fact]
-    public void Longer_times_never_count_as_shorter_ones()
+    public void Latency_buckets_are_monotonic()
     {
         int last = 0;
         for (ulong nanoseconds = 8; nanoseconds < 1UL << 50; nanoseconds += 1 + (nanoseconds / 20))

@@ -28,7 +28,7 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/v1/kv/.hidden", "kv|.hidden")]
     [InlineData("/v1/kv/a..b", "kv|a..b")]
     [InlineData("http://other/v1/kv/abs", "kv|abs")]
-    public async Task Path_reaches_the_longest_pattern_with_its_argument(string target, string expected)
+    public async Task Path_matches_the_longest_pattern_with_its_argument(string target, string expected)
     {
         RawAnswer answer = await _server.GetRawAsync(target);
         Assert.Equal(200, answer.Status);
@@ -46,7 +46,7 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/v1/./kv/a%20b/", "/v1/kv/a%20b/")]
     [InlineData("/v1//kv", "/v1/kv/")]
     [InlineData("/../v1/kv/a", "/v1/kv/a")]
-    public async Task Path_in_another_form_is_redirected(string target, string location)
+    public async Task Non_canonical_path_is_redirected(string target, string location)
     {
         RawAnswer answer = await _server.GetRawAsync(target);
         Assert.Equal(301, answer.Status);
@@ -70,7 +70,7 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/v1/kv/..", "..")]
     [InlineData("/v1/kv/../agent/self", "../agent/self")]
     [InlineData("/v1/agent/check/pass/x/../y", "x/../y")]
-    public async Task Name_that_cleaning_would_change_is_refused_for_writes(string target, string name)
+    public async Task Name_that_path_cleaning_would_change_is_rejected_for_writes(string target, string name)
     {
         foreach (string method in (string[])["PUT", "DELETE"])
         {
@@ -111,7 +111,7 @@ public sealed class RoutingTests : IAsyncLifetime
     [InlineData("/v1/kv/%7F")]
     [InlineData("/v1/kv/%E2%80%8B")]
     [InlineData("/v1/kv/%C2%A0")]
-    public async Task Unprintable_path_is_refused_without_body(string target)
+    public async Task Unprintable_path_is_rejected_without_body(string target)
     {
         RawAnswer answer = await _server.GetRawAsync(target);
         Assert.Equal(400, answer.Status);
@@ -144,7 +144,7 @@ public sealed class RoutingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Wrong_method_names_the_right_ones()
+    public async Task Wrong_method_lists_the_allowed_methods()
     {
         RawAnswer answer = await _server.SendRawAsync("POST", "/v1/kv/a");
         Assert.Equal((405, "method POST not allowed"), (answer.Status, answer.Body));
@@ -152,7 +152,7 @@ public sealed class RoutingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Head_is_refused_without_body()
+    public async Task Head_is_rejected_without_body()
     {
         RawAnswer answer = await _server.SendRawAsync("HEAD", "/v1/kv/a");
         Assert.Equal((405, ""), (answer.Status, answer.Body));

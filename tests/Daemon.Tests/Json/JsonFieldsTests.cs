@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Json;
 public class JsonFieldsTests
 {
     [Fact]
-    public void Keys_match_without_case_and_the_last_one_wins()
+    public void Keys_are_case_insensitive_and_the_last_one_wins()
     {
         JsonFields fields = Fields("""{"name":"a","NAME":"b","port":1,"Port":2}""");
         Assert.Equal("b", fields.String("Name"));
@@ -30,7 +30,7 @@ public class JsonFieldsTests
     }
 
     [Fact]
-    public void Unknown_field_is_refused_by_its_own_spelling()
+    public void Unknown_field_is_rejected_with_its_original_spelling()
     {
         JsonFields fields = Fields("""{"Name":"a","boGus":1}""");
         _ = fields.String("Name");
@@ -39,7 +39,7 @@ public class JsonFieldsTests
     }
 
     [Fact]
-    public void Null_can_be_told_from_absent()
+    public void Null_is_distinguishable_from_absent()
     {
         JsonFields fields = Fields("""{"L":null,"M":[]}""");
         Assert.Equal([true, false, false], [fields.IsNull("L"), fields.IsNull("M"), fields.IsNull("N")]);
@@ -50,7 +50,7 @@ public class JsonFieldsTests
     [InlineData("""{"V":[]}""", "json: cannot unmarshal array into Go struct field T.V of type string")]
     [InlineData("""{"V":{}}""", "json: cannot unmarshal object into Go struct field T.V of type string")]
     [InlineData("""{"V":true}""", "json: cannot unmarshal bool into Go struct field T.V of type string")]
-    public void Wrong_type_for_a_string_is_told(string body, string expected)
+    public void Wrong_type_for_a_string_is_reported(string body, string expected)
     {
         JsonFields fields = Fields(body);
         _ = fields.String("V");
@@ -60,7 +60,7 @@ public class JsonFieldsTests
     [Theory]
     [InlineData("""{"V":"x"}""", "json: cannot unmarshal string into Go struct field T.V of type int")]
     [InlineData("""{"V":1.5}""", "json: cannot unmarshal number 1.5 into Go struct field T.V of type int")]
-    public void Wrong_type_for_a_number_is_told(string body, string expected)
+    public void Wrong_type_for_a_number_is_reported(string body, string expected)
     {
         JsonFields fields = Fields(body);
         _ = fields.Int("V");
@@ -68,7 +68,7 @@ public class JsonFieldsTests
     }
 
     [Fact]
-    public void The_first_fault_in_document_order_wins_whatever_the_order_of_reading()
+    public void The_first_error_in_document_order_wins_regardless_of_read_order()
     {
         JsonFields fields = Fields("""{"A":1,"Unknown":2,"B":3}""");
         _ = fields.String("B");
@@ -81,7 +81,7 @@ public class JsonFieldsTests
     }
 
     [Fact]
-    public void Nested_faults_surface()
+    public void Nested_errors_are_reported()
     {
         JsonFields fields = Fields("""{"Weights":{"Passing":1,"Bogus":2}}""");
         _ = fields.Nested("Weights", RecordInput.ServiceWeights, "Weights");
@@ -94,7 +94,7 @@ public class JsonFieldsTests
     [InlineData("\"1ms\"", 1_000_000)]
     [InlineData("15", 15)]
     [InlineData("\"1h30m\"", 5_400_000_000_000)]
-    public void Durations_are_texts_or_nanoseconds(string value, long expected)
+    public void Durations_are_strings_or_nanoseconds(string value, long expected)
     {
         JsonFields fields = Fields($$"""{"D":{{value}}}""");
         Assert.Equal(expected, fields.DurationNs("D"));
@@ -105,7 +105,7 @@ public class JsonFieldsTests
     [InlineData("true")]
     [InlineData("[1]")]
     [InlineData("{}")]
-    public void Duration_of_another_kind_is_zero_or_a_fault_when_strict(string value)
+    public void Duration_of_another_type_is_zero_or_an_error_when_strict(string value)
     {
         JsonFields fields = Fields($$"""{"D":{{value}}}""");
         Assert.Equal(0, fields.DurationNs("D"));
@@ -116,7 +116,7 @@ public class JsonFieldsTests
     }
 
     [Fact]
-    public void Bad_duration_is_told()
+    public void Invalid_duration_is_reported()
     {
         JsonFields fields = Fields("""{"D":"10x"}""");
         _ = fields.DurationNs("D");
@@ -147,7 +147,7 @@ public class JsonFieldsTests
     }
 
     [Fact]
-    public void A_body_that_is_no_object_is_told() =>
+    public void Non_object_body_is_reported() =>
         Assert.Equal("json: cannot unmarshal array into Go value of type T", new JsonFields(JsonElement.Parse("[]"), "T").Finish());
 
     private static JsonFields Fields(string body)

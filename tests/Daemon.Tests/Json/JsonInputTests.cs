@@ -34,7 +34,7 @@ public class JsonInputTests
     [InlineData("1ex", "invalid character 'x' in exponent of numeric literal")]
     [InlineData("'a'", "invalid character '\\'' looking for beginning of value")]
     [InlineData("é", "invalid character 'Ã' looking for beginning of value")]
-    public void Broken_text_is_refused_with_the_known_words(string body, string expected)
+    public void Invalid_json_is_rejected_with_the_Go_message(string body, string expected)
     {
         Assert.False(JsonInput.TryParse(Encoding.UTF8.GetBytes(body), out _, out string error));
         Assert.Equal(expected, error);
@@ -46,7 +46,7 @@ public class JsonInputTests
     [InlineData("true false", "true")]
     [InlineData("[]]", "[]")]
     [InlineData("  -1.5e+3x", "-1.5e+3")]
-    public void What_follows_the_first_value_is_ignored(string body, string expected)
+    public void Data_after_the_first_value_is_ignored(string body, string expected)
     {
         Assert.True(JsonInput.TryParse(Encoding.UTF8.GetBytes(body), out JsonElement root, out _));
         Assert.Equal(expected, root.GetRawText());
@@ -61,7 +61,7 @@ public class JsonInputTests
     }
 
     [Fact]
-    public void Nesting_has_a_bound()
+    public void Nesting_depth_is_limited()
     {
         Assert.True(JsonInput.TryParse(Nested(JsonScanner.MaxDepth), out _, out _));
         Assert.False(JsonInput.TryParse(Nested(100_000), out _, out string error));

@@ -33,7 +33,7 @@ public class RecordInputTests
     }
 
     [Fact]
-    public void Proxy_takes_snake_case_spellings()
+    public void Proxy_accepts_snake_case_spellings()
     {
         ServiceProxy proxy = Decode(
             """{"destination_service_name":"web","local_service_port":8,"mesh_gateway":{"mode":"local"},"upstreams":[{"destination_name":"db","local_bind_port":1}]}""",

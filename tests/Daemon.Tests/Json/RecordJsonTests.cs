@@ -65,7 +65,7 @@ public class RecordJsonTests
         w => RecordJson.Write(w, s_web));
 
     [Fact]
-    public void Service_omits_what_is_optional_and_shows_empty_tags()
+    public void Service_omits_optional_fields_and_shows_empty_tags()
     {
         Expect(
             """{"ID":"x","Service":"x","Tags":[],"Address":"","Meta":null,"Weights":null,"EnableTagOverride":true,"Proxy":{"Mode":"","MeshGateway":{},"Expose":{}},"Connect":{"Native":true},"CreateIndex":0,"ModifyIndex":0}""",
@@ -103,7 +103,7 @@ public class RecordJsonTests
         w => RecordJson.Write(w, s_check));
 
     [Fact]
-    public void Definition_shows_durations_first_and_only_what_is_set() => Expect(
+    public void Definition_shows_durations_first_and_omits_unset_fields() => Expect(
         """{"Interval":"10s","OutputMaxSize":4096,"Timeout":"1.5s","DeregisterCriticalServiceAfter":"1m0s","HTTP":"http://x","TLSSkipVerify":true,"Header":{"X":["1","2"]},"Method":"GET","TTL":5000000000}""",
         w => RecordJson.Write(w, new HealthCheckDefinition
         {

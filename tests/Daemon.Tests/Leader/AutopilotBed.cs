@@ -17,8 +17,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Leader;
 
 /// <summary>
-/// An autopilot with short intervals in a cluster of servers that a test makes up: server <c>1</c> leads, server <c>n</c> has
-/// the address <c>10.0.0.n:8300</c>. Time stands until it is moved.
+/// An autopilot fixture with short intervals and a fake cluster. Server <c>1</c> is the leader, and server <c>n</c> has the address
+/// <c>10.0.0.n:8300</c>. The clock advances only manually.
 /// </summary>
 internal sealed class AutopilotBed : IMembership, IAsyncDisposable
 {
@@ -65,10 +65,10 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
 
     public AutopilotLoop Loop { get; }
 
-    /// <summary>What a server answers when it is asked how far it has come; a server without an answer stays silent.</summary>
+    /// <summary>Supplies each server's reply to a Raft stats request. If it returns null, the server never replies.</summary>
     public Func<ServerTags, RpcResult<RaftStats>?> Answer { get; set; } = static _ => new RaftStats("10ms", 1, 3);
 
-    /// <summary>Called for each server that is asked.</summary>
+    /// <summary>The name of the server for each stats request so far.</summary>
     public IReadOnlyList<string> Asked
     {
         get
@@ -111,7 +111,7 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
         ],
         status);
 
-    /// <summary>Puts a server into the pool, in place of a member of that name.</summary>
+    /// <summary>Adds a server to the gossip pool, replacing any member with the same name.</summary>
     public Member Join(int number, MemberStatus status = MemberStatus.Alive) => Join(ServerOf(number, status));
 
     public Member Join(Member member)
@@ -125,7 +125,7 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
         lock (_gate) _members.Remove($"s{number}");
     }
 
-    /// <summary>A server that takes part in Raft and in the pool.</summary>
+    /// <summary>Adds servers to the gossip pool and to Raft as voters.</summary>
     public void AddVoters(params int[] numbers)
     {
         foreach (int number in numbers)
@@ -135,7 +135,7 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
         }
     }
 
-    /// <summary>As when the leader reconciles a member that is alive.</summary>
+    /// <summary>Adds the server the way the leader does when it reconciles an alive member.</summary>
     public ValueTask<string?> AddAsync(Member member)
     {
         Assert.True(ServerTags.TryRead(member, out ServerTags tags));
@@ -144,7 +144,7 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
 
     public async Task StartAsync() => Assert.Null(await Loop.StartAsync(CancellationToken.None));
 
-    /// <summary>Waits for a look that began after this call.</summary>
+    /// <summary>Waits for an autopilot state update that started after this call.</summary>
     public async Task LookAsync()
     {
         for (int i = 0; i < 2; i++)
@@ -175,7 +175,7 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
         return RpcResult<RaftStats>.Fail(RpcErrors.Canceled);
     }
 
-    /// <summary>What the pool makes of it: the member counts as one that left.</summary>
+    /// <summary>Simulates the pool's force-leave by marking the member as left.</summary>
     private Task<string?> ForceLeaveAsync(string name)
     {
         lock (_gate)

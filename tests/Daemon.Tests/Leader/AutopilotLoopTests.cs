@@ -12,7 +12,7 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 public sealed class AutopilotLoopTests
 {
     [Fact]
-    public async Task First_leader_stores_what_its_configuration_says()
+    public async Task First_leader_stores_its_autopilot_configuration()
     {
         await using var bed = new AutopilotBed(new AutopilotConfig { MaxTrailingLogs = 77, MinQuorum = 3, RedundancyZoneTag = "zone" });
         await bed.StartAsync();
@@ -27,7 +27,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task Leader_knows_itself_and_asks_the_others()
+    public async Task Leader_uses_local_stats_and_queries_the_other_servers()
     {
         await using var bed = new AutopilotBed();
         await bed.Commands.ProposeAsync(new RegisterRequest
@@ -53,7 +53,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task Server_that_stays_silent_keeps_what_it_told_last()
+    public async Task Unresponsive_server_keeps_its_last_stats()
     {
         await using var bed = new AutopilotBed();
         bed.AddVoters(2);
@@ -85,7 +85,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task New_server_gets_a_vote_at_once_from_a_young_leader()
+    public async Task New_leader_promotes_a_new_server_immediately()
     {
         await using var bed = new AutopilotBed();
         await bed.StartAsync();
@@ -95,7 +95,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task New_server_waits_for_its_vote_until_it_has_been_stable()
+    public async Task New_server_is_promoted_after_the_stabilization_time()
     {
         await using var bed = new AutopilotBed();
         await bed.StartAsync();
@@ -112,7 +112,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task Failed_server_is_made_to_leave_and_a_stale_one_is_removed()
+    public async Task Failed_server_is_force_left_and_a_stale_server_is_removed()
     {
         await using var bed = new AutopilotBed();
         bed.AddVoters(2, 3, 4, 5);
@@ -125,7 +125,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task Dead_servers_are_kept_below_the_stored_quorum()
+    public async Task Dead_servers_are_not_removed_below_min_quorum()
     {
         await using var bed = new AutopilotBed(new AutopilotConfig { MinQuorum = 5 });
         bed.AddVoters(2, 3, 4, 5);
@@ -142,7 +142,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task Stopped_autopilot_knows_nothing_and_does_nothing()
+    public async Task Stopped_autopilot_has_no_state_and_does_nothing()
     {
         await using var bed = new AutopilotBed();
         bed.AddVoters(2);
@@ -160,7 +160,7 @@ public sealed class AutopilotLoopTests
     }
 
     [Fact]
-    public async Task End_of_leadership_ends_it_without_waiting_for_silent_servers()
+    public async Task Leadership_loss_stops_autopilot_without_waiting_for_unresponsive_servers()
     {
         await using var bed = new AutopilotBed();
         bed.AddVoters(2);

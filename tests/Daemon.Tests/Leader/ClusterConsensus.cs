@@ -3,7 +3,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Tests.Leader;
 
-/// <summary>The leader of a cluster whose servers change as they are told to: every change is committed at once.</summary>
+/// <summary>A fake Raft leader that commits every command and configuration change immediately.</summary>
 internal sealed class ClusterConsensus(StateStore store, string leader) : IConsensus
 {
     private readonly Lock _gate = new();
@@ -16,10 +16,12 @@ internal sealed class ClusterConsensus(StateStore store, string leader) : IConse
         remove { }
     }
 
-    /// <summary>Changes as <c>AddVoter b 10.0.0.2:8300</c>, in order; also those that were refused.</summary>
+    /// <summary>
+    /// The requested configuration changes in order, including rejected changes, formatted as <c>AddVoter b 10.0.0.2:8300</c>.
+    /// </summary>
     public List<string> Changes { get; } = [];
 
-    /// <summary>Why changes are refused, or null.</summary>
+    /// <summary>The error to reject configuration changes with, or null to accept them.</summary>
     public string? Refusal { get; set; }
 
     public string LeaderAddress { get; set; } = "10.0.0.1:8300";

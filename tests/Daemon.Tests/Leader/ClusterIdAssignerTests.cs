@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Leader;
 
-/// <summary>A cluster has one id for as long as its log lives.</summary>
+/// <summary>Checks that a cluster keeps the same ID for the lifetime of its Raft log.</summary>
 public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
 {
     private const string Other = "22222222-0000-0000-0000-000000000000";
@@ -48,7 +48,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task First_leader_names_the_cluster_and_later_ones_keep_the_name()
+    public async Task First_leader_assigns_the_cluster_id_and_later_leaders_keep_it()
     {
         Assert.Null(await _naming.StartAsync(default));
         string name = _identity.Id;
@@ -61,7 +61,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Follower_learns_the_name_from_the_log_and_knows_it_after_a_restart()
+    public async Task Follower_learns_the_id_from_the_log_and_persists_it()
     {
         _naming.Start();
         await StoreAsync(Other);
@@ -70,9 +70,9 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
         Assert.Equal((Other, Other), (_identity.Id, Open().Id));
     }
 
-    /// <summary>A cluster that lost its majority goes on under another id; its log begins with the old one.</summary>
+    /// <summary>A cluster that recovers from quorum loss gets a new ID, but its log still starts with the old ID.</summary>
     [Fact]
-    public async Task Server_that_joins_waits_for_the_end_of_the_log()
+    public async Task Joining_server_adopts_the_id_only_after_catching_up()
     {
         _isComplete = false;
         _naming.Start();
@@ -89,7 +89,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Restored_snapshot_of_another_cluster_does_not_rename_this_one()
+    public async Task Restoring_a_snapshot_of_another_cluster_keeps_the_local_id()
     {
         await StoreAsync(Other);
         using var foreign = new MemoryStream();
@@ -100,14 +100,14 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
             foreign.Position = 0;
             _store.Restore(adopted ? _naming.Adopt(foreign) : foreign);
             Assert.Equal(adopted ? _identity.Id : Other, Stored);
-            // A leader that knows no names may have restored it.
+            // The snapshot may have been restored by a leader that does not support cluster IDs.
             Assert.Null(await _naming.StartAsync(default));
             Assert.Equal(_identity.Id, Stored);
         }
     }
 
     [Fact]
-    public async Task Leader_that_cannot_write_does_not_begin()
+    public async Task Start_fails_if_the_id_cannot_be_stored()
     {
         _raft.Role = RaftRole.Follower;
         Assert.Equal($"failed to store the id of the cluster: {RaftErrors.NotLeader}", await _naming.StartAsync(default));
@@ -115,7 +115,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public void Name_is_forgotten_with_the_log_and_a_damaged_file_counts_as_none()
+    public void Id_is_cleared_with_the_log_and_a_corrupt_file_is_ignored()
     {
         _identity.Learn(Other);
         Open().Forget();

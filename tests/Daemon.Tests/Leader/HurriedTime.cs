@@ -1,13 +1,13 @@
 namespace Consul.Fast.Daemon.Tests.Leader;
 
-/// <summary>A clock on which time passes a hundred times as fast, timers included.</summary>
+/// <summary>A clock that runs 100 times faster than real time, including its timers.</summary>
 internal sealed class HurriedTime : TimeProvider
 {
     private const int Factor = 100;
 
     private readonly long _began = System.GetTimestamp();
 
-    /// <summary>By how much the time of day is off.</summary>
+    /// <summary>The offset added to the wall clock time.</summary>
     public TimeSpan Fault { get; set; }
 
     public override DateTimeOffset GetUtcNow() => System.GetUtcNow() + Fault;

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Leader;
 
-/// <summary>Beginning and end of leadership, at every point of the leader's work.</summary>
+/// <summary>Tests gaining and losing leadership at every stage of the leader loop.</summary>
 public sealed class LeaderLoopTests : AsyncDisposableTest
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
@@ -50,7 +50,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Duties_begin_after_the_barrier_and_end_in_reverse_with_leadership()
+    public async Task Routines_start_after_the_barrier_and_stop_in_reverse_on_leadership_loss()
     {
         var barrier = new TaskCompletionSource();
         _raft.Barrier = barrier.Task;
@@ -68,7 +68,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Leadership_lost_while_the_barrier_waits_ends_the_work_and_the_next_one_begins()
+    public async Task Leadership_loss_during_the_barrier_does_not_block_the_next_term()
     {
         _raft.Barrier = new TaskCompletionSource().Task;
         _raft.Lead(true);
@@ -82,7 +82,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Leadership_lost_while_a_duty_begins_ends_the_work()
+    public async Task Leadership_loss_while_a_routine_starts_stops_all_routines()
     {
         _second.Start = static async leadership =>
         {
@@ -98,7 +98,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Leadership_lost_while_members_are_reconciled_leaves_the_rest_alone()
+    public async Task Leadership_loss_during_reconciliation_skips_the_remaining_members()
     {
         _membership.OnAdd = _ =>
         {
@@ -111,7 +111,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_that_cannot_begin_hands_leadership_over()
+    public async Task Server_that_cannot_establish_leadership_transfers_it()
     {
         _second.Start = static _ => Task.FromResult<string?>("no luck");
         _raft.Lead(true);
@@ -124,7 +124,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_that_cannot_hand_over_tries_three_times_and_begins_again_later()
+    public async Task Transfer_is_tried_three_times_before_leadership_is_established_again()
     {
         _raft.TransferError = "cannot find peer";
         _first.Start = _ => Task.FromResult(_raft.Transfers == 0 ? "no luck" : null);
@@ -135,7 +135,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Fault_that_nobody_expected_is_survived()
+    public async Task Loop_survives_an_unexpected_exception()
     {
         _first.Start = _ => _first.Starts == 1 ? throw new InvalidOperationException("oops") : Task.FromResult<string?>(null);
         _raft.Lead(true);
@@ -159,7 +159,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_that_got_another_name_stays_in_raft()
+    public async Task Renamed_server_stays_in_raft()
     {
         _servers.OnMemberEvent(new MemberEvent(MemberEventKind.Join, TestMembers.ServerMember("new", ("id", "same"))));
         _raft.Lead(true);
@@ -180,7 +180,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Clock_that_is_set_back_does_not_end_the_reconciliation()
+    public async Task Setting_the_clock_back_does_not_stop_reconciliation()
     {
         _raft.Lead(true);
         await UntilAsync(() => _membership.Calls.Count >= 2);
@@ -189,7 +189,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Retaking_fails_when_leadership_is_lost_meanwhile()
+    public async Task Reasserting_leadership_fails_when_it_is_lost_concurrently()
     {
         _raft.Lead(true);
         await UntilAsync(() => _loop.ConsistentReadReady);

@@ -48,7 +48,7 @@ public sealed class LeaderRoutineTests : IDisposable
     }
 
     [Fact]
-    public async Task What_an_agent_says_of_its_node_meanwhile_stays()
+    public async Task Concurrent_node_registration_by_the_agent_is_preserved()
     {
         Member member = Server("n1", MemberStatus.Alive);
         var own = new RegisterRequest
@@ -66,7 +66,7 @@ public sealed class LeaderRoutineTests : IDisposable
     }
 
     [Fact]
-    public async Task Host_that_was_installed_anew_gets_its_name_although_the_old_record_is_passing()
+    public async Task Reinstalled_host_reclaims_its_name_although_the_old_node_is_passing()
     {
         const string before = "11111111-0000-0000-0000-000000000000", after = "22222222-0000-0000-0000-000000000000";
         await Reconciler(Server("n1", MemberStatus.Alive), WithId("n2", before)).ReconcileAsync();
@@ -76,7 +76,7 @@ public sealed class LeaderRoutineTests : IDisposable
         await Reconciler(Server("n1", MemberStatus.Alive), WithId("n2", after)).ReconcileAsync();
         Assert.Equal(after, _store.Current.FindNode("n2")!.Id);
         Assert.Equal(CheckStatus.Passing, _store.Current.NodeCheck("n2", "serfHealth")!.Status);
-        // Whoever held a lock there is gone.
+        // Sessions on the old node are invalidated, because their holders no longer exist.
         Assert.Null(_store.Current.Session(holder.Id, null).Value);
         int proposals = _raft.Proposals;
         await Reconciler(Server("n1", MemberStatus.Alive), WithId("n2", after)).ReconcileAsync();
@@ -103,7 +103,7 @@ public sealed class LeaderRoutineTests : IDisposable
     [Theory]
     [InlineData(MemberStatus.Left, false)]
     [InlineData(MemberStatus.Failed, true)]
-    public async Task Member_that_left_or_was_forgotten_is_deregistered_but_never_the_leader(MemberStatus status, bool isReap)
+    public async Task Left_or_reaped_member_is_deregistered_unless_it_is_the_leader(MemberStatus status, bool isReap)
     {
         MemberReconciler reconciler = Reconciler(Server("n1", MemberStatus.Alive), Server("n2", MemberStatus.Alive));
         await reconciler.ReconcileAsync();
@@ -192,7 +192,7 @@ public sealed class LeaderRoutineTests : IDisposable
     }
 
     [Fact]
-    public async Task Loop_takes_over_when_leading_and_lets_go_when_not()
+    public async Task Loop_establishes_and_revokes_leadership()
     {
         await using LeaderLoop loop = Loop();
         loop.Start();

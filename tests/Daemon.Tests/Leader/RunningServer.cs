@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Tests.Leader;
 
 /// <summary>
-/// A whole server in this process, with a clock of its own. Servers of one test run have the usual ports on loopback addresses that
-/// no other process uses.
+/// A complete in-process server with its own clock. The servers of a test run use the default ports on loopback addresses that no other
+/// process uses.
 /// </summary>
 internal sealed class RunningServer : IAsyncDisposable
 {
@@ -37,7 +37,7 @@ internal sealed class RunningServer : IAsyncDisposable
 
     public SteppedTime Time { get; } = new();
 
-    /// <summary>Servers that found a cluster together.</summary>
+    /// <summary>Starts servers that bootstrap a cluster together.</summary>
     public static async Task<RunningServer[]> FoundAsync(int count)
     {
         var servers = new RunningServer[count];
@@ -45,7 +45,7 @@ internal sealed class RunningServer : IAsyncDisposable
         return servers;
     }
 
-    /// <summary>Starts server <c>s1</c>, <c>s2</c> and so on, which joins the first one.</summary>
+    /// <summary>Starts the server with the given number (<c>s1</c>, <c>s2</c> and so on) and joins it to <c>s1</c>.</summary>
     public static async Task<RunningServer> StartAsync(int number, params string[] flags)
     {
         var server = new RunningServer($"s{number}", number, [$"-retry-join={s_network}1", "-retry-interval=1s", .. flags]);
@@ -53,7 +53,7 @@ internal sealed class RunningServer : IAsyncDisposable
         return server;
     }
 
-    /// <summary>The answer to a request, null while there is none.</summary>
+    /// <summary>Returns the JSON response to a GET request, or null if the status is not successful.</summary>
     public async Task<JsonElement?> GetAsync(string path)
     {
         using HttpResponseMessage answer = await _api.GetAsync(new Uri(path, UriKind.Relative));

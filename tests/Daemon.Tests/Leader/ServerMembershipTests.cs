@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 public sealed class ServerMembershipTests
 {
     [Fact]
-    public async Task Server_that_is_in_already_changes_nothing()
+    public async Task Adding_an_existing_server_changes_nothing()
     {
         await using var bed = new AutopilotBed();
         Assert.Null(await bed.AddAsync(bed.Local));
@@ -18,7 +18,7 @@ public sealed class ServerMembershipTests
     }
 
     [Fact]
-    public async Task Addition_asks_for_a_look_at_dead_servers()
+    public async Task Adding_a_server_triggers_dead_server_cleanup()
     {
         await using var bed = new AutopilotBed();
         Assert.Null(await bed.AddAsync(bed.Join(2)));
@@ -27,7 +27,7 @@ public sealed class ServerMembershipTests
     }
 
     [Fact]
-    public async Task Voter_takes_its_new_address_along()
+    public async Task Voter_stays_a_voter_when_its_address_changes()
     {
         await using var bed = new AutopilotBed();
         bed.AddVoters(2, 3);
@@ -45,7 +45,7 @@ public sealed class ServerMembershipTests
     }
 
     [Fact]
-    public async Task Replacement_that_would_cost_the_majority_is_refused()
+    public async Task Replacement_that_would_lose_quorum_is_rejected()
     {
         await using var bed = new AutopilotBed();
         bed.AddVoters(2);
@@ -56,7 +56,7 @@ public sealed class ServerMembershipTests
     }
 
     [Fact]
-    public async Task Refused_changes_are_the_callers_error()
+    public async Task Raft_errors_are_returned_to_the_caller()
     {
         await using var bed = new AutopilotBed();
         bed.AddVoters(2, 3);
@@ -69,7 +69,7 @@ public sealed class ServerMembershipTests
     }
 
     [Fact]
-    public async Task Second_server_in_bootstrap_mode_is_left_out()
+    public async Task Second_server_in_bootstrap_mode_is_not_added()
     {
         await using var bed = new AutopilotBed();
         bed.Join(ServerOf(1, bootstrap: true));
@@ -90,14 +90,14 @@ public sealed class ServerMembershipTests
         Assert.Equal([$"Remove {IdOf(2)}"], bed.Raft.ChangesSoFar);
     }
 
-    /// <summary>A server that came back under another name must not be taken for the failed member it was.</summary>
+    /// <summary>A server that rejoined under a new name must not be mistaken for its old, failed member entry.</summary>
     [Theory]
     [InlineData(MemberStatus.Failed, MemberStatus.Alive, "alive", "s2b")]
     [InlineData(MemberStatus.Alive, MemberStatus.Failed, "alive", "s2")]
     [InlineData(MemberStatus.Left, MemberStatus.Leaving, "alive", "s2b")]
     [InlineData(MemberStatus.Left, MemberStatus.Failed, "failed", "s2b")]
     [InlineData(MemberStatus.Left, MemberStatus.None, "left", "s2")]
-    public async Task Of_two_members_with_one_id_the_better_counts(MemberStatus first, MemberStatus second, string status, string name)
+    public async Task Healthier_of_two_members_with_the_same_id_is_used(MemberStatus first, MemberStatus second, string status, string name)
     {
         await using var bed = new AutopilotBed();
         bed.Join(ServerOf(2, first));
@@ -107,7 +107,7 @@ public sealed class ServerMembershipTests
     }
 
     [Fact]
-    public async Task Clients_and_members_without_the_tags_of_a_server_are_none()
+    public async Task Clients_and_members_without_server_tags_are_ignored()
     {
         await using var bed = new AutopilotBed();
         bed.Join(ServerOf(2) with { Tags = [new("role", "node"), new("dc", "dc1")] });

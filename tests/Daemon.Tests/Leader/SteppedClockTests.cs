@@ -3,16 +3,18 @@ using Consul.Fast.Daemon.Tests.Agent;
 
 namespace Consul.Fast.Daemon.Tests.Leader;
 
-/// <summary>Clocks are set while a cluster runs: by hand, by a daemon that found its server again, by a host that was moved.</summary>
+/// <summary>
+/// Tests wall clock steps in a running cluster, as caused by an operator, a time daemon that resynchronizes, or a host migration.
+/// </summary>
 [StartsFirst]
 public sealed class SteppedClockTests
 {
     [Theory]
-    // Beyond the last contact that a healthy server may have.
+    // Larger than the last contact threshold for a healthy server.
     [InlineData(20)]
     [InlineData(3600)]
     [InlineData(-3600)]
-    public async Task Servers_stay_healthy_and_a_new_one_gets_its_vote(int seconds)
+    public async Task Servers_stay_healthy_and_a_new_server_is_promoted(int seconds)
     {
         var step = TimeSpan.FromSeconds(seconds);
         RunningServer[] servers = await RunningServer.FoundAsync(3);
@@ -34,7 +36,7 @@ public sealed class SteppedClockTests
         }
     }
 
-    /// <summary>-1 while a server is not healthy.</summary>
+    /// <summary>Returns the failure tolerance, or -1 if any server is unhealthy.</summary>
     private static async Task<int> ToleranceAsync(RunningServer asked) =>
         await asked.GetAsync("/v1/operator/autopilot/health") is { } health && health.GetProperty("Healthy").GetBoolean()
             ? health.GetProperty("FailureTolerance").GetInt32() : -1;

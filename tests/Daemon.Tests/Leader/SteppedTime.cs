@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Leader;
 
-/// <summary>The clock of a host whose time of day is set while it runs; durations and timers know nothing of it.</summary>
+/// <summary>A clock whose wall time can be stepped while it runs. Durations and timers are unaffected.</summary>
 internal sealed class SteppedTime : TimeProvider
 {
     private long _ticks;

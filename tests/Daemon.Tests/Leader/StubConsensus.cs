@@ -2,19 +2,19 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Daemon.Tests.Leader;
 
-/// <summary>Consensus that does what a test says, and remembers what it was asked. Begins as a follower.</summary>
+/// <summary>A scripted consensus stub that records its calls. Starts as a follower.</summary>
 internal sealed class StubConsensus : IConsensus
 {
     public event Action<bool>? LeadershipChanged;
 
     public bool Leads { get; private set; }
 
-    /// <summary>All barriers wait for it.</summary>
+    /// <summary>Every barrier waits for this task.</summary>
     public Task Barrier { get; set; } = Task.CompletedTask;
 
     public int Barriers { get; private set; }
 
-    /// <summary>What a hand-over answers; null makes this server a follower.</summary>
+    /// <summary>The error returned by a leadership transfer. If null, the transfer succeeds and this server becomes a follower.</summary>
     public string? TransferError { get; set; }
 
     public int Transfers { get; private set; }

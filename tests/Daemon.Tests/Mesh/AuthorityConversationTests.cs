@@ -6,13 +6,13 @@ using Consul.Fast.Daemon.Tests.Server.Connect;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>What a real server was asked about its certificate authority is asked again.</summary>
+/// <summary>Replays CA requests recorded from a Consul server.</summary>
 public sealed class AuthorityConversationTests
 {
     [Theory]
     [InlineData("http-ca", 33)]
     [InlineData("http-ca-rotation", 18)]
-    public async Task Answers_are_those_of_a_real_server(string file, int count)
+    public async Task Responses_match_Consul(string file, int count)
     {
         await using TestServer server = await TestServer.StartAsync();
         CertificateAuthority authority = await AuthorityTests.StartAsync(server);

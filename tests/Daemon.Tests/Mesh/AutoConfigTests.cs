@@ -12,7 +12,7 @@ using Consul.Fast.Net.Protobuf;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>The parts of <c>auto_config</c>: who is refused, and the file of a real agent.</summary>
+/// <summary>Tests the components of <c>auto_config</c>: which requests are rejected, and the file persisted by a Consul agent.</summary>
 public sealed class AutoConfigTests
 {
     private const string Web = "spiffe://unknown/agent/client/dc/dc1/id/web";
@@ -36,7 +36,7 @@ public sealed class AutoConfigTests
     [InlineData("db\" or value.node == \"web", "", 1, "Invalid request field. node = ")]
     [InlineData("\\x77eb", "", 1, "Invalid request field. node = ")]
     [InlineData("web", "a b", 1, "Invalid request field. segment = ")]
-    public async Task Intro_token_is_good_for_its_node_alone(string node, string segment, int hours, string answer)
+    public async Task Intro_token_is_valid_only_for_its_node(string node, string segment, int hours, string answer)
     {
         using IntroIssuer issuer = new(), stranger = new();
         AgentConfig config = ConfigSetup.Server($$"""{"cert_file":"c","auto_config":{{issuer.Settings}} }""").Config;
@@ -52,7 +52,7 @@ public sealed class AutoConfigTests
     [InlineData("SPIFFE ID is not an Agent ID", "spiffe://unknown/ns/default/dc/dc1/svc/web")]
     [InlineData("different datacenter: dc2", "spiffe://unknown/agent/client/dc/dc2/id/web")]
     [InlineData("not for the correct node (web)", Web + "2")]
-    public void Certificate_is_for_the_node_alone(string cause, params string[] uris)
+    public void Csr_must_identify_only_the_requesting_node(string cause, params string[] uris)
     {
         using SigningKey key = SigningKey.Create();
         var request = new CertificateRequest(new X500DistinguishedName("CN=web"), key.PublicKey, HashAlgorithmName.SHA256);
@@ -62,7 +62,7 @@ public sealed class AutoConfigTests
     }
 
     [Fact]
-    public void File_of_a_real_agent_survives_the_wire_and_is_written_alike()
+    public void File_persisted_by_Consul_round_trips_through_protobuf_and_json()
     {
         byte[] recorded = File.ReadAllBytes(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/auto-config-persisted.json"));
         AutoConfigResponse? read = AutoConfigJson.Decode(recorded, out string error);
@@ -80,13 +80,13 @@ public sealed class AutoConfigTests
     [InlineData("""{"Config":7}""")]
     [InlineData("""{"Config":{"NodeName":"\ud800"}}""")]
     [InlineData("""{"CARoots":{"Roots":[{"SerialNumber":"x"}]}}""")]
-    public void Damaged_file_has_a_cause(string content)
+    public void Corrupt_file_returns_an_error(string content)
     {
         Assert.Null(AutoConfigJson.Decode(Encoding.UTF8.GetBytes(content), out string error));
         Assert.NotEmpty(error);
     }
 
-    /// <summary>All that are not zero, with their paths.</summary>
+    /// <summary>Returns all non-zero values with their JSON paths.</summary>
     private static IEnumerable<string> Values(JsonNode? node) => node switch
     {
         JsonObject fields => fields.SelectMany(static field => Values(field.Value)),

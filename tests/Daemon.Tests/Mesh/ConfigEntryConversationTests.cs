@@ -1,10 +1,10 @@
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>What a real server was asked about configuration entries is asked again.</summary>
+/// <summary>Replays config entry requests recorded from a Consul server.</summary>
 public sealed class ConfigEntryConversationTests
 {
     [Fact]
-    public async Task Answers_are_those_of_a_real_server()
+    public async Task Responses_match_Consul()
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 13);
         Assert.Equal(30, await mesh.ReplayAsync("http-config-entries"));

@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>What leaders of a primary and of another datacenter do for the mesh.</summary>
+/// <summary>Tests the service mesh leader routines in primary and secondary datacenters.</summary>
 public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
 {
     private static readonly string[] s_old = ["web", "api"];
@@ -68,7 +68,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Intentions_of_the_old_table_become_entries()
+    public async Task Legacy_intentions_are_migrated_to_config_entries()
     {
         foreach (string source in s_old) await CreateAsync(_primary, source);
         string before = (await _primary.GetAsync("/v1/connect/intentions")).Body;
@@ -83,7 +83,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         Assert.All(entry.Sources!, static source => Assert.Equal(36, source.LegacyId.Length));
         Assert.Equal(Blanked(before), Blanked((await _primary.GetAsync("/v1/connect/intentions")).Body));
         Assert.Equal(200, (await _primary.PutAsync("/v1/connect/intentions/exact?source=a&destination=b", """{"Action":"deny"}""")).Status);
-        // The other datacenter waits for its copies.
+        // The secondary datacenter waits for the entries to be replicated.
         Assert.False(_other.Store.Current.HasIntentionEntries(null));
         foreach (string name in new[] { "db", "b" })
         {
@@ -97,7 +97,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task New_cluster_takes_intentions_as_soon_as_it_has_a_leader()
+    public async Task New_cluster_accepts_intentions_as_soon_as_it_has_a_leader()
     {
         IntentionMigration duty = Migrating(_primary);
         Assert.Null(await duty.StartAsync(CancellationToken.None));

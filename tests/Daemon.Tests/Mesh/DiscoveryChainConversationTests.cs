@@ -3,17 +3,20 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>What a real server was asked about discovery chains is asked again.</summary>
+/// <summary>Replays discovery chain requests recorded from a Consul server.</summary>
 public sealed class DiscoveryChainConversationTests
 {
-    /// <summary>The last change of the recorded server before it was asked, and the first one after the chains without entries.</summary>
+    /// <summary>
+    /// Raft indexes on the recorded server: the last write before the requests, and the first write after the requests for chains without
+    /// config entries.
+    /// </summary>
     private const ulong Asked = 138, Configured = 141;
 
-    /// <summary>The last change of its federation state.</summary>
+    /// <summary>The index of the recorded server's last federation state write.</summary>
     private const ulong Federated = 152;
 
     [Fact]
-    public async Task Answers_are_those_of_a_real_server()
+    public async Task Responses_match_Consul()
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(Asked);
         Assert.Equal(10, await mesh.ReplayAsync("http-discovery-chain", static recorded => recorded.Number <= 10));
@@ -24,7 +27,7 @@ public sealed class DiscoveryChainConversationTests
     }
 
     [Fact]
-    public async Task Waiting_ends_when_the_chain_leads_elsewhere_and_not_before()
+    public async Task Blocking_query_returns_only_when_the_chain_changes()
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(Asked);
         TestServer server = mesh.Server;
@@ -44,7 +47,7 @@ public sealed class DiscoveryChainConversationTests
     }
 
     [Fact]
-    public async Task There_is_none_without_a_certificate_authority()
+    public async Task Discovery_chain_requires_a_ca()
     {
         await using TestServer server = await TestServer.StartAsync();
         Reply reply = await server.GetAsync("/v1/discovery-chain/web");

@@ -6,18 +6,18 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>What a real server was asked about intentions, gateways and who calls whom is asked again.</summary>
+/// <summary>Replays intention, gateway and service topology requests recorded from a Consul server.</summary>
 public sealed partial class IntentionConversationTests
 {
-    /// <summary>Of services that speak the mesh themselves a real server counts each instance twice in a topology.</summary>
+    /// <summary>In a topology, Consul counts each instance of a Connect-native service twice.</summary>
     private const string CountedTwice = "\"Nodes\":[\"m1\",\"m1\"],\"ExternalSources\":null,\"InstanceCount\":2";
     private const string CountedOnce = "\"Nodes\":[\"m1\"],\"ExternalSources\":null,\"InstanceCount\":1";
 
     [Fact]
-    public async Task Intentions_are_changed_as_at_a_real_server()
+    public async Task Intention_writes_match_Consul()
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 49);
-        // Ids are made anew.
+        // Maps the recorded IDs to the newly generated IDs.
         var ids = new Dictionary<string, string>();
         int asked = 0;
         foreach (MeshExchange recorded in MeshExchange.Read("http-intentions"))
@@ -40,7 +40,7 @@ public sealed partial class IntentionConversationTests
     }
 
     [Fact]
-    public async Task Decisions_are_those_of_a_real_server()
+    public async Task Intention_decisions_match_Consul()
     {
         const int PermissionsFrom = 37;
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 106);
@@ -50,13 +50,13 @@ public sealed partial class IntentionConversationTests
     }
 
     [Fact]
-    public async Task Proxies_gateways_and_callers_are_found_as_at_a_real_server()
+    public async Task Proxy_gateway_and_topology_reads_match_Consul()
     {
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 101);
         Assert.Equal(32, await mesh.ReplayAsync(
             "http-mesh-reads", static recorded => !IsOfGateway(recorded),
             static text => TransparentProxy().Replace(text, "").Replace(CountedTwice, CountedOnce)));
-        // A real server shows one of the intentions for a gateway's services, and leaves the others out.
+        // Consul returns only one of the intentions for a gateway's services and omits the rest.
         foreach (MeshExchange recorded in MeshExchange.Read("http-mesh-reads").Where(IsOfGateway))
         {
             Reply reply = await mesh.AskAsync(recorded);
@@ -73,9 +73,9 @@ public sealed partial class IntentionConversationTests
     }
 
     [Fact]
-    public async Task Waiting_reads_wake_for_what_concerns_them()
+    public async Task Blocking_queries_wake_on_relevant_writes()
     {
-        // What needs an agent or the authority is tried on the whole program.
+        // Endpoints that need an agent or the CA are tested against the full binary.
         static bool IsOfState(string path) => !path.Contains("/agent/", StringComparison.Ordinal) && !path.Contains("/ca/", StringComparison.Ordinal);
         string[] paths = [.. RecordedWrite.Reads.Where(IsOfState)];
         await using RecordedMesh mesh = await RecordedMesh.StartAsync(after: 104);
@@ -97,12 +97,12 @@ public sealed partial class IntentionConversationTests
             foreach (string path in paths)
             {
                 Reply now = await server.GetAsync(path);
-                // Nobody hears of a gateway's end, since its index goes with it.
+                // Removing a gateway wakes no query, because its index is removed with it.
                 if (now.Body != waiting[path].Before.Body && now.Index > waiting[path].Before.Index)
                     await Eventually.TrueAsync(() => waiting[path].Next.IsCompleted, $"{name} wakes {path}");
             }
 
-            // Those of a real server wake for more: for entries that stand beside their own.
+            // Consul wakes more queries: it also wakes those that watch adjacent entries.
             string[] woken = [.. waiting.Where(static pair => pair.Value.Next.IsCompleted).Select(static pair => pair.Key)];
             Assert.Equal((name, ""), (name, string.Join(' ', woken.Except(write.Woke))));
             await over.CancelAsync();
@@ -110,7 +110,7 @@ public sealed partial class IntentionConversationTests
         }
     }
 
-    /// <summary>A real server writes it before the other settings of a proxy.</summary>
+    /// <summary>Consul writes this field before the other proxy settings.</summary>
     [GeneratedRegex("""(?<!,)"TransparentProxy":\{[^}]+\},|,"TransparentProxy":\{[^}]+\}""")]
     private static partial Regex TransparentProxy();
 

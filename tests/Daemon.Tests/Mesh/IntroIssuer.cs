@@ -4,12 +4,12 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>An identity provider that vouches for nodes.</summary>
+/// <summary>An identity provider that issues intro tokens for nodes.</summary>
 internal sealed class IntroIssuer : IDisposable
 {
     private readonly ECDsa _key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
 
-    /// <summary>The block <c>auto_config</c> of a server that trusts it.</summary>
+    /// <summary>The <c>auto_config</c> block of a server that trusts this provider.</summary>
     public string Settings => $$"""
         {"authorization":{"enabled":true,"static":{
           "jwt_validation_pub_keys":["{{_key.ExportSubjectPublicKeyInfoPem().ReplaceLineEndings("\\n")}}"],

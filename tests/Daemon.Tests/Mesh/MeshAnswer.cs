@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>Makes answers of different clusters comparable.</summary>
+/// <summary>Normalizes responses so that they can be compared across clusters.</summary>
 internal static class MeshAnswer
 {
-    /// <summary>What is another each time: certificates, ids, moments and indexes.</summary>
+    /// <summary>Values that differ on every run: certificates, IDs, timestamps and indexes.</summary>
     private static readonly (Regex Pattern, string Instead)[] s_variable =
     [
         (new Regex(@"(-----BEGIN [^-]+-----[^-]+-----END [^-]+-----(\\n|\n))+"), "…pem"),
@@ -21,7 +21,7 @@ internal static class MeshAnswer
     public static string Constant(string body)
     {
         foreach ((Regex pattern, string instead) in s_variable) body = pattern.Replace(body, instead);
-        // The order of roots is that of their ids, which are random.
+        // Roots are ordered by their random IDs, so sort them again.
         const string Start = "\"Roots\":[{";
         int start = body.IndexOf(Start, StringComparison.Ordinal) + Start.Length;
         if (start < Start.Length) return body;

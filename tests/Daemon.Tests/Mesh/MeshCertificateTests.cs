@@ -5,7 +5,7 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>Certificates have what Consul's have, and chains of them hold.</summary>
+/// <summary>Checks that certificates have the same contents as Consul's and that their chains verify.</summary>
 public sealed class MeshCertificateTests
 {
     private const string Cluster = "fddcc9fa-2a7b-a69c-64d5-28dbec8dc0ca";
@@ -16,7 +16,7 @@ public sealed class MeshCertificateTests
         .Split("=== ", StringSplitOptions.RemoveEmptyEntries).ToDictionary(static part => part[..part.IndexOf('\n')], static part => part[(part.IndexOf('\n') + 1)..]);
 
     [Fact]
-    public void Root_and_leaf_are_like_the_recorded_ones()
+    public void Root_and_leaf_match_the_recorded_certificates()
     {
         (string root, MeshAuthority authority, _) = NewRoot(serial: 7);
         AssertAlike("root of a primary, provider consul", root);
@@ -29,7 +29,7 @@ public sealed class MeshCertificateTests
     }
 
     [Fact]
-    public void Record_of_a_root_is_made_of_its_certificate()
+    public void Root_record_is_derived_from_its_certificate()
     {
         var root = RootRecord.Of(Recorded["root of a primary, provider consul"], "consul", Cluster);
         Assert.Equal("1e:29:b6:21:c5:59:a0:7a:07:61:80:23:51:0c:d4:2b:5f:ce:db:df", root.Id);
@@ -57,7 +57,7 @@ public sealed class MeshCertificateTests
     }
 
     [Fact]
-    public void Old_root_vouches_for_a_new_one()
+    public void Old_root_cross_signs_a_new_root()
     {
         (string oldRoot, MeshAuthority old, _) = NewRoot(7);
         (string newRoot, MeshAuthority next, _) = NewRoot(18);
@@ -76,7 +76,7 @@ public sealed class MeshCertificateTests
     [InlineData("ec", 384)]
     [InlineData("ec", 521)]
     [InlineData("rsa", 2048)]
-    public void Other_keys_sign_too(string type, int bits)
+    public void Other_key_types_can_sign(string type, int bits)
     {
         (string root, MeshAuthority authority, _) = NewRoot(1, type, bits);
         var record = RootRecord.Of(root, "consul", Cluster);
@@ -86,7 +86,7 @@ public sealed class MeshCertificateTests
     }
 
     [Fact]
-    public void Names_of_a_request_come_into_the_certificate()
+    public void Csr_sans_are_copied_into_the_certificate()
     {
         (_, MeshAuthority authority, _) = NewRoot(1);
         using SigningKey key = SigningKey.Create();
@@ -103,11 +103,11 @@ public sealed class MeshCertificateTests
     [InlineData("", "no PEM-encoded data found")]
     [InlineData("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n", "first PEM-block should be CERTIFICATE REQUEST type")]
     [InlineData("-----BEGIN CERTIFICATE REQUEST-----\nAAAA\n-----END CERTIFICATE REQUEST-----\n", "x509: malformed certificate request: ")]
-    public void What_is_no_request_is_refused(string text, string expected) =>
+    public void Malformed_csr_is_rejected(string text, string expected) =>
         Assert.StartsWith(expected, Assert.Throws<CertificateException>(() => SigningRequest.Read(text)).Message, StringComparison.Ordinal);
 
     [Fact]
-    public void Request_for_the_key_of_another_is_refused()
+    public void Csr_with_an_invalid_signature_is_rejected()
     {
         using SigningKey key = SigningKey.Create();
         string[] lines = SigningRequest.Create(new SpiffeAgent("x.consul", "dc1", "n1"), key).Split('\n');
@@ -117,7 +117,7 @@ public sealed class MeshCertificateTests
     }
 
     [Fact]
-    public void Errors_show_no_keys()
+    public void Errors_do_not_leak_keys()
     {
         const string Secret = "MHcCAQEEIAnotherSecretThatNobodyMaySee";
         CertificateException fault = Assert.Throws<CertificateException>(() => MeshAuthority.CreateRoot(Secret, "x", Signing, 1, Now));
@@ -148,14 +148,14 @@ public sealed class MeshCertificateTests
         return chain.Build(CertificateText.Read(leaf));
     }
 
-    /// <summary>The same extensions in the same order, byte for byte but for the ids of keys.</summary>
+    /// <summary>Asserts that both certificates have the same extensions in the same order, byte for byte except for key IDs.</summary>
     private static void AssertAlike(string recorded, string made, bool sameNames = true)
     {
         Assert.Equal(Shape(Recorded[recorded], sameNames), Shape(made, sameNames));
         using X509Certificate2 ours = CertificateText.Read(made);
         using X509Certificate2 theirs = CertificateText.Read(Recorded[recorded]);
         Assert.Equal(theirs.SignatureAlgorithm.Value, ours.SignatureAlgorithm.Value);
-        // The kind of text, too: a printable string.
+        // The subject's string type must match too: PrintableString.
         Assert.Equal(theirs.SubjectName.RawData[..13], ours.SubjectName.RawData[..13]);
     }
 

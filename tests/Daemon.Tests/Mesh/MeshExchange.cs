@@ -2,16 +2,16 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>A request to a server of a recorded mesh and its answer.</summary>
-/// <param name="Place">The file and the line.</param>
-/// <param name="Note">What there is to say about it.</param>
-/// <param name="Token">The caller's secret; null for none.</param>
-/// <param name="Body">Null when none was sent.</param>
+/// <summary>A recorded request to a Consul server with service mesh, and its response.</summary>
+/// <param name="Place">The file name and line number.</param>
+/// <param name="Note">A note that describes the exchange.</param>
+/// <param name="Token">The caller's token secret, or null if there is none.</param>
+/// <param name="Body">The request body, or null if none was sent.</param>
 internal sealed record MeshExchange(
     string Place, int Number, string Note, string Method, string Target, string? Token, string? Body, int Status,
     IReadOnlyDictionary<string, string> Headers, string Answer)
 {
-    /// <param name="file">Without its ending.</param>
+    /// <param name="file">The file name without its extension.</param>
     public static IEnumerable<MeshExchange> Read(string file)
     {
         int number = 0;

@@ -9,15 +9,17 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>What a real server refuses about its mesh, by tokens or since it has none, is refused again, and nothing else.</summary>
+/// <summary>
+/// Checks that exactly the same mesh requests fail as in Consul, either because ACLs deny them or because Connect is disabled.
+/// </summary>
 public sealed partial class MeshRefusalTests
 {
-    /// <summary>Certificates and the ways to services have tests of their own.</summary>
+    /// <summary>Paths covered by other tests, such as those for certificates and discovery chains.</summary>
     private static readonly string[] s_elsewhere =
         ["/v1/connect/ca/", "/v1/agent/connect/ca/", "/v1/discovery-chain/", "/v1/acl/", "/v1/agent/service/"];
 
     [Fact]
-    public async Task Tokens_may_do_what_they_may_at_a_real_server()
+    public async Task Token_permissions_match_Consul()
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
         await agent.Server.MigrateIntentionsAsync();
@@ -46,14 +48,14 @@ public sealed partial class MeshRefusalTests
     }
 
     [Fact]
-    public async Task Without_a_mesh_there_are_no_intentions()
+    public async Task Intentions_are_unavailable_when_connect_is_disabled()
     {
         var place = new PrimaryRouting(isEnabled: false, "dc1", "dc1", static () => false);
         await using TestServer server = await TestServer.StartAsync(place: place);
         int asked = 0;
         foreach (MeshExchange recorded in MeshExchange.Read("http-connect-disabled"))
         {
-            // Nothing leads here, and the leader has told nothing.
+            // No leader routines run in this test, so no federation state has been published.
             if (IsElsewhere(recorded) || recorded.Target == "/v1/internal/federation-states") continue;
             AssertSame(recorded, await server.SendAsync(
                 new HttpMethod(recorded.Method), recorded.Target, recorded.Body is null ? null : Encoding.UTF8.GetBytes(recorded.Body)));
@@ -72,7 +74,7 @@ public sealed partial class MeshRefusalTests
         Assert.Equal(place + recorded.Status + Lasting(recorded.Answer), place + reply.Status + Lasting(reply.Body));
     }
 
-    /// <summary>A service and its proxy on one node, as its agent registers them.</summary>
+    /// <summary>Registers a service and its sidecar proxy on one node, as the node's agent would.</summary>
     private static async Task RegisterAsync(GuardedAgent agent, string name, string upstreams)
     {
         string id = name + "1", proxy = id + "-sidecar-proxy";

@@ -8,19 +8,19 @@ using Consul.Fast.Storage.Tests;
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
 /// <summary>
-/// The server of a recorded mesh as it was after an entry of its log. What it was asked is asked again, and the answers are the same to
-/// the byte, indexes included: what else happened there meanwhile comes from its log.
+/// A server with the state that the recorded Consul server had at a given log index. Replayed requests must return byte-identical
+/// responses, including indexes, so all other intervening writes are applied from the recorded log.
 /// </summary>
 internal sealed class RecordedMesh : IAsyncDisposable
 {
-    /// <summary>Headers that say something of the answer.</summary>
+    /// <summary>The headers to compare in addition to the X-Consul headers.</summary>
     private static readonly string[] s_told = ["Allow", "Content-Type"];
 
     private RecordedMesh(TestServer server) => Server = server;
 
     public TestServer Server { get; }
 
-    /// <param name="after">The index of the last entry that counts; 0 for a new server.</param>
+    /// <param name="after">The index of the last log entry to apply, or 0 for an empty server.</param>
     public static async Task<RecordedMesh> StartAsync(ulong after, TimeProvider? time = null)
     {
         TestServer server = await TestServer.StartAsync(new HttpOptions { DefaultAclPolicy = "allow" }, time: time, isEmpty: true);
@@ -29,7 +29,7 @@ internal sealed class RecordedMesh : IAsyncDisposable
         return mesh;
     }
 
-    /// <summary>Takes over what the recorded server wrote up to an index.</summary>
+    /// <summary>Applies the recorded server's log entries up to the given index.</summary>
     public void Follow(ulong index)
     {
         LogEntry[] missed = [.. RecordedCluster.MeshLog.Where(
@@ -38,10 +38,10 @@ internal sealed class RecordedMesh : IAsyncDisposable
         Server.Raft.LastIndex = Math.Max(Server.Raft.LastIndex, index);
     }
 
-    /// <summary>Makes the requests of a file again.</summary>
-    /// <param name="isAsked">Those that count; all when it is null.</param>
-    /// <param name="equalized">Takes away what may differ.</param>
-    /// <returns>How many requests were made.</returns>
+    /// <summary>Replays the requests in a file.</summary>
+    /// <param name="isAsked">Selects the requests to replay. Null selects all of them.</param>
+    /// <param name="equalized">Removes the parts of a response that are allowed to differ.</param>
+    /// <returns>The number of requests replayed.</returns>
     public async Task<int> ReplayAsync(string file, Func<MeshExchange, bool>? isAsked = null, Func<string, string>? equalized = null)
     {
         int asked = 0;
@@ -57,7 +57,7 @@ internal sealed class RecordedMesh : IAsyncDisposable
         return asked;
     }
 
-    /// <summary>The next change that users made there is the one that is made again now.</summary>
+    /// <summary>Applies the recorded log up to, but not including, the next user write, which the caller then replays.</summary>
     public void FollowToNextChange()
     {
         LogEntry? next = RecordedCluster.MeshLog.FirstOrDefault(entry => entry.Index > Server.Raft.LastIndex && IsOfUsers(entry));
@@ -69,7 +69,7 @@ internal sealed class RecordedMesh : IAsyncDisposable
 
     public ValueTask DisposeAsync() => Server.DisposeAsync();
 
-    /// <summary>An answer as one text: status, headers, body.</summary>
+    /// <summary>Formats a response as a single string: status, headers and body.</summary>
     public static string Shown(MeshExchange recorded) =>
         Shown(recorded, recorded.Status, name => recorded.Headers.GetValueOrDefault(name), recorded.Headers.Keys, recorded.Answer);
 

@@ -2,13 +2,13 @@ using System.Text.Json;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;
 
-/// <summary>A write at a real server, and the waiting reads that it ended.</summary>
+/// <summary>A write recorded on a Consul server, and the blocking queries that it woke.</summary>
 internal sealed record RecordedWrite(string Name, HttpMethod Method, string Target, string Body, IReadOnlyList<string> Woke)
 {
     private static readonly JsonElement s_file =
         JsonDocument.Parse(File.ReadAllText(Path.Combine(AppContext.BaseDirectory, "Vectors/mesh/wakeups.json"))).RootElement;
 
-    /// <summary>The reads that waited during each write.</summary>
+    /// <summary>The queries that were blocking during each write.</summary>
     public static IEnumerable<string> Reads => s_file.GetProperty("endpoints").EnumerateArray().Select(static path => path.GetString()!);
 
     public static IEnumerable<RecordedWrite> All =>

@@ -40,14 +40,14 @@ public sealed class SpiffeIdTests
     [InlineData("spiffe://a.consul/ns/default/dc/dc1/svc/", "SPIFFE ID is not in the expected format: spiffe://a.consul/ns/default/dc/dc1/svc/")]
     [InlineData("spiffe://a.consul/ns/default/dc/dc1/svc/a/b", "SPIFFE ID is not in the expected format: spiffe://a.consul/ns/default/dc/dc1/svc/a/b")]
     [InlineData("spiffe://a.consul/ns/default/dc/dc1/svc/%zz", "parse \"spiffe://a.consul/ns/default/dc/dc1/svc/%zz\": invalid URL escape \"%zz\"")]
-    public void Other_texts_are_refused(string uri, string expected)
+    public void Invalid_uris_are_rejected(string uri, string expected)
     {
         Assert.False(SpiffeId.TryParse(uri, out _, out string? error));
         Assert.Equal(expected, error);
     }
 
     [Fact]
-    public void Services_are_compared_without_case_and_trust_domain() =>
+    public void Service_comparison_ignores_case_and_trust_domain() =>
         Assert.True(new SpiffeService("a.consul", "dc1", "web").IsSameService(new SpiffeService("b.consul", "dc1", "Web")));
 
     [Theory]
@@ -62,7 +62,7 @@ public sealed class SpiffeIdTests
     }
 
     [Fact]
-    public void Common_names_of_agents_and_authorities()
+    public void Common_names_of_agents_and_cas()
     {
         Assert.Equal("clenc.agnt.11111111.consul", CommonNames.Of(new SpiffeAgent(Domain, "dc1", "cl-enc")));
         Assert.Equal("pri-ab12.consul.ca.11111111.consul", CommonNames.OfAuthority("consul", "ab12", Domain, isPrimary: true));

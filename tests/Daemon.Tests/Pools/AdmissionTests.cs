@@ -24,20 +24,20 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void Identity_of_this_agent_under_another_name_is_refused() => Assert.Equal(
+    public void Member_with_the_local_node_id_and_another_name_is_rejected() => Assert.Equal(
         "Member 'c1' has conflicting node ID 'me-id' with this agent's ID", s_lan.MergeRefusal([ClientMember("c1", ("id", "me-id"))]));
 
     [Fact]
-    public void Two_members_with_one_identity_are_refused() => Assert.Equal(
+    public void Two_members_with_the_same_node_id_are_rejected() => Assert.Equal(
         "Member 'c2' has conflicting node ID 'x' with member 'c1'",
         s_lan.MergeRefusal([ClientMember("c1", ("id", "x")), ClientMember("c2", ("id", "x"))]));
 
     [Fact]
-    public void Old_agents_may_share_an_identity() => Assert.Null(
+    public void Old_agent_versions_may_share_a_node_id() => Assert.Null(
         s_lan.MergeRefusal([ClientMember("c1", ("id", "x"), ("build", "0.8.4")), ClientMember("c2", ("id", "x"))]));
 
     [Fact]
-    public void Members_that_left_do_not_count() => Assert.Null(s_lan.MergeRefusal(
+    public void Members_that_left_are_ignored() => Assert.Null(s_lan.MergeRefusal(
     [
         ClientMember("c1", ("id", "me-id")) with { Status = MemberStatus.Left },
         ClientMember("c2", ("dc", "dc2")) with { Status = MemberStatus.Left },
@@ -47,7 +47,7 @@ public sealed class AdmissionTests
     [InlineData("node", "part of wrong datacenter 'dc2'")]
     [InlineData("consul", "part of wrong datacenter 'dc2'")]
     [InlineData("other", null)]
-    public void Agent_of_another_datacenter_is_refused(string role, string? fault)
+    public void Agent_of_another_datacenter_is_rejected(string role, string? fault)
     {
         Member member = ServerMember("x", ("dc", "dc2"), ("role", role));
         Assert.Equal(fault is null ? null : $"Member 'x' {fault}", s_lan.MergeRefusal([member]));
@@ -55,7 +55,7 @@ public sealed class AdmissionTests
     }
 
     [Fact]
-    public void Agent_of_a_segment_is_refused() => Assert.Equal(
+    public void Agent_in_a_segment_is_rejected() => Assert.Equal(
         "Member 'x' part of wrong segment 'alpha' (expected '')", s_lan.MergeRefusal([ClientMember("x", ("segment", "alpha"))]));
 
     [Fact]

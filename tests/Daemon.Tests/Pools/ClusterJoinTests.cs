@@ -13,7 +13,7 @@ public sealed class ClusterJoinTests
     private int _exhausted;
 
     [Fact]
-    public async Task Attempts_of_the_start_are_made_once_for_each_pool()
+    public async Task Start_join_is_attempted_once_for_each_pool()
     {
         await using ClusterJoin join = Join("start_join = [\"127.0.0.1:1\", \"127.0.0.1:9\"]", "start_join_wan = [\"127.0.0.1:2\"]");
         await join.JoinAtStartAsync(default);
@@ -23,7 +23,7 @@ public sealed class ClusterJoinTests
     }
 
     [Fact]
-    public async Task Failure_of_all_at_the_start_is_final()
+    public async Task Start_join_is_fatal_when_all_addresses_fail()
     {
         await using ClusterJoin join = Join("start_join = [\"127.0.0.1:9\"]");
         StartJoinException fault = await Assert.ThrowsAsync<StartJoinException>(() => join.JoinAtStartAsync(default));
@@ -31,7 +31,7 @@ public sealed class ClusterJoinTests
     }
 
     [Fact]
-    public async Task Exhausted_attempts_end_the_agent()
+    public async Task Exhausted_retries_stop_the_agent()
     {
         await using ClusterJoin join = Join("retry_join = [\"127.0.0.1:9\"]", "retry_interval = \"1ms\"", "retry_max = 1");
         join.StartRetrying();
@@ -50,7 +50,7 @@ public sealed class ClusterJoinTests
     }
 
     [Fact]
-    public async Task Disposing_ends_the_attempts_at_once()
+    public async Task Disposing_stops_the_retries_immediately()
     {
         ClusterJoin join = Join("retry_join = [\"127.0.0.1:9\"]", "retry_join_wan = [\"127.0.0.1:9\"]");
         join.StartRetrying();

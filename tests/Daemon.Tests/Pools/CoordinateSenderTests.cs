@@ -20,7 +20,7 @@ public sealed class CoordinateSenderTests
     [InlineData(960, 64, 15)]
     [InlineData(6400, 64, 100)]
     [InlineData(10, 0, 15)]
-    public void The_larger_the_pool_the_rarer_the_reports(int members, double rate, double seconds)
+    public void Update_interval_grows_with_the_pool_size(int members, double rate, double seconds)
     {
         var options = new CoordinateSenderOptions { Datacenter = "dc1", Node = "n1", RateTarget = rate };
         Assert.Equal(TimeSpan.FromSeconds(seconds), CoordinateSender.Interval(options, members));
@@ -29,7 +29,7 @@ public sealed class CoordinateSenderTests
     [Theory]
     [InlineData(true, 1)]
     [InlineData(false, 0)]
-    public async Task A_report_goes_out_when_there_is_a_server_in_the_pool(bool server, int reports)
+    public async Task An_update_is_sent_when_there_is_a_server_in_the_pool(bool server, int reports)
     {
         await using AgentApi api = await AgentApi.StartAsync(config => WithServer(config, server));
         var options = new CoordinateSenderOptions { Datacenter = "dc1", Node = "n1" };

@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Membership;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>Servers of another cluster that has the name of this datacenter.</summary>
+/// <summary>Tests detection of servers from another cluster that uses this datacenter's name.</summary>
 public sealed class DuplicateDatacenterDetectorTests
 {
     private readonly DuplicateDatacenterDetector _namesakes = new("dc1");
@@ -11,7 +11,7 @@ public sealed class DuplicateDatacenterDetectorTests
     private readonly Member _stranger = TestMembers.ServerMember("x1.dc1");
 
     [Fact]
-    public void Stranger_is_told_of_once_after_some_minutes()
+    public void Foreign_server_is_reported_once_after_a_few_minutes()
     {
         Member[] wan =
         [
@@ -27,7 +27,7 @@ public sealed class DuplicateDatacenterDetectorTests
     }
 
     [Fact]
-    public void Server_that_joins_late_or_is_dead_is_none()
+    public void Server_that_joins_late_or_has_failed_is_not_reported()
     {
         Assert.Empty(Find([_stranger], minute: 0));
         Assert.Empty(_namesakes.Find([.. _lan, TestMembers.ServerMember("x1")], [_stranger], TimeSpan.FromMinutes(3)));

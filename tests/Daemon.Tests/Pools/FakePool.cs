@@ -6,23 +6,25 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>A pool that remembers what it was asked and answers what a test puts in.</summary>
+/// <summary>A gossip pool that records its calls and returns results configured by the test.</summary>
 internal sealed class FakePool : IGossipPool
 {
     private static readonly Member Self = new("n1", IPAddress.Loopback, 8301, [], MemberStatus.Alive);
 
-    /// <summary>Fired events as <c>name: payload</c>, key operations as <c>install 00ff relay 3</c>, in order.</summary>
+    /// <summary>
+    /// The calls in order. Fired events appear as <c>name</c> or <c>name coalesced</c>, and key operations as <c>install 00FF relay 3</c>.
+    /// </summary>
     public List<string> Asked { get; } = [];
 
     public List<byte[]> Payloads { get; } = [];
 
-    /// <summary>Why events are not fired.</summary>
+    /// <summary>The error returned when an event is fired, or null for success.</summary>
     public string? Refusal { get; set; }
 
     /// <summary>The outcome of every key operation.</summary>
     public KeyReport? Report { get; set; } = Of(1, 1, 0);
 
-    /// <summary>All calls wait for it.</summary>
+    /// <summary>Every event and key operation waits for this task.</summary>
     public Task Turn { get; set; } = Task.CompletedTask;
 
     public Member Local => Self;

@@ -5,7 +5,7 @@ using static Consul.Fast.Daemon.Tests.Pools.TestMembers;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>Servers of other clusters are no servers to this agent.</summary>
+/// <summary>Checks that the agent ignores servers of other clusters.</summary>
 public sealed class ForeignServerFilterTests
 {
     private const string Ours = "11111111-0000-0000-0000-000000000000";
@@ -23,7 +23,7 @@ public sealed class ForeignServerFilterTests
     }
 
     [Fact]
-    public void Pool_of_another_cluster_is_refused_by_the_names_of_both()
+    public void Merge_with_another_cluster_is_rejected_with_both_ids()
     {
         _own.Learn(Ours);
         Assert.Equal(
@@ -33,28 +33,28 @@ public sealed class ForeignServerFilterTests
     }
 
     [Fact]
-    public void Dead_servers_of_another_cluster_do_not_keep_a_pool_away()
+    public void Failed_servers_of_another_cluster_do_not_block_a_merge()
     {
         _own.Learn(Ours);
         Assert.Null(_border.MergeRefusal([Of("s1", Theirs) with { Status = MemberStatus.Failed }]));
     }
 
     [Fact]
-    public void Agent_without_a_log_goes_with_the_servers_that_it_knows()
+    public void Agent_without_a_raft_log_follows_the_cluster_of_its_known_servers()
     {
         Assert.Null(_border.MergeRefusal([Of("s1", Theirs)]));
         _pool = [ClientMember("me"), Of("s1", Ours)];
         Assert.NotNull(_border.MergeRefusal([Of("x1", Theirs)]));
-        // Also when others come whose names are first.
+        // The choice stands even when foreign servers join whose names sort first.
         _pool = [ClientMember("me"), Of("a1", Theirs), Of("s1", Ours)];
         Assert.Equal(["me", "s1"], _border.Members.Select(static member => member.Name));
-        // Founded anew: of the old cluster nobody lives.
+        // The cluster was bootstrapped again, and no server of the old cluster is alive.
         _pool = [ClientMember("me"), Of("s1", Ours) with { Status = MemberStatus.Failed }, Of("s2", Theirs)];
         Assert.Equal(["me", "s2"], _border.Members.Select(static member => member.Name));
     }
 
     [Fact]
-    public void Members_are_the_same_list_while_nobody_is_foreign()
+    public void Member_list_is_not_copied_without_foreign_servers()
     {
         _own.Learn(Ours);
         _pool = [ClientMember("me"), Of("s1", Ours), ServerMember("s2")];
@@ -63,7 +63,7 @@ public sealed class ForeignServerFilterTests
     }
 
     [Fact]
-    public void Server_whose_place_a_foreign_one_takes_is_gone()
+    public void Server_replaced_by_a_foreign_server_is_reaped()
     {
         _own.Learn(Ours);
         Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Ours)));
@@ -76,14 +76,14 @@ public sealed class ForeignServerFilterTests
                 $"Error: server of another cluster in the pool, it is ignored: server=s9 cluster={Theirs} expected={Ours}",
             ],
             _log.Lines);
-        // Wiped, it is a new server; what happens to clients is nobody's business here.
+        // A wiped server counts as a new server. Client events pass through unchanged.
         Assert.Equal(["Join s1"], Tell(MemberEventKind.Update, ServerMember("s1")));
         Assert.Equal(["Failed c1"], Tell(MemberEventKind.Failed, ClientMember("c1")));
         Assert.Equal([], Tell(MemberEventKind.Reap, Of("s9", Theirs)));
     }
 
     [Fact]
-    public void Agent_that_changes_sides_is_told_of_all_that_change_with_it()
+    public void Agent_that_switches_clusters_gets_events_for_all_affected_servers()
     {
         Assert.Equal(["Join s1"], Tell(MemberEventKind.Join, Of("s1", Theirs)));
         Assert.Equal([], Tell(MemberEventKind.Join, Of("s2", Ours)));
@@ -123,7 +123,7 @@ public sealed class ForeignServerFilterTests
 
     private static Member Of(string name, string cluster) => ServerMember(name, (ServerTags.ClusterTag, cluster));
 
-    /// <summary>The pool changes, and the agent is told.</summary>
+    /// <summary>Updates the pool and returns the events that the filter passes on to the agent.</summary>
     private string[] Tell(MemberEventKind kind, Member member)
     {
         _pool = [.. _pool.Where(known => known.Name != member.Name), member];

@@ -4,7 +4,7 @@ using Consul.Fast.Net.Names;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>What users write to join; all texts of faults are those of Consul 1.10.</summary>
+/// <summary>Tests user-supplied join addresses. All error messages match Consul 1.10.</summary>
 public sealed class JoinAddressesTests
 {
     private readonly List<string> _looked = [];
@@ -20,7 +20,7 @@ public sealed class JoinAddressesTests
     [InlineData("node.dc1/10.0.0.1:99", "node.dc1 10.0.0.1:99")]
     [InlineData("two.example", "10.1.1.1:8301 [fd00::1]:8301")]
     [InlineData("n/two.example:7", "n 10.1.1.1:7 n [fd00::1]:7")]
-    public async Task Address_is_found(string text, string expected) => Assert.Equal(expected, await Resolve(text));
+    public async Task Address_is_resolved(string text, string expected) => Assert.Equal(expected, await Resolve(text));
 
     [Theory]
     [InlineData("nonsense", "lookup nonsense: no such host")]
@@ -47,11 +47,11 @@ public sealed class JoinAddressesTests
     [InlineData("0:1", "lookup 0: no such host")]
     [InlineData("0x7f.0.0.1:1", "lookup 0x7f.0.0.1: no such host")]
     [InlineData("1.2.3:1", "lookup 1.2.3: no such host")]
-    public async Task Fault_is_told_in_the_known_words(string text, string fault) =>
+    public async Task Error_uses_Consul_wording(string text, string fault) =>
         Assert.Equal($"Failed to resolve {text}: {fault}", await Resolve(text));
 
     [Fact]
-    public async Task System_finds_names_of_hosts_and_refuses_nonsense()
+    public async Task System_resolver_resolves_hostnames_and_rejects_invalid_names()
     {
         ResolvedJoin[] found = await new JoinAddresses(static () => 8301).ResolveAsync(["localhost:5", "a b", "a:b:c", "name.invalid", "x..y", new string('a', 300)], default);
         Assert.All(found[0].Addresses, static address => Assert.True(IPAddress.IsLoopback(address.Address.Address) && address.Address.Port == 5));
@@ -60,7 +60,7 @@ public sealed class JoinAddressesTests
     }
 
     [Fact]
-    public async Task Loose_forms_of_addresses_are_never_looked_up()
+    public async Task Full_and_shorthand_ip_addresses_are_never_looked_up()
     {
         await Resolve("127.1");
         await Resolve("10.0.0.1");
@@ -68,7 +68,7 @@ public sealed class JoinAddressesTests
     }
 
     [Fact]
-    public async Task Repeated_address_of_a_host_counts_once() => Assert.Equal("10.1.1.1:8301", await Resolve("twice"));
+    public async Task Duplicate_addresses_of_a_host_are_merged() => Assert.Equal("10.1.1.1:8301", await Resolve("twice"));
 
     private async Task<string> Resolve(string text)
     {

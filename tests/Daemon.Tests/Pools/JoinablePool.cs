@@ -6,13 +6,13 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>A pool that can only be joined: at the ports given; others refuse.</summary>
+/// <summary>A pool that supports only joins. Joins succeed on the given ports, and other ports refuse the connection.</summary>
 internal sealed class JoinablePool(params int[] open) : IGossipPool
 {
     /// <summary>The addresses of each join.</summary>
     public List<JoinAddress[]> Joins { get; } = [];
 
-    /// <summary>Makes every join wait for ever.</summary>
+    /// <summary>Makes every join hang.</summary>
     public bool Hangs { get; init; }
 
     public bool Stopped { get; init; }

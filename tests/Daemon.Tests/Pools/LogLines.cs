@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>Keeps log lines as <c>Level: text</c>.</summary>
+/// <summary>Records log lines as <c>Level: text</c>.</summary>
 internal sealed class LogLines : ILogger
 {
     public ConcurrentQueue<string> Lines { get; } = new();

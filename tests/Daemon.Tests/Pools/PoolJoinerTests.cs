@@ -8,7 +8,7 @@ public sealed class PoolJoinerTests
     private readonly LogLines _memberLog = new();
 
     [Fact]
-    public async Task One_that_answers_is_success()
+    public async Task Join_succeeds_if_any_address_responds()
     {
         JoinOutcome outcome = await Joiner(new JoinablePool(2)).JoinAsync(["127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:x"], default);
         Assert.Equal(new JoinOutcome(1, null), outcome);
@@ -24,7 +24,7 @@ public sealed class PoolJoinerTests
     }
 
     [Fact]
-    public async Task Failures_of_all_addresses_are_told_together_in_their_order()
+    public async Task Failures_of_all_addresses_are_reported_together_in_order()
     {
         JoinOutcome outcome = await Joiner(new JoinablePool()).JoinAsync(["127.0.0.1:1", "127.1", "[::1]:2", "127.0.0.1:1"], default);
         Assert.Equal(
@@ -37,7 +37,7 @@ public sealed class PoolJoinerTests
     }
 
     [Fact]
-    public async Task Expected_name_and_own_port_go_with_the_address()
+    public async Task Address_carries_the_expected_node_name_and_default_port()
     {
         var pool = new JoinablePool(8302);
         await Joiner(pool).JoinAsync(["n2.dc2/127.0.0.1"], default);
@@ -49,7 +49,7 @@ public sealed class PoolJoinerTests
         Assert.Equal("Serf can't Join after Leave or Shutdown", (await Joiner(new JoinablePool { Stopped = true }).JoinAsync(["127.0.0.1"], default)).Error);
 
     [Fact]
-    public async Task Caller_does_not_wait_longer_than_it_wants()
+    public async Task Hanging_join_can_be_cancelled()
     {
         using var cancel = new CancellationTokenSource();
         Task<JoinOutcome> join = Joiner(new JoinablePool { Hangs = true }).JoinAsync(["127.0.0.1"], cancel.Token);

@@ -7,7 +7,7 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>Keys of the pools in memory and on disk; texts and layout of files are those of Consul 1.10.</summary>
+/// <summary>Tests gossip keyrings in memory and on disk. Messages and file formats match Consul 1.10.</summary>
 public sealed class PoolKeyringTests : IDisposable
 {
     private const string First = "AAECAwQFBgcICQoLDA0ODw==";
@@ -23,7 +23,7 @@ public sealed class PoolKeyringTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public void Configured_key_makes_both_files()
+    public void Configured_key_creates_both_keyring_files()
     {
         (PoolKeyring? lan, PoolKeyring? wan) = Load($"encrypt = \"{First}\"");
         Assert.Equal([First], Keys(lan));
@@ -43,7 +43,7 @@ public sealed class PoolKeyringTests : IDisposable
     }
 
     [Fact]
-    public void File_wins_over_the_configured_key_and_says_so()
+    public void File_overrides_the_configured_key_with_a_warning()
     {
         Load($"encrypt = \"{First}\"");
         (PoolKeyring? lan, PoolKeyring? wan) = Load($"encrypt = \"{Second}\"");
@@ -58,7 +58,7 @@ public sealed class PoolKeyringTests : IDisposable
     }
 
     [Fact]
-    public void File_counts_without_a_configured_key()
+    public void File_is_loaded_without_a_configured_key()
     {
         Write(LanFile, $"[\n  \"{First}\",\n  \"{Second}\"\n]");
         (PoolKeyring? lan, PoolKeyring? wan) = Load();
@@ -97,7 +97,7 @@ public sealed class PoolKeyringTests : IDisposable
     [InlineData("[\"AAAA\"]", "key size must be 16, 24 or 32 bytes")]
     [InlineData("[\"AAECAwQFBgcICQoLDA0ODw==\",\"AAAA\"]", "key size must be 16, 24 or 32 bytes")]
     [InlineData("[null]", "key size must be 16, 24 or 32 bytes")]
-    public void Damaged_file_is_refused(string content, string fault)
+    public void Corrupt_file_is_rejected(string content, string fault)
     {
         Write(LanFile, content);
         string expected = $"Failed to configure keyring: {fault.Replace("FILE", LanFile, StringComparison.Ordinal)}";
@@ -107,14 +107,14 @@ public sealed class PoolKeyringTests : IDisposable
     }
 
     [Fact]
-    public void Folder_in_place_of_the_file_is_refused()
+    public void Directory_in_place_of_the_file_is_rejected()
     {
         Directory.CreateDirectory(LanFile);
         Assert.Equal($"Failed to configure keyring: read {LanFile}: is a directory", Assert.Throws<ConfigException>(() => Load()).Message);
     }
 
     [Fact]
-    public void Key_of_wrong_size_makes_no_file()
+    public void Key_of_wrong_size_creates_no_file()
     {
         ConfigException fault = Assert.Throws<ConfigException>(() => Load("encrypt = \"AAAA\""));
         Assert.Equal("Failed to configure keyring: Invalid key: key size must be 16, 24 or 32 bytes", fault.Message);
@@ -145,7 +145,7 @@ public sealed class PoolKeyringTests : IDisposable
     }
 
     [Fact]
-    public async Task Failed_write_is_reported_and_made_up_for()
+    public async Task Failed_write_is_logged_and_retried()
     {
         PoolKeyring lan = Load($"encrypt = \"{First}\"").Lan!;
         Directory.Move(Path.Combine(_folder, "serf"), Path.Combine(_folder, "moved"));
@@ -158,7 +158,7 @@ public sealed class PoolKeyringTests : IDisposable
     }
 
     [Fact]
-    public async Task Link_to_the_file_stays_a_link()
+    public async Task Symlink_to_the_file_is_preserved()
     {
         string real = Path.Combine(_folder, "real.keyring");
         Write(real, $"[\"{First}\"]");

@@ -9,11 +9,11 @@ using static Consul.Fast.Daemon.Tests.Pools.TestMembers;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>What the agent makes of the events and members of its pools.</summary>
+/// <summary>Tests how the agent handles the events and members of its gossip pools.</summary>
 public sealed class PoolListenerTests
 {
     [Fact]
-    public void Client_keeps_the_servers_that_live()
+    public void Client_tracks_alive_servers()
     {
         var servers = new ServerList();
         var finder = new ServerFinder(servers, "dc1", NullLogger.Instance);
@@ -36,7 +36,7 @@ public sealed class PoolListenerTests
     }
 
     [Fact]
-    public void Events_are_told_apart_by_name()
+    public void Events_are_dispatched_by_name()
     {
         var events = new ConsulEvents(NullLogger.Instance);
         List<string> seen = [];

@@ -9,7 +9,7 @@ public sealed class RetryJoinTests
     private readonly List<string> _asked = [];
 
     [Fact]
-    public async Task Tries_until_somebody_answers()
+    public async Task Retries_until_a_join_succeeds()
     {
         Assert.Null(await Retry(new RetryJoinOptions("LAN", ["a", "b"], TimeSpan.Zero, 0), failures: 3).RunAsync(default));
         Assert.Equal(["a b", "a b", "a b", "a b"], _asked);
@@ -35,7 +35,7 @@ public sealed class RetryJoinTests
     }
 
     [Fact]
-    public async Task Nothing_to_join_is_no_attempt()
+    public async Task Empty_address_list_makes_no_attempt()
     {
         Assert.Null(await Retry(new RetryJoinOptions("LAN", [], TimeSpan.Zero, 1), failures: 0).RunAsync(default));
         Assert.Empty(_asked);
@@ -43,7 +43,7 @@ public sealed class RetryJoinTests
     }
 
     [Fact]
-    public async Task Entry_for_a_provider_is_named_and_left_out()
+    public async Task Cloud_auto_join_entry_is_logged_and_skipped()
     {
         var options = new RetryJoinOptions("LAN", ["provider=aws tag_key=k", "a", "provider=zz", "provider="], TimeSpan.Zero, 0);
         Assert.Null(await Retry(options, failures: 0).RunAsync(default));
@@ -58,7 +58,7 @@ public sealed class RetryJoinTests
     }
 
     [Fact]
-    public async Task Entries_for_providers_alone_are_nobody_to_join()
+    public async Task Only_cloud_auto_join_entries_leave_no_servers_to_join()
     {
         var options = new RetryJoinOptions("LAN", ["provider=aws"], TimeSpan.Zero, 1);
         Assert.Equal("agent: max join LAN retry exhausted, exiting", await Retry(options, failures: 0).RunAsync(default));
@@ -66,7 +66,7 @@ public sealed class RetryJoinTests
     }
 
     [Fact]
-    public async Task End_of_the_agent_ends_the_wait()
+    public async Task Shutdown_cancels_the_retry_interval()
     {
         using var cancel = new CancellationTokenSource();
         Task<string?> run = Retry(new RetryJoinOptions("LAN", ["a"], TimeSpan.FromHours(1), 0), failures: 99).RunAsync(cancel.Token);

@@ -61,7 +61,7 @@ public sealed class ServerTagsTests
     [InlineData("ft_fs", "yes")]
     [InlineData("sl_alpha", "10.0.0.1")]
     [InlineData("sl_alpha", "10.0.0.1:x")]
-    public void Member_with_a_bad_tag_is_no_server(string tag, string value) =>
+    public void Member_with_an_invalid_tag_is_not_a_server(string tag, string value) =>
         Assert.False(ServerTags.TryRead(TestMembers.ServerMember("s1", (tag, value)), out _));
 
     [Theory]

@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 
-/// <summary>Answers calls about the pools with what a test puts in, and remembers them.</summary>
+/// <summary>Serves the event and keyring RPCs with replies configured by the test, and records the requests.</summary>
 internal sealed class StubInternal
 {
     public StubInternal() => Calls = new MethodTable()

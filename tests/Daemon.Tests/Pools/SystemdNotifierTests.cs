@@ -22,7 +22,7 @@ public sealed class SystemdNotifierTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_socket_nobody_is_told()
+    public async Task Missing_or_invalid_socket_returns_an_error()
     {
         Assert.Equal("No socket", await new SystemdNotifier("").ReadyAsync());
         Assert.Equal(
@@ -32,7 +32,7 @@ public sealed class SystemdNotifierTests : IDisposable
     }
 
     [Fact]
-    public async Task Socket_that_nobody_empties_is_given_up()
+    public async Task Write_to_a_full_socket_times_out()
     {
         using Socket socket = Listen(_path);
         using var other = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified) { Blocking = false };

@@ -44,7 +44,7 @@ internal static class TestMembers
         },
         changes);
 
-    /// <param name="changes">A tag with the value <c>-</c> is left out.</param>
+    /// <param name="changes">Tag overrides. The value <c>-</c> removes the tag.</param>
     private static Member With(string name, SortedDictionary<string, string> tags, (string Name, string Value)[] changes)
     {
         foreach ((string tag, string value) in changes)

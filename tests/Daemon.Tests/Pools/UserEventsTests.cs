@@ -19,7 +19,7 @@ public sealed class UserEventsTests
     private IEnumerable<string> Names => _events.Current.Events.Select(static e => e.Content.Name);
 
     [Fact]
-    public void Events_are_kept_in_order_with_their_time()
+    public void Events_are_stored_in_order_with_their_lamport_time()
     {
         Take(new ConsulEventPayload(Id, "a", "one"u8.ToArray()), ltime: 3);
         Take(new ConsulEventPayload(Id, "b", default), ltime: 7);
@@ -29,7 +29,7 @@ public sealed class UserEventsTests
     }
 
     [Fact]
-    public void Only_the_last_events_are_kept()
+    public void Only_the_latest_events_are_retained()
     {
         for (int i = 0; i < UserEvents.Capacity + 3; i++) Take(new ConsulEventPayload(Id, $"e{i}", default));
         Assert.Equal(UserEvents.Capacity, _events.Current.Events.Length);
@@ -37,7 +37,7 @@ public sealed class UserEventsTests
     }
 
     [Fact]
-    public void Whoever_waits_is_woken_by_the_next_event()
+    public void Waiters_are_woken_by_the_next_matching_event()
     {
         UserEventList before = _events.Current;
         Take(new ConsulEventPayload(Id, "other", default, NodeFilter: "^nobody$"));
@@ -64,7 +64,7 @@ public sealed class UserEventsTests
     [InlineData("", "", "v2", true)]
     public void Filters_decide_who_gets_an_event(string node, string service, string tag, bool kept)
     {
-        // The service's id counts, not its name.
+        // The filter matches the service ID, not the service name.
         _services.Add(new NodeService { Id = "web-1", Service = "frontend", Tags = ["v1", "blue"] });
         _services.Add(new NodeService { Id = "api-1", Service = "backend", Tags = ["v2"] });
         _services.Add(new NodeService { Id = "api-2", Service = "backend" });
@@ -73,7 +73,7 @@ public sealed class UserEventsTests
     }
 
     [Fact]
-    public void Services_decide_when_the_event_comes()
+    public void Service_filter_is_evaluated_when_the_event_arrives()
     {
         Take(new ConsulEventPayload(Id, "early", default, ServiceFilter: "web"));
         _services.Add(new NodeService { Id = "web" });
@@ -82,7 +82,7 @@ public sealed class UserEventsTests
     }
 
     [Fact]
-    public void Broken_events_are_left_alone()
+    public void Malformed_events_are_ignored()
     {
         byte[] good = new ConsulEventPayload(Id, "e", default).Encode();
         _events.Take(new UserPoolEvent(1, "e", good.AsMemory(0, good.Length - 1), CanCoalesce: false));
@@ -91,7 +91,7 @@ public sealed class UserEventsTests
     }
 
     [Fact]
-    public void Remote_execution_is_passed_on_and_never_kept()
+    public void Remote_exec_events_are_dispatched_and_never_stored()
     {
         var ordered = new List<string>();
         var willing = new UserEvents("n1", static () => [], order => ordered.Add(order.Id), NullLogger.Instance);
@@ -106,7 +106,7 @@ public sealed class UserEventsTests
     }
 
     [Fact]
-    public void Later_versions_are_kept_too()
+    public void Events_of_newer_versions_are_stored_too()
     {
         Take(new ConsulEventPayload(Id, "e", default, Version: 2));
         Assert.Equal(["e"], Names);
@@ -131,7 +131,7 @@ public sealed class UserEventsTests
     [InlineData("(", "", "t", "Cannot provide tag filter without service filter")]
     [InlineData(@"\1", "", "", @"Invalid node filter: error parsing regexp: invalid escape sequence: `\1`")]
     [InlineData("(?=a)", "", "", "Invalid node filter: error parsing regexp: invalid or unsupported Perl syntax: `(?=`")]
-    public void What_cannot_be_fired_is_named(string node, string service, string tag, string? fault) =>
+    public void Invalid_filters_are_reported(string node, string service, string tag, string? fault) =>
         Assert.Equal(fault, UserEventFilter.Check(new ConsulEventPayload(Id, "e", default, node, service, tag)));
 
     private void Take(ConsulEventPayload content, ulong ltime = 1) =>

@@ -11,11 +11,11 @@ public sealed class HoldTimerTests
     [InlineData(8, 20_000, 2000)]
     [InlineData(8, 200_000, 4000)]
     [InlineData(0, 20_000, 0)]
-    public void A_crowd_tries_less_often_but_within_its_hold_time(int holdSeconds, int pausing, int milliseconds) =>
+    public void Backoff_grows_with_the_number_of_waiters_within_the_hold_timeout(int holdSeconds, int pausing, int milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), HoldTimer.LongestPause(TimeSpan.FromSeconds(holdSeconds), pausing));
 
     [Fact]
-    public async Task The_last_pause_ends_with_the_hold_time()
+    public async Task The_last_backoff_ends_at_the_hold_timeout()
     {
         var time = new JumpingTime();
         var held = new HoldTimer(TimeSpan.FromSeconds(7), time);

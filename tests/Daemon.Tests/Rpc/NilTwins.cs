@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>Copies of an encoded object in each of which one value, at any depth, is nil instead.</summary>
+/// <summary>Generates copies of an encoded object, each with one value, at any depth, replaced by nil.</summary>
 internal static class NilTwins
 {
     public static IEnumerable<byte[]> Of(byte[] encoded)
@@ -16,7 +16,7 @@ internal static class NilTwins
         }
     }
 
-    /// <returns>How many values below the top there are.</returns>
+    /// <returns>The number of values nested under the top-level value.</returns>
     private static int Write(byte[] encoded, int nil, out byte[] twin)
     {
         var reader = new MsgPackReader(encoded);

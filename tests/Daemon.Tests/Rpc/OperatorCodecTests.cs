@@ -8,13 +8,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>Bodies of the operator's calls that no capture holds, key by key as the reference orders them.</summary>
+/// <summary>Tests operator RPC bodies that appear in no capture, key by key in the order that the reference specifies.</summary>
 public sealed class OperatorCodecTests
 {
     private delegate void Writing<in T>(MsgPackWriter writer, T value);
 
     [Fact]
-    public void Removal_of_a_server_is_a_map_of_four()
+    public void Remove_peer_request_is_a_map_of_four_fields()
     {
         var request = new RaftRemovePeerRequest { Address = "a:1", Datacenter = "dc1", Id = "i", Token = "t" };
         byte[] encoded = Bytes(RaftRemovePeerRequestCodec.Write, request);
@@ -24,7 +24,7 @@ public sealed class OperatorCodecTests
     }
 
     [Fact]
-    public void Change_of_settings_carries_them_whole()
+    public void Autopilot_request_carries_the_full_configuration()
     {
         var request = new AutopilotRequest
         {
@@ -53,7 +53,7 @@ public sealed class OperatorCodecTests
     }
 
     [Fact]
-    public void State_before_the_first_look_has_nil_for_servers_and_voters()
+    public void Initial_state_has_nil_for_servers_and_voters()
     {
         byte[] encoded = Bytes(AutopilotReportCodec.Write, new AutopilotReport());
         Assert.Equal(
@@ -67,7 +67,7 @@ public sealed class OperatorCodecTests
     }
 
     [Fact]
-    public void Health_before_the_first_look_has_nil_for_servers()
+    public void Initial_health_has_nil_for_servers()
     {
         byte[] encoded = Bytes(AutopilotHealthCodec.Write, new AutopilotHealth(false, 0, []));
         Assert.Equal([0x83, .. Text("FailureTolerance"), 0x00, .. Text("Healthy"), 0xc2, .. Text("Servers"), 0xc0], encoded);

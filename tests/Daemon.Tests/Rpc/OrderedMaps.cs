@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>Encoded objects as text, in which only the maps that Go writes in random order are sorted.</summary>
+/// <summary>Formats encoded objects as text, sorting only the maps that Go encodes in random order.</summary>
 internal static class OrderedMaps
 {
     private static readonly HashSet<string> FreeMaps =
@@ -15,14 +15,14 @@ internal static class OrderedMaps
     public static string Of(byte[] encoded)
     {
         var reader = new MsgPackReader(encoded);
-        // Configuration entries travel in byte strings.
+        // Config entries are encoded inside byte strings.
         string text = reader.Peek() == MsgPackKind.Raw ? Inside(reader.ReadBytesInPlace(out _)) : Next(ref reader, "");
         Assert.False(reader.Failed);
         Assert.True(reader.AtEnd);
         return text;
     }
 
-    /// <param name="name">The key that the object stands under.</param>
+    /// <param name="name">The map key under which the object appears.</param>
     private static string Next(ref MsgPackReader reader, string name)
     {
         switch (reader.Peek())
@@ -43,14 +43,14 @@ internal static class OrderedMaps
                 return $"{{{string.Join(", ", pairs)}}}";
             case MsgPackKind.Raw:
                 ReadOnlySpan<byte> content = reader.ReadBytesInPlace(out _);
-                // No text begins so.
+                // A leading fixmap byte marks an embedded object, because no valid UTF-8 string starts with one.
                 return content is [>= 0x80 and < 0x90, ..] ? Inside(content) : Convert.ToHexStringLower(content);
             default:
                 return Convert.ToHexStringLower(reader.ReadEncoded());
         }
     }
 
-    /// <summary>Several objects one after the other.</summary>
+    /// <summary>Formats a sequence of concatenated objects.</summary>
     private static string Inside(ReadOnlySpan<byte> content)
     {
         var reader = new MsgPackReader(content);

@@ -3,9 +3,9 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>One call recorded from a real server: the bodies as they went over the wire.</summary>
-/// <param name="File">The capture it stands in.</param>
-/// <param name="Error">Empty for a call that succeeded.</param>
+/// <summary>An RPC recorded from a Consul server, with the bodies as they appeared on the wire.</summary>
+/// <param name="File">The capture file that contains the RPC.</param>
+/// <param name="Error">The error, or empty if the RPC succeeded.</param>
 public sealed record RecordedCall(string File, string Method, string Error, byte[] Request, byte[] Response)
 {
     public static IReadOnlyList<RecordedCall> All { get; } = [.. Directory
@@ -15,10 +15,10 @@ public sealed record RecordedCall(string File, string Method, string Error, byte
 
     public override string ToString() => $"{Method} in {File}";
 
-    /// <summary>Calls of one method in the order they were asked.</summary>
+    /// <summary>Returns the RPCs of one method in request order.</summary>
     public static RecordedCall[] Of(string method) => [.. All.Where(call => call.Method == method)];
 
-    /// <summary>Reads the lines of whole values; requests find their responses by sequence number.</summary>
+    /// <summary>Parses the capture lines that hold complete values, and matches requests to responses by sequence number.</summary>
     private static IEnumerable<RecordedCall> Parse(string path)
     {
         var asked = new List<(Header Header, byte[] Body)>();

@@ -21,7 +21,7 @@ public sealed class ReplyCodecTests
     }
 
     [Fact]
-    public void Recorded_answer_may_be_left_out()
+    public void Recorded_not_modified_reply_has_no_result()
     {
         RecordedCall call = RecordedCall.All.Single(static c => c.File == "catalog-listnodes-notmodified.hex");
         var reader = new MsgPackReader(call.Response);
@@ -43,7 +43,7 @@ public sealed class ReplyCodecTests
     }
 
     [Fact]
-    public void Lists_of_texts_are_never_nil()
+    public void String_lists_are_never_nil()
     {
         var output = new ArrayBufferWriter<byte>();
         ReplyForm.Texts.Write(new MsgPackWriter(output), RpcResult<IReadOnlyList<string>>.Ok([]));

@@ -22,7 +22,7 @@ public sealed class RequestCodecTests
     private delegate void Writing<in T>(MsgPackWriter writer, T value);
 
     [Fact]
-    public void Every_option_arrives()
+    public void Every_option_round_trips()
     {
         var request = new ServiceSpecificRequest
         {
@@ -53,7 +53,7 @@ public sealed class RequestCodecTests
     }
 
     [Fact]
-    public void Key_lies_in_the_body()
+    public void Key_references_the_body_without_a_copy()
     {
         var request = new KeyRequest();
         Assert.True(KeyRequestReader.TryReadInto(Get, request));
@@ -63,7 +63,7 @@ public sealed class RequestCodecTests
     }
 
     [Fact]
-    public void Object_that_served_before_takes_nothing_over()
+    public void Reused_request_object_keeps_no_stale_fields()
     {
         var request = new KeyRequest();
         Assert.True(KeyRequestReader.TryReadInto(Get, request));
@@ -88,7 +88,7 @@ public sealed class RequestCodecTests
     }
 
     [Fact]
-    public void Unknown_fields_are_skipped_and_order_is_free()
+    public void Unknown_fields_are_skipped_and_field_order_is_ignored()
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new MsgPackWriter(output);
@@ -111,7 +111,7 @@ public sealed class RequestCodecTests
     }
 
     [Fact]
-    public void Session_id_may_stand_under_its_old_key()
+    public void Session_id_is_accepted_under_its_legacy_key()
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new MsgPackWriter(output);
@@ -125,7 +125,7 @@ public sealed class RequestCodecTests
     }
 
     [Fact]
-    public void Tags_count_with_the_filter_only_and_the_single_one_first()
+    public void Tags_apply_only_with_tag_filter_and_the_single_tag_takes_precedence()
     {
         Assert.Null(new ServiceSpecificRequest { ServiceTags = ["a"] }.RequiredTags);
         Assert.Equal(["a"], new ServiceSpecificRequest { ServiceTags = ["a"], TagFilter = true }.RequiredTags!);

@@ -19,9 +19,9 @@ namespace Consul.Fast.Daemon.Tests.Rpc;
 public sealed class RpcAllocationTestsAlone;
 
 /// <summary>
-/// What a small call costs a server from the frame that brings it to the frame that answers it, and a caller from its call
-/// to its result: nothing. Each side runs alone and inline on the test's thread, so that its counter sees all of it; the
-/// server is the real one with its state, its services and its metrics.
+/// Checks that a small RPC allocates nothing on the server, from request frame to reply frame, or on the caller, from call to result. Each
+/// side runs separately and inline on the test thread, so that the thread's allocation counter covers all of the work. The server is the
+/// real one, with its state store, services and metrics.
 /// </summary>
 [Collection(nameof(RpcAllocationTests))]
 public sealed class RpcAllocationTests
@@ -53,7 +53,7 @@ public sealed class RpcAllocationTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Own_read_of_a_key_allocates_nothing(bool stale)
+    public async Task Local_read_of_a_key_allocates_nothing(bool stale)
     {
         await using TestServer state = await TestServer.StartAsync();
         Assert.Equal(200, (await state.PutAsync("/v1/kv/service/leader", "the value")).Status);
@@ -96,7 +96,7 @@ public sealed class RpcAllocationTests
         server.Raft.KnownLeader = "127.0.0.2:8300";
     }
 
-    /// <summary>Calls a server by hand, with bytes that are the same each time.</summary>
+    /// <summary>Calls a server with hand-built frames that are identical on every call.</summary>
     private static async Task ServeAsync(
         RpcName name, Action<MsgPackWriter> writeBody, Action<byte[]> check, Action<TestServer>? prepare = null)
     {
@@ -112,7 +112,7 @@ public sealed class RpcAllocationTests
         byte[] request = Message(output => RpcHeaders.WriteRequest(output, 7, name), writeBody);
         byte[] first = Exchange(connection.Left, Frame(FrameFlags.Syn, request));
         check(first);
-        // The answer is a frame of its own, after the acknowledgement of the stream.
+        // The reply is a separate frame that follows the stream's ACK.
         long answerBytes = FrameHeader.Read(first.AsSpan(FrameHeader.Size)).Length;
         byte[] next = [.. Frame(FrameFlags.None, request), .. Window((uint)answerBytes)];
         check(Exchange(connection.Left, next));
@@ -125,7 +125,7 @@ public sealed class RpcAllocationTests
         await served;
     }
 
-    /// <summary>Calls through a pool whose server is played by hand, with answers that are the same each time.</summary>
+    /// <summary>Calls through a pool connected to a hand-scripted server that sends the same reply every time.</summary>
     private static async Task CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, TRequest request, RpcResult<TReply> reply, Action<TReply> check, long keptBytes)
     {
@@ -155,7 +155,7 @@ public sealed class RpcAllocationTests
         {
             for (int i = 0; i < Calls; i++) call();
         });
-        // A call that allocates 24 bytes now and then is found as well: nothing but a whole number is right.
+        // Requiring a whole number of bytes per call also catches an occasional 24-byte allocation.
         Assert.Equal(0, least % Calls);
         return least / Calls;
     }
@@ -206,7 +206,9 @@ public sealed class RpcAllocationTests
         return length;
     }
 
-    /// <summary>Answers every request, which comes in one frame and one write, and gives its bytes back to the window.</summary>
+    /// <summary>
+    /// Replies to every request, which arrives as one frame in one write, and returns its bytes to the flow control window.
+    /// </summary>
     private static async Task PlayAsync(MemoryEnd end, byte[] answer)
     {
         byte[]? frames = null;

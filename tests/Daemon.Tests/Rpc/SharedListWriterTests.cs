@@ -10,7 +10,7 @@ public sealed class SharedListWriterTests
     private static readonly Node[] s_nodes = [new() { Name = "a" }, new() { Name = "b" }, new() { Name = "a", Address = "10.0.0.1" }];
 
     [Fact]
-    public void Each_list_gets_its_own_bytes_whatever_came_before()
+    public void Each_list_is_encoded_correctly_regardless_of_earlier_lists()
     {
         var shared = new SharedListWriter<Node>(NodeCodec.Write);
         var random = new Random(1);
@@ -25,7 +25,7 @@ public sealed class SharedListWriterTests
     }
 
     [Fact]
-    public void Rows_that_many_ask_for_are_encoded_for_few_of_them()
+    public void Frequently_requested_rows_are_rarely_encoded_again()
     {
         int encoded = 0;
         var shared = new SharedListWriter<Node>((writer, node) =>
@@ -36,7 +36,7 @@ public sealed class SharedListWriterTests
         var output = new ArrayBufferWriter<byte>();
         for (int i = 0; i < 1000; i++) shared.Write(new MsgPackWriter(output), [s_nodes[0]]);
 
-        // Twice, and twice more after each collection that other tests cause.
+        // The rows are encoded twice, plus twice more after each GC caused by other tests.
         Assert.InRange(encoded, 2, 100);
     }
 }

@@ -4,13 +4,13 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>The messages around an archive, as a real server and its caller wrote them.</summary>
+/// <summary>Tests the snapshot RPC messages that accompany an archive, as recorded from a Consul server and its caller.</summary>
 public sealed class SnapshotMessageTests
 {
     [Theory]
     [InlineData("C", 4)]
     [InlineData("S", 4)]
-    public void Recorded_messages_come_back_as_they_were(string from, int count)
+    public void Recorded_messages_round_trip(string from, int count)
     {
         byte[][] recorded = Recorded(from);
         Assert.Equal(count, recorded.Length);

@@ -4,15 +4,18 @@ using CsCheck;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>Whatever bytes come, the decoders of requests and replies fail or give a value, in bounded memory.</summary>
+/// <summary>Checks that for any input, the request and reply decoders either fail or return a value, using bounded memory.</summary>
 public sealed class WireFuzzTests
 {
-    /// <summary>Objects, list slots and texts made of one input byte, of reading and writing again; far below any believed length.</summary>
+    /// <summary>
+    /// The allocation budget per input byte for the objects, list slots and strings created by decoding and re-encoding. It is far below
+    /// what trusting a declared length would allocate.
+    /// </summary>
     private const long BytesPerInputByte = 4096;
 
     private const long FixedBytes = 64 * 1024;
 
-    /// <summary>Longer bodies differ from shorter ones by their payload only.</summary>
+    /// <summary>Longer bodies differ from shorter bodies only in their payload.</summary>
     private const int MaxSeedBytes = 4096;
 
     private static readonly byte[][] Seeds =
@@ -33,7 +36,7 @@ public sealed class WireFuzzTests
 
     private static readonly string[] GreedyKeys = ["", "Nodes", "Services", "Ops", "Source", "Keys"];
 
-    /// <summary>Headers that promise up to four billion items or bytes, alone and as the value of a field.</summary>
+    /// <summary>Headers that declare up to four billion items or bytes, both at the top level and as a field value.</summary>
     private static readonly Gen<byte[]> Greedy = Gen
         .Select(Gen.Int[0, GreedyCodes.Length - 1], Gen.Byte.Array[0, 40], Gen.Int[0, GreedyKeys.Length - 1])
         .Select(static (code, rest, field) =>
@@ -50,11 +53,11 @@ public sealed class WireFuzzTests
     public void Random_bytes_never_throw() => Gen.Byte.Array[0, 200].Holds(Decode, rounds: 1500);
 
     [Fact]
-    public void Promised_lengths_are_not_believed() => Greedy.Holds(Decode, rounds: 1500);
+    public void Declared_lengths_are_not_trusted() => Greedy.Holds(Decode, rounds: 1500);
 
-    /// <summary>An unknown field is passed over, however deep it goes.</summary>
+    /// <summary>An unknown field is skipped regardless of its nesting depth.</summary>
     [Fact]
-    public void Deep_nesting_does_no_harm()
+    public void Deep_nesting_is_handled_safely()
     {
         byte[] nested = [0x81, 0xa1, (byte)'x', .. Enumerable.Repeat((byte)0x91, 100_000), 0xc0];
         byte[] empty = [0x80];
@@ -66,7 +69,7 @@ public sealed class WireFuzzTests
     }
 
     [Fact]
-    public void Cut_bodies_fail_at_every_position()
+    public void Truncated_bodies_fail_at_every_position()
     {
         foreach (RecordedCall call in RecordedCall.All)
         {
@@ -79,9 +82,9 @@ public sealed class WireFuzzTests
     }
 
     [Fact]
-    public void Nil_is_taken_wherever_it_stands()
+    public void Nil_is_accepted_in_every_position()
     {
-        // Configuration entries are in byte strings, which are never nil.
+        // Config entries are encoded inside byte strings, which are never nil.
         foreach ((_, WireMethod method) in WireMethod.All.Where(static pair => !pair.Key.StartsWith("ConfigEntry.", StringComparison.Ordinal)))
         {
             Assert.NotNull(method.Request([0xc0]));

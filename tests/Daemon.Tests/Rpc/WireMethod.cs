@@ -5,7 +5,10 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>A method's two bodies: each reads bytes and writes again what it read, or null when it failed.</summary>
+/// <summary>
+/// Round-trip functions for a method's request and reply bodies. Each decodes the bytes and re-encodes the value, or returns null if
+/// decoding fails.
+/// </summary>
 internal sealed record WireMethod(Func<byte[], byte[]?> Request, Func<byte[], byte[]?> Response)
 {
     public static readonly IReadOnlyDictionary<string, WireMethod> All = new Dictionary<string, WireMethod>(

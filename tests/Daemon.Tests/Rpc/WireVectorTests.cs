@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Rpc;
 
-/// <summary>Every recorded body of the core services is read and written again to the same bytes.</summary>
+/// <summary>Checks that every recorded body of the core services decodes and re-encodes to the same bytes.</summary>
 public sealed class WireVectorTests
 {
     private static readonly string[] CoreServices = ["Status", "Catalog", "Health", "KVS", "Session", "Txn", "Internal", "Operator", "Coordinate", "PreparedQuery", "ConfigEntry", "Intention", "DiscoveryChain"];
@@ -18,7 +18,7 @@ public sealed class WireVectorTests
 
     [Theory]
     [MemberData(nameof(Calls))]
-    public void Recorded_bodies_come_back_as_they_were(string name, int number)
+    public void Recorded_bodies_round_trip(string name, int number)
     {
         RecordedCall call = RecordedCall.All[number];
         Assert.Equal(name, call.ToString());
@@ -41,7 +41,7 @@ public sealed class WireVectorTests
             .Distinct());
 
     [Fact]
-    public void Captures_hold_a_call_of_nearly_every_method() => Assert.Equal(
+    public void Captures_cover_nearly_every_method() => Assert.Equal(
         [
             "ACL.Apply", "ACL.Get", "ACL.GetPolicy", "ACL.List", "ACL.PolicyBatchRead", "ACL.PolicyRead", "ACL.RoleBatchRead",
             "ACL.RoleDelete", "ACL.TokenBatchRead", "ACL.TokenClone",
@@ -55,7 +55,7 @@ public sealed class WireVectorTests
         ],
         WireMethod.All.Keys.Except(RecordedCall.All.Select(static call => call.Method)).Order(StringComparer.Ordinal));
 
-    /// <summary>An empty value of a key is read as none, by Consul as well.</summary>
+    /// <summary>An empty KV value decodes as nil, as it does in Consul.</summary>
     private static byte[] WithoutEmptyValue(byte[] request)
     {
         byte[] changed = (byte[])request.Clone();

@@ -53,7 +53,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Prefix_wakes_by_anything_below()
+    public async Task Prefix_query_wakes_on_any_write_under_it()
     {
         await _server.PutAsync("/v1/kv/dir/a", "1");
         ulong index = (await _server.GetAsync("/v1/kv/dir/?recurse")).Index;
@@ -66,7 +66,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Time_out_answers_the_same_with_the_same_index()
+    public async Task Timeout_returns_the_same_result_and_index()
     {
         await _server.PutAsync("/v1/kv/still", "1");
         Reply before = await _server.GetAsync("/v1/kv/still");
@@ -79,7 +79,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Older_or_zero_index_answers_at_once()
+    public async Task Older_or_zero_index_returns_immediately()
     {
         await _server.PutAsync("/v1/kv/now", "1");
         ulong index = (await _server.GetAsync("/v1/kv/now")).Index;
@@ -89,7 +89,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_that_leaves_ends_its_wait()
+    public async Task Client_disconnect_cancels_its_query()
     {
         await _server.PutAsync("/v1/kv/left", "1");
         ulong index = (await _server.GetAsync("/v1/kv/left")).Index;
@@ -103,7 +103,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Thousand_waits_end_by_one_write()
+    public async Task One_write_wakes_a_thousand_queries()
     {
         await _server.PutAsync("/v1/kv/shared", "1");
         ulong index = (await _server.GetAsync("/v1/kv/shared")).Index;
@@ -115,7 +115,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Consistent_wait_fails_when_leadership_is_lost()
+    public async Task Consistent_blocking_query_fails_when_leadership_is_lost()
     {
         await _server.PutAsync("/v1/kv/strict", "1");
         ulong index = (await _server.GetAsync("/v1/kv/strict")).Index;
@@ -128,7 +128,7 @@ public sealed class BlockingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Session_lists_wait_for_sessions()
+    public async Task Session_list_blocks_until_sessions_change()
     {
         ulong index = (await _server.GetAsync("/v1/session/list")).Index;
         Task<Reply> watch = _server.GetAsync($"/v1/session/list?index={index}&wait=60s");

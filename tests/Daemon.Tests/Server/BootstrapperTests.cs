@@ -8,7 +8,7 @@ using Consul.Fast.Gossip.Membership;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>When servers that expect each other found a cluster, and when they must not.</summary>
+/// <summary>Tests when servers with <c>bootstrap_expect</c> bootstrap a cluster, and when they must not.</summary>
 public sealed class BootstrapperTests : AsyncDisposableTest
 {
     private readonly FakePool _pool = new() { Members = [] };
@@ -25,7 +25,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Cluster_is_founded_once_all_expected_servers_are_there()
+    public async Task Cluster_is_bootstrapped_once_all_expected_servers_have_joined()
     {
         _pool.Members = [Expecting("s1"), TestMembers.ClientMember("c1"), Expecting("s2") with { Status = MemberStatus.Failed }];
         Bootstrapper bootstrapper = Start();
@@ -40,7 +40,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Read_replicas_come_along_without_a_vote_and_do_not_count()
+    public async Task Read_replicas_are_added_as_non_voters_and_are_not_counted()
     {
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("r1", ("read_replica", "1"))];
         Bootstrapper bootstrapper = Start();
@@ -53,7 +53,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_with_state_stops_for_good()
+    public async Task Existing_raft_data_disables_bootstrap_permanently()
     {
         _hasState = true;
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
@@ -65,7 +65,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Existing_cluster_stops_it_for_good()
+    public async Task Existing_cluster_disables_bootstrap_permanently()
     {
         _answer = static server => RpcResult<IReadOnlyList<string>>.Ok(server.Name == "s2" ? ["10.0.0.9:8300"] : []);
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
@@ -78,7 +78,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Living_server_of_a_cluster_stops_it_for_good_without_being_asked()
+    public async Task Alive_server_with_a_cluster_id_disables_bootstrap_without_an_rpc()
     {
         _pool.Members = [Expecting("s1"), Expecting("s2", ("cluster", "x")), Expecting("s3")];
         Start();
@@ -88,7 +88,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Dead_server_of_a_cluster_does_not_count()
+    public async Task Failed_server_with_a_cluster_id_is_not_counted()
     {
         _pool.Members = [Expecting("s1"), Expecting("s2", ("cluster", "x")) with { Status = MemberStatus.Failed }, Expecting("s3")];
         Bootstrapper bootstrapper = Start();
@@ -101,7 +101,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     [Theory]
     [InlineData("expect", "5", "Member has a conflicting expect value. All nodes should expect the same number.: member=s2")]
     [InlineData("bootstrap", "1", "Member has bootstrap mode. Expect disabled.: member=s2")]
-    public async Task Server_that_does_not_fit_holds_it_up_until_it_has_changed(string tag, string value, string message)
+    public async Task Conflicting_server_blocks_bootstrap_until_it_is_reconfigured(string tag, string value, string message)
     {
         _pool.Members = [Expecting("s1"), Expecting("s2", (tag, value)), Expecting("s3")];
         Bootstrapper bootstrapper = Start();
@@ -113,7 +113,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Server_that_no_longer_expects_anybody_counts_and_other_datacenters_do_not()
+    public async Task Server_without_an_expect_tag_counts_and_other_datacenters_do_not()
     {
         _pool.Members = [Expecting("s1"), Expecting("s2", ("expect", "-")), Expecting("far", ("dc", "dc2")), Expecting("s3")];
         Start();
@@ -151,7 +151,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Read_replica_never_founds_a_cluster()
+    public async Task Read_replica_never_bootstraps_a_cluster()
     {
         _pool.Members = [Expecting("s1"), Expecting("s2"), Expecting("s3")];
         Start(isReadReplica: true);
@@ -190,7 +190,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         while (!_log.Lines.Any(line => line.Contains(message))) await Task.Delay(5, deadline.Token);
     }
 
-    /// <summary>Gives what must not happen a few turns to happen in.</summary>
+    /// <summary>Yields several times to give an unwanted bootstrap a chance to happen, and asserts that it did not.</summary>
     private async Task NothingHappensAsync()
     {
         for (int turn = 0; turn < 20; turn++) await Task.Yield();

@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Server;
 public sealed class ConfigEntryBootstrapTests
 {
     [Fact]
-    public async Task Entries_of_the_configuration_are_written_once()
+    public async Task Bootstrap_entries_are_written_once()
     {
         await using TestServer server = await TestServer.StartAsync();
         await server.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"web","Protocol":"grpc"}""");

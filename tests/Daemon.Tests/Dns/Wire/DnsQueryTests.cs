@@ -9,7 +9,7 @@ public sealed class DnsQueryTests
     private const string Opt = "00 0029 1000 00000000";
 
     [Fact]
-    public void A_question_is_read()
+    public void A_query_is_parsed()
     {
         byte[] message = DnsMessage.Query("Web.Service.Consul", "SRV", id: 0xbeef, payload: 1232);
         Assert.Equal(QueryStatus.Valid, DnsQuery.TryRead(message, out DnsQuery query));
@@ -64,7 +64,7 @@ public sealed class DnsQueryTests
     }
 
     [Fact]
-    public void A_name_that_is_too_long_is_refused()
+    public void A_name_that_is_too_long_is_rejected()
     {
         string label = new('a', 49);
         string longest = string.Join('.', Enumerable.Repeat(label, 5)) + ".abc";
@@ -75,7 +75,7 @@ public sealed class DnsQueryTests
     [Theory]
     [InlineData("1234 2900 0001 0000 0000 0000" + Web, "NOTIMP qr rd\n")]
     [InlineData("1234 0130 0000 0000 0000 0000", "FORMERR qr rd cd\n")]
-    public void What_cannot_be_answered_is_told_with_a_header(string hex, string expected)
+    public void Invalid_query_gets_a_header_only_error_response(string hex, string expected)
     {
         byte[] message = Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal));
         byte[] reply = new byte[100];
@@ -89,7 +89,7 @@ public sealed class DnsQueryTests
     [InlineData("00080007 0001 14 00 c00fff", "c00ff000", ". OPT 1232 0 0008000700011400c00ff0")]
     [InlineData("00080008 0002 20 00 20010db8", "20010db8000000000000000000000000", ". OPT 1232 0 000800080002200020010db8")]
     [InlineData("00080004 0000 00 00", "00000000", ". OPT 1232 0 0008000400000000")]
-    public void The_network_of_a_client_is_repeated(string option, string address, string expected)
+    public void Client_subnet_option_is_echoed(string option, string address, string expected)
     {
         byte[] options = Convert.FromHexString(option.Replace(" ", "", StringComparison.Ordinal));
         Assert.Equal(QueryStatus.Valid, DnsQuery.TryRead(DnsMessage.Query("x", "A", payload: 1232, options: options), out DnsQuery query));

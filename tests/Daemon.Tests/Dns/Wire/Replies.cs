@@ -3,17 +3,17 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Wire;
 
-/// <summary>Answers and replies for tests.</summary>
+/// <summary>Builds DNS records and responses for tests.</summary>
 internal static class Replies
 {
-    /// <summary>Room for everything, and all that a reply can have.</summary>
+    /// <summary>Response options with no effective size limit, and with compression and the TC flag enabled.</summary>
     public static readonly AnswerForm Ample = new(65_000, int.MaxValue, IsRecursive: false, IsCompressed: true, MarksTruncated: true, Now());
 
     public static uint Now() => (uint)DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
     public static byte[] Name(string name) => DnsName.Parse(name)!;
 
-    /// <summary>An instance of a service as SRV answers have it.</summary>
+    /// <summary>Returns the records of one service instance as they appear in an SRV response.</summary>
     public static AnswerPart Instance(int number, string target = "node.dc1.consul", int notes = 1)
     {
         byte[] name = Name($"n{number}.{target}");

@@ -8,7 +8,7 @@ public sealed class ReplyWriterTests
     private static readonly byte[] s_question = DnsMessage.Query("Web.service.CONSUL", "SRV");
 
     [Fact]
-    public void A_reply_repeats_the_question_and_its_spelling()
+    public void A_reply_echoes_the_question_and_its_case()
     {
         DnsMessage reply = Replies.Write(Replies.Instances(2), s_question, Replies.Ample);
         Assert.Equal(0x1234, reply.Id);
@@ -52,7 +52,7 @@ public sealed class ReplyWriterTests
     }
 
     [Fact]
-    public void Authority_has_the_time_as_its_serial()
+    public void Soa_serial_is_the_current_time()
     {
         ResourceRecord soa = DnsRecords.Authority(
             Replies.Name("consul"), Replies.Name("ns.consul"), Replies.Name("hostmaster.consul"), (3600, 600, 86400, 7));
@@ -62,7 +62,7 @@ public sealed class ReplyWriterTests
             Replies.Write(answer, s_question, Replies.Ample).Text);
     }
 
-    /// <summary>The parts of a shortened answer have their addresses and no notes.</summary>
+    /// <summary>A truncated response keeps the address records of its instances and drops their TXT records.</summary>
     [Theory]
     [InlineData(10, 512, 3, 3, 3, "qr aa tc rd")]
     [InlineData(3, 512, 3, 3, 6, "qr aa rd")]
@@ -72,7 +72,7 @@ public sealed class ReplyWriterTests
     [InlineData(1, 100, int.MaxValue, 1, 1, "qr aa rd")]
     [InlineData(1, 50, int.MaxValue, 1, 0, "qr aa rd")]
     [InlineData(9, 50, int.MaxValue, 1, 0, "qr aa tc rd")]
-    public void What_does_not_fit_is_left_out(int parts, int bytesMax, int answersMax, int answers, int additional, string flags)
+    public void Records_that_do_not_fit_are_dropped(int parts, int bytesMax, int answersMax, int answers, int additional, string flags)
     {
         AnswerForm form = Replies.Ample with { BytesMax = bytesMax, AnswersMax = answersMax };
         byte[] bytes = Replies.Bytes(Replies.Instances(parts, isShuffled: true), s_question, form);
@@ -83,7 +83,7 @@ public sealed class ReplyWriterTests
     }
 
     [Fact]
-    public void A_reply_that_has_no_room_is_not_begun()
+    public void A_reply_is_not_written_if_the_buffer_is_too_small()
     {
         Assert.Equal(QueryStatus.Valid, DnsQuery.TryRead(s_question, out DnsQuery query));
         var writer = new ReplyWriter(1);
@@ -92,9 +92,9 @@ public sealed class ReplyWriterTests
         Assert.Equal(length, writer.Write(Replies.Instances(3), query, Replies.Ample, new byte[length]));
     }
 
-    /// <summary>Also one part in three places, and after answers of other sizes.</summary>
+    /// <summary>Checks each of the three positions, with responses of another size written in between.</summary>
     [Fact]
-    public void Every_part_is_first_as_often_as_others()
+    public void Records_are_shuffled_uniformly()
     {
         const int Rounds = 8000, Parts = 8;
         var writer = new ReplyWriter(7);
@@ -112,7 +112,7 @@ public sealed class ReplyWriterTests
     }
 
     [Fact]
-    public void Answers_beyond_the_reach_of_pointers_are_whole()
+    public void Records_beyond_the_compression_pointer_range_are_intact()
     {
         byte[] bytes = Replies.Bytes(Replies.Instances(700), s_question, Replies.Ample with { BytesMax = 65_523 });
         DnsMessage reply = DnsMessage.Parse(bytes);

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Tests.Http.Direct;
 public sealed class DirectSessionTests
 {
     [Fact]
-    public async Task Requests_sent_at_once_are_answered_in_order_whoever_answers_them()
+    public async Task Pipelined_responses_stay_in_order_across_the_handoff_to_Kestrel()
     {
         await using HttpTestServer server = await StartAsync();
         using Socket client = await server.ConnectAsync();
@@ -24,7 +24,7 @@ public sealed class DirectSessionTests
     }
 
     [Fact]
-    public async Task Request_in_parts_is_answered()
+    public async Task Fragmented_request_is_served()
     {
         await using HttpTestServer server = await StartAsync();
         string body = new('b', 100_000);
@@ -43,7 +43,7 @@ public sealed class DirectSessionTests
     }
 
     [Fact]
-    public async Task Handler_that_waits_hears_when_its_client_goes()
+    public async Task Blocked_handler_is_notified_of_client_disconnect()
     {
         var gone = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var waits = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -63,7 +63,7 @@ public sealed class DirectSessionTests
     }
 
     [Fact]
-    public async Task Connection_goes_on_after_a_request_that_waited()
+    public async Task Connection_is_reusable_after_a_blocking_request()
     {
         var change = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using HttpTestServer server = await StartAsync(routes => routes.Add("/wait", "GET", async exchange =>
@@ -83,9 +83,9 @@ public sealed class DirectSessionTests
         Assert.Equal(["?next "], Bodies(Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client))));
     }
 
-    /// <summary>Watchers ask again and again on one connection, and the web server would keep twice the memory for each.</summary>
+    /// <summary>Watchers send repeated requests on one connection, and Kestrel would use twice the memory for each watcher.</summary>
     [Fact]
-    public async Task Client_that_waits_again_and_again_is_never_handed_to_the_web_server()
+    public async Task Repeated_blocking_queries_are_never_handed_to_Kestrel()
     {
         await using HttpTestServer server = await StartAsync(routes => routes.Add("/wait", "GET", static async exchange =>
         {
@@ -101,9 +101,11 @@ public sealed class DirectSessionTests
         }
     }
 
-    /// <summary>A refusal looks whether its client is still there, and the next request ends anywhere in the buffer.</summary>
+    /// <summary>
+    /// An error response checks whether the client is still connected, and the next request can end at any offset in the buffer.
+    /// </summary>
     [Fact]
-    public async Task Connection_goes_on_after_refusals_of_requests_of_any_length()
+    public async Task Connection_is_reusable_after_errors_for_requests_of_any_length()
     {
         await using HttpTestServer server = await StartAsync(routes => routes.Add("/refuse", "GET", static exchange =>
         {
@@ -121,7 +123,7 @@ public sealed class DirectSessionTests
     }
 
     [Fact]
-    public async Task Stopped_server_ends_idle_connections()
+    public async Task Stopped_server_closes_idle_connections()
     {
         HttpTestServer server = await StartAsync();
         using Socket client = await server.ConnectAsync();
@@ -137,7 +139,7 @@ public sealed class DirectSessionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Stopping_server_waits_for_a_running_request_until_its_patience_ends(bool isPatient)
+    public async Task Stopping_server_waits_for_an_in_flight_request_until_the_timeout(bool isPatient)
     {
         var begun = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         var change = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -24,7 +24,7 @@ public sealed class ParkedQueryTests
     private readonly ConcurrentQueue<HttpExchange> _runs = new();
 
     [Fact]
-    public async Task Watches_share_their_exchanges_and_each_gets_the_result_of_its_one_call()
+    public async Task Watches_share_exchanges_and_each_gets_the_result_of_its_own_rpc()
     {
         await using HttpTestServer server = await StartAsync();
         List<(Socket Client, Call Call)> watches = [];
@@ -43,7 +43,7 @@ public sealed class ParkedQueryTests
     }
 
     [Fact]
-    public async Task Waits_of_the_agents_own_share_their_exchanges_and_begin_once()
+    public async Task Agent_local_waits_share_exchanges_and_start_only_once()
     {
         var waits = Channel.CreateUnbounded<TaskCompletionSource<string>>();
         await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add("/v1/kv/", "GET", async exchange =>
@@ -78,7 +78,7 @@ public sealed class ParkedQueryTests
     [InlineData("a%20b?index=1&raw&max_stale=1m", null)]
     [InlineData("a?index=1", "No cluster leader")]
     [InlineData("a?index=1", "Permission denied")]
-    public async Task Answer_is_that_of_the_web_server(string target, string? error)
+    public async Task Response_matches_Kestrel(string target, string? error)
     {
         await using HttpTestServer server = await StartAsync();
 
@@ -94,7 +94,7 @@ public sealed class ParkedQueryTests
     [InlineData("", "other", 7ul, false)]
     [InlineData("", "same", 8ul, false)]
     [InlineData("X-Consul-Token: another\r\n", "same", 7ul, false)]
-    public async Task Watch_gets_the_answer_of_the_one_before_only_with_the_same_request_and_result(
+    public async Task Watch_reuses_the_previous_response_only_for_the_same_request_and_result(
         string header, string value, ulong index, bool isShared)
     {
         await using HttpTestServer server = await StartAsync();
@@ -120,7 +120,7 @@ public sealed class ParkedQueryTests
     }
 
     [Fact]
-    public async Task Each_run_of_like_watches_costs_one_handler_and_their_connections_go_on()
+    public async Task Consecutive_identical_watches_run_one_handler_and_keep_their_connections()
     {
         await using HttpTestServer server = await StartAsync();
         DirEntry one = Entry("one");
@@ -149,7 +149,7 @@ public sealed class ParkedQueryTests
     }
 
     [Fact]
-    public async Task Requests_before_a_watch_are_answered_at_once_and_those_behind_it_after_it()
+    public async Task Pipelined_requests_before_a_watch_return_immediately_and_later_ones_wait()
     {
         await using HttpTestServer server = await StartAsync();
         using Socket client = await SendAsync(server, Get("before?raw") + Get("watch?raw&index=1") + Get("behind?raw", Close));
@@ -161,7 +161,7 @@ public sealed class ParkedQueryTests
     }
 
     [Fact]
-    public async Task Call_is_cancelled_when_its_client_goes()
+    public async Task Rpc_is_cancelled_when_its_client_disconnects()
     {
         await using HttpTestServer server = await StartAsync();
         Socket client = await SendAsync(server, Get("a?index=1"));
@@ -174,7 +174,7 @@ public sealed class ParkedQueryTests
     }
 
     [Fact]
-    public async Task Call_that_throws_costs_its_connection_alone()
+    public async Task Rpc_that_throws_closes_only_its_connection()
     {
         await using HttpTestServer server = await StartAsync();
         using Socket client = await SendAsync(server, Get("a?index=1"));
@@ -202,7 +202,10 @@ public sealed class ParkedQueryTests
         return RawAnswer.Parse(bytes[..await client.ReceiveAsync(bytes).WaitAsync(s_deadline)]);
     }
 
-    /// <summary>Returns when the connection awaits its call, which then goes on where the call is completed.</summary>
+    /// <summary>
+    /// Sends a blocking query and returns once the connection is awaiting its RPC. The connection then resumes on the thread that completes
+    /// the RPC.
+    /// </summary>
     private async Task<(Socket Client, Call Call)> FallAsleepAsync(HttpTestServer server, string header, string behind = "")
     {
         Socket client = await SendAsync(server, Get("a?raw&index=1", header) + behind);
@@ -232,7 +235,7 @@ public sealed class ParkedQueryTests
         return new ValueTask<RpcResult<DirEntry?>>(call.Result, 0);
     }
 
-    /// <summary>Gives its result once, as the calls of the product do.</summary>
+    /// <summary>Yields its result only once, like production RPCs.</summary>
     private sealed class Completion : IValueTaskSource<RpcResult<DirEntry?>>
     {
         private readonly TaskCompletionSource _awaited = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -262,7 +265,7 @@ public sealed class ParkedQueryTests
 
     private sealed record Call(KeyRequest Request, Completion Result)
     {
-        /// <summary>With the key as its value, as the request names it now.</summary>
+        /// <summary>Completes the RPC, using the request's current key as the value.</summary>
         public void Answer(string? error = null) => Result.SetResult(error is null
             ? RpcResult<DirEntry?>.Ok(
                 new DirEntry { Key = Request.Key.ToArray(), Value = Request.Key.ToArray(), ModifyIndex = 7 }, new QueryMeta(7, TimeSpan.Zero, true))

@@ -46,7 +46,7 @@ public sealed class RequestHeadTests
     [InlineData("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: -1\r\n\r\n")]
     [InlineData("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n")]
     [InlineData("PUT / HTTP/1.1\r\nHost: a\r\nContent-Length: 131073\r\n\r\n")]
-    public void What_leaves_doubt_is_special(string text)
+    public void Unusual_or_ambiguous_request_is_classified_as_special(string text)
     {
         Read(text, out HeadKind kind);
 
@@ -67,7 +67,7 @@ public sealed class RequestHeadTests
     }
 
     [Fact]
-    public void Text_of_the_request_before_is_taken_when_it_is_the_same()
+    public void Strings_of_the_previous_request_are_reused_when_equal()
     {
         var head = new RequestHead();
         byte[] first = Encoding.ASCII.GetBytes("GET /a HTTP/1.1\r\nHost: a\r\nX-Consul-Token: one\r\n\r\n");
@@ -84,7 +84,7 @@ public sealed class RequestHeadTests
     }
 
     [Fact]
-    public void Any_plain_request_is_read_whole_and_its_beginnings_are_incomplete() =>
+    public void Any_plain_request_is_parsed_and_its_prefixes_are_incomplete() =>
         Gen.Select(s_word, Gen.Select(s_word, s_word).Array[0, 20], Gen.Byte.Array[0, 50]).Holds((path, headers, body) =>
         {
             var text = new StringBuilder($"PUT /{path} HTTP/1.1\r\nHost: {path}\r\nContent-Length: {body.Length}\r\n");

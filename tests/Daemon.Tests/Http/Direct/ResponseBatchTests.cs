@@ -15,7 +15,7 @@ public sealed class ResponseBatchTests : IDisposable
     [InlineData(32, 0)]
     [InlineData(33, 32)]
     [InlineData(70, 64)]
-    public async Task Answers_leave_at_the_end_of_their_batch_or_when_enough_are_due(int count, int early)
+    public async Task Responses_are_flushed_when_the_batch_ends_or_is_full(int count, int early)
     {
         ResponseWriter[] outputs = [.. Enumerable.Range(0, count).Select(i => Written([(byte)i]))];
         await Task.Run(() =>
@@ -38,19 +38,19 @@ public sealed class ResponseBatchTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_waits_outside_a_batch() => Assert.True(ResponseBatch.SendAsync(Written([1])).IsCompleted);
+    public void Send_is_not_deferred_outside_a_batch() => Assert.True(ResponseBatch.SendAsync(Written([1])).IsCompleted);
 
     [Theory]
     [InlineData(0)]
     [InlineData(20_000)]
-    public void Neither_no_answer_nor_a_large_copy_waits(int bytes)
+    public void Empty_and_large_responses_are_not_deferred(int bytes)
     {
         using WorkBatch batch = WorkBatch.Begin();
         Assert.True(ResponseBatch.SendAsync(Written(new byte[bytes])).IsCompleted);
     }
 
     [Fact]
-    public Task A_closed_connection_holds_up_no_other_and_a_next_answer_does_not_wait() => Task.Run(() =>
+    public Task A_closed_connection_blocks_no_other_and_a_follow_up_send_is_not_deferred() => Task.Run(() =>
     {
         (ResponseWriter closed, ResponseWriter open) = (Written([1]), Written([2]));
         _pairs[0].Dispose();

@@ -6,12 +6,12 @@ namespace Consul.Fast.Daemon.Tests.Http.Direct;
 
 public sealed class ResponseWriterTests
 {
-    /// <summary>The socket takes all; a part of the body; a part of what was gathered before it.</summary>
+    /// <summary>Cases: the socket accepts everything; only part of the body; only part of the bytes buffered before the body.</summary>
     [Theory]
     [InlineData(100, 20_000, 1_000_000, true)]
     [InlineData(100, 2_000_000, 4096, false)]
     [InlineData(2_000_000, 20_000, 4096, false)]
-    public Task A_shared_body_comes_whole_and_in_order(int gathered, int body, int socketBytes, bool leavesWhole) =>
+    public Task A_shared_body_arrives_complete_and_in_order(int gathered, int body, int socketBytes, bool leavesWhole) =>
         ArrivesAsync(gathered, body, socketBytes, (writer, bytes) =>
         {
             writer.WriteShared(bytes);
@@ -20,7 +20,7 @@ public sealed class ResponseWriterTests
             Assert.Equal(leavesWhole, writer.UnflushedBytes == 0);
         });
 
-    /// <summary>A flush follows; more bytes; another such body.</summary>
+    /// <summary>Cases: the body is followed by a flush; by more bytes; by another shared body.</summary>
     [Theory]
     [InlineData(0, 1_000_000)]
     [InlineData(0, 4096)]
@@ -28,7 +28,7 @@ public sealed class ResponseWriterTests
     [InlineData(100, 4096)]
     [InlineData(50_000, 1_000_000)]
     [InlineData(50_000, 4096)]
-    public Task A_body_that_is_not_copied_goes_before_what_follows_it(int following, int socketBytes) =>
+    public Task A_zero_copy_body_is_sent_before_later_writes(int following, int socketBytes) =>
         ArrivesAsync(100, 300_000, socketBytes, (writer, bytes) =>
         {
             writer.WriteShared(bytes[..^following]);
@@ -36,12 +36,12 @@ public sealed class ResponseWriterTests
             writer.WriteShared(bytes[^following..]);
         });
 
-    /// <summary>The socket takes all; a part; nothing, since other bytes go first.</summary>
+    /// <summary>Cases: the socket accepts everything; only a part; nothing, because earlier bytes must be sent first.</summary>
     [Theory]
     [InlineData(0, 1000, 1_000_000, true)]
     [InlineData(0, 2_000_000, 4096, false)]
     [InlineData(100, 1000, 1_000_000, false)]
-    public Task A_repeated_answer_comes_whole_and_in_order(int gathered, int answer, int socketBytes, bool leavesWhole) =>
+    public Task A_reused_response_arrives_complete_and_in_order(int gathered, int answer, int socketBytes, bool leavesWhole) =>
         ArrivesAsync(gathered, answer, socketBytes, (writer, bytes) =>
         {
             writer.Repeat(bytes.Span);
@@ -49,7 +49,7 @@ public sealed class ResponseWriterTests
         });
 
     [Fact]
-    public async Task An_answer_to_a_closed_socket_is_dropped()
+    public async Task A_response_to_a_closed_socket_is_dropped()
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
         var writer = new ResponseWriter(socket);

@@ -7,9 +7,9 @@ namespace Consul.Fast.Daemon.Tests.Http.Direct;
 
 public sealed class ResumedTransportTests
 {
-    /// <summary>Whatever is consumed and looked at in whatever steps, the reader sees all bytes in order.</summary>
+    /// <summary>The reader sees all bytes in order, no matter how much it consumes and examines in each step.</summary>
     [Fact]
-    public void Reader_gets_the_beginning_and_the_rest() =>
+    public void Reader_gets_the_buffered_prefix_and_then_the_rest() =>
         Gen.Select(Gen.Byte.Array[1, 40], Gen.Byte.Array[0, 40].Array[0, 4], Gen.Int[0, 1000]).Holds((beginning, parts, seed) =>
         {
             var random = new Random(seed);
@@ -26,13 +26,13 @@ public sealed class ResumedTransportTests
             rest.Writer.Complete();
             while (Read(reader, seen, random))
             {
-                // Until the end.
+                // Drain the reader.
             }
 
             Assert.Equal([.. beginning, .. parts.SelectMany(static part => part)], seen);
         });
 
-    /// <returns>False at the end.</returns>
+    /// <returns>False at the end of the stream.</returns>
     private static bool Read(PipeReader reader, List<byte> seen, Random random)
     {
         if (!reader.TryRead(out ReadResult result)) return true;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Daemon.Tests.Http.Direct;
 
-/// <summary>Both ends of a connection on the loopback interface; the server's does not block.</summary>
+/// <summary>Both ends of a loopback connection. The server socket is non-blocking.</summary>
 internal sealed record SocketPair(Socket Server, NetworkStream Client) : IDisposable
 {
     public static SocketPair Open()

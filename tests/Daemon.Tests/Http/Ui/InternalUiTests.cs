@@ -3,7 +3,9 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Http.Ui;
 
-/// <summary>The calls of the web interface that Consul has, too. The texts are its answers to the same registrations.</summary>
+/// <summary>
+/// Tests the web UI endpoints that also exist in Consul. The expected bodies are Consul's responses for the same registrations.
+/// </summary>
 public sealed class InternalUiTests : IAsyncLifetime
 {
     private TestServer _server = null!;
@@ -28,7 +30,7 @@ public sealed class InternalUiTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task Services_are_summed_up()
+    public async Task Services_are_summarized()
     {
         Assert.Equal(
             """
@@ -51,9 +53,9 @@ public sealed class InternalUiTests : IAsyncLifetime
         Assert.Equal("[]", (await _server.GetAsync("/v1/internal/ui/services?filter=Service.Port==81")).Body);
     }
 
-    /// <summary>An indented answer is made from nothing, a plain one from the one before.</summary>
+    /// <summary>A <c>?pretty</c> response is built from scratch, while a compact response is updated from the previous one.</summary>
     [Fact]
-    public async Task List_that_is_kept_up_equals_one_made_anew()
+    public async Task Incrementally_updated_list_equals_a_rebuilt_list()
     {
         var random = new Random(18);
         string Any(params string[] all) => all[random.Next(all.Length)];
@@ -78,7 +80,7 @@ public sealed class InternalUiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nodes_have_everything_on_them_or_its_number()
+    public async Task Nodes_include_their_services_and_checks_or_counts()
     {
         JsonElement nodes = (await _server.GetAsync("/v1/internal/ui/nodes")).Json;
         Assert.Equal(["a0", "a1"], nodes.EnumerateArray().Take(2).Select(static node => node.GetProperty("Node").GetString()));
@@ -89,7 +91,7 @@ public sealed class InternalUiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task One_node_is_the_same_alone()
+    public async Task Single_node_matches_its_list_entry()
     {
         JsonElement nodes = (await _server.GetAsync("/v1/internal/ui/nodes")).Json;
         Assert.Equal(nodes[1].GetRawText(), (await _server.GetAsync("/v1/internal/ui/node/a1")).Body);
@@ -98,7 +100,7 @@ public sealed class InternalUiTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task History_is_that_of_a_served_interface() =>
+    public async Task History_requires_the_ui_to_be_enabled() =>
         Assert.Equal((404, "The web interface is not enabled"), Of(await _server.GetAsync("/v1/internal/ui/history")));
 
     private static (int Status, string Body) Of(Reply reply) => (reply.Status, reply.Body);

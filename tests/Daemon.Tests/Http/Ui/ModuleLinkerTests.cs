@@ -41,13 +41,13 @@ public sealed partial class ModuleLinkerTests
     [InlineData("import * as all from './x.js';")]
     [InlineData("import a from './x.js';")]
     [InlineData("import {\na } from './x.js';")]
-    public void Other_forms_are_refused(string module) => Assert.StartsWith(
+    public void Unsupported_import_and_export_forms_are_rejected(string module) => Assert.StartsWith(
         "a.js: unknown form", Assert.Throws<InvalidDataException>(() => ModuleLinker.Link([new("a.js", module)], "a.js")).Message,
         StringComparison.Ordinal);
 
-    /// <summary>What the linker could not notice.</summary>
+    /// <summary>Checks the constraints that the linker cannot detect itself.</summary>
     [Fact]
-    public void No_text_of_the_page_spans_lines_and_no_import_leads_in_a_circle()
+    public void Ui_has_no_multiline_template_literals_or_circular_imports()
     {
         Dictionary<string, string> modules = Directory
             .EnumerateFiles(Path.Combine(Checkout.Root(), "src", "Daemon", "Ui"), "*.js", SearchOption.AllDirectories)

@@ -20,7 +20,7 @@ public sealed partial class UiEndpointTests
     [InlineData("/ui/dc1/services", "../")]
     [InlineData("/ui/dc1/kv/a//b/%2e%2e/edit", "../../../../../../")]
     [InlineData("/ui/dc1/services/..", "../../")]
-    public async Task Page_answers_every_address_and_finds_its_root(string target, string root)
+    public async Task Index_is_served_for_every_path_with_the_right_base_href(string target, string root)
     {
         await using HttpTestServer server = await StartAsync();
         RawAnswer answer = await server.GetRawAsync(target);
@@ -29,7 +29,7 @@ public sealed partial class UiEndpointTests
     }
 
     [Fact]
-    public async Task Page_names_files_that_are_there_and_kept_for_ever()
+    public async Task Index_references_assets_that_exist_and_are_immutable()
     {
         await using HttpTestServer server = await StartAsync();
         string page = (await server.GetRawAsync("/ui/")).Body;
@@ -45,7 +45,7 @@ public sealed partial class UiEndpointTests
     }
 
     [Fact]
-    public async Task Missing_file_is_missing_and_no_page()
+    public async Task Missing_asset_returns_404_instead_of_the_index()
     {
         await using HttpTestServer server = await StartAsync();
         Assert.Equal((404, ""), await StatusAsync(server, "/ui/~0/app.js"));
@@ -54,7 +54,7 @@ public sealed partial class UiEndpointTests
     }
 
     [Fact]
-    public async Task Known_page_is_not_sent_again()
+    public async Task Matching_etag_returns_304()
     {
         await using HttpTestServer server = await StartAsync();
         RawAnswer first = await server.GetRawAsync("/ui/dc1/nodes");
@@ -63,7 +63,7 @@ public sealed partial class UiEndpointTests
     }
 
     [Fact]
-    public async Task Browser_is_told_to_refuse_everything_from_elsewhere()
+    public async Task Security_headers_block_cross_origin_content()
     {
         await using HttpTestServer server = await StartAsync();
         RawAnswer answer = await server.GetRawAsync("/ui/");
@@ -86,26 +86,26 @@ public sealed partial class UiEndpointTests
     [InlineData("/ui/", "../v1/")]
     [InlineData("/ops/consul/", "../../v1/")]
     [InlineData("/", "v1/")]
-    public async Task Page_finds_the_interface_from_wherever_it_is(string root, string interfaceRoot)
+    public async Task Ui_finds_the_api_from_any_content_path(string root, string interfaceRoot)
     {
         await using HttpTestServer server = await StartAsync(s_options with { UiPath = root }, new UiConfig { Enabled = true, ContentPath = root });
         string page = (await server.GetRawAsync(root + "dc1/services")).Body;
         string settings = System.Net.WebUtility.HtmlDecode(Settings().Match(page).Groups[1].Value);
         Assert.Equal(interfaceRoot, JsonDocument.Parse(settings).RootElement.GetProperty("api").GetString());
-        // Keys may have empty parts, which are part of their address.
+        // Keys may contain empty segments, which are preserved in their URL.
         RawAnswer odd = await server.GetRawAsync(root + "dc1/kv/a//b/%2E/edit");
         Assert.Equal((200, true), (odd.Status, odd.Body.Contains("<base href=\"../../../../../../\">", StringComparison.Ordinal)));
     }
 
     [Fact]
-    public async Task Settings_stay_text()
+    public async Task Settings_are_html_escaped()
     {
         await using HttpTestServer server = await StartAsync(s_options with { UiDashboards = SortedMap<string>.Create([new("service", "http://x/\"><script>alert(1)</script>")]) });
         Assert.DoesNotContain("<script>alert", (await server.GetRawAsync("/ui/")).Body, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Folder_of_an_operator_takes_the_place_of_the_page()
+    public async Task Custom_ui_dir_replaces_the_built_in_ui()
     {
         string folder = Directory.CreateTempSubdirectory("consul-fast-ui-").FullName;
         try
@@ -142,7 +142,7 @@ public sealed partial class UiEndpointTests
     }
 
     [Fact]
-    public async Task Robots_are_kept_out()
+    public async Task Robots_txt_disallows_everything()
     {
         await using HttpTestServer server = await StartAsync();
         Assert.Equal((200, "# http://www.robotstxt.org\nUser-agent: *\nDisallow: /"), await StatusAsync(server, "/robots.txt"));
