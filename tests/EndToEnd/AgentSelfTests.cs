@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The configuration in <c>agent/self</c> has the members that tools know from Consul, each of its kind.</summary>
+/// <summary>The configuration in <c>agent/self</c> has the fields that tools expect from Consul, with the same JSON types.</summary>
 public sealed class AgentSelfTests
 {
     private static readonly Dictionary<string, string> s_members = new()
@@ -54,7 +54,7 @@ public sealed class AgentSelfTests
     };
 
     [Fact]
-    public async Task Configuration_has_every_member_of_its_kind()
+    public async Task DebugConfig_has_every_field_with_its_JSON_type()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {

@@ -3,16 +3,16 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What the leader does for its servers by itself, and what operators may tell it.</summary>
+/// <summary>Tests Autopilot's automatic server management and the related operator commands.</summary>
 public sealed class AutopilotTests
 {
     private const string Health = "/v1/operator/autopilot/health";
 
-    /// <summary>Dead servers are looked for every ten seconds, after the pool has noticed.</summary>
+    /// <summary>Autopilot checks for dead servers every ten seconds, and only after gossip has detected the failure.</summary>
     private static readonly TimeSpan s_pruning = TimeSpan.FromSeconds(40);
 
     [Fact]
-    public async Task Dead_server_is_removed_once_enough_others_stay()
+    public async Task Dead_server_is_removed_once_min_quorum_allows_it()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3, autopilot: "\"min_quorum\":3");
         Agent leader = await group.AgreesAsync(3);
@@ -38,7 +38,7 @@ public sealed class AutopilotTests
     }
 
     [Fact]
-    public async Task Operator_decides_which_server_goes()
+    public async Task Operator_removes_a_dead_server_when_cleanup_is_disabled()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);

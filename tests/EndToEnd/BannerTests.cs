@@ -2,11 +2,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What the program says it is and what it serves.</summary>
+/// <summary>Tests the version and ports that the startup banner reports.</summary>
 public sealed class BannerTests
 {
     [Fact]
-    public async Task Banner_and_info_name_the_product_and_only_ports_that_answer()
+    public async Task Banner_and_info_show_the_product_and_only_listening_ports()
     {
         string config = """{"encrypt":"cg8StVXbQJ0gPvMd9o7yrg=="}""";
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
@@ -17,7 +17,7 @@ public sealed class BannerTests
         Assert.Contains($"(HTTP: {agent.HttpPort}, HTTPS: -1, gRPC: -1, DNS: {agent.DnsPort})\n", agent.Output.Text);
         Assert.Contains($"\tversion = 1.10.12\n\tversion_consul_fast = {number}\n", (await agent.Run("info")).Out);
 
-        // The key is kept, and gossip stays encrypted without it in the configuration.
+        // The keyring is persisted, so gossip stays encrypted after the key is removed from the configuration.
         await agent.KillAsync();
         await File.WriteAllTextAsync(agent.ConfigFile, "{}");
         await agent.RestartAsync();

@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>A body that is too large is refused with its limit, whatever the endpoint and however it is sent.</summary>
+/// <summary>An oversized request body is rejected with an error that states the limit, for every endpoint and transfer encoding.</summary>
 public sealed class BodyLimitTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private const int Megabyte = 1024 * 1024;
@@ -24,9 +24,9 @@ public sealed class BodyLimitTests(SharedAgent shared) : IClassFixture<SharedAge
     [InlineData("POST", "/v1/operator/keyring", 4_194_304)]
     [InlineData("PUT", "/v1/session/create", 4_194_304, false)]
     [InlineData("PUT", "/v1/event/fire/large", 4_194_304, false)]
-    public async Task Body_above_the_limit_is_refused(string method, string path, int limit, bool chunkedCounts = true)
+    public async Task Body_above_the_limit_is_rejected(string method, string path, int limit, bool chunkedCounts = true)
     {
-        // These two look at a body of declared length alone.
+        // The last two endpoints read the body only if it has a Content-Length.
         foreach (bool chunked in chunkedCounts ? (bool[])[false, true] : [false])
         {
             Answer answer = (await _agent.Api.Send(new HttpMethod(method), path, new Zeros(limit + 1, chunked))).Expect(413);
@@ -36,14 +36,14 @@ public sealed class BodyLimitTests(SharedAgent shared) : IClassFixture<SharedAge
     }
 
     [Fact]
-    public async Task Value_from_a_pipe_is_taken_up_to_the_limit()
+    public async Task Chunked_value_is_accepted_up_to_the_limit()
     {
         Assert.Equal("true", (await _agent.Api.Send(HttpMethod.Put, "/v1/kv/pipe", new Zeros(524_288, chunked: true))).Expect(200).Text);
         Assert.Equal(524_288, (await _agent.Api.Get("/v1/kv/pipe?raw")).Expect(200).Body.Length);
     }
 
     [Fact]
-    public async Task Huge_body_takes_no_memory()
+    public async Task Huge_body_is_not_buffered()
     {
         long before = PeakMemory();
         foreach (string path in (string[])["/v1/agent/service/register", "/v1/kv/huge"])
@@ -60,7 +60,7 @@ public sealed class BodyLimitTests(SharedAgent shared) : IClassFixture<SharedAge
         return 1024 * long.Parse(line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)[1], CultureInfo.InvariantCulture);
     }
 
-    /// <summary>Zero bytes, with their number in front or in chunks.</summary>
+    /// <summary>A body of zero-valued bytes, sent either chunked or with a Content-Length.</summary>
     private sealed class Zeros(long length, bool chunked) : HttpContent
     {
         private static readonly byte[] s_part = new byte[64 * 1024];

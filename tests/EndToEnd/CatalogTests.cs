@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Catalog, health, the local agent and the cluster's own endpoints, through a running agent.</summary>
+/// <summary>Tests the catalog, health, agent and cluster endpoints against a running agent.</summary>
 [Trait("Suite", "Smoke")]
 public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
@@ -59,7 +59,7 @@ public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent
     }
 
     [Fact]
-    public async Task Session_ends_with_its_ttl_refused_out_of_range()
+    public async Task Session_lifecycle_works_and_out_of_range_ttl_is_rejected()
     {
         Answer bad = await _api.Put("/v1/session/create", """{"TTL":"5s"}""");
         Assert.Equal("Invalid Session TTL '5000000000', must be between [10s=24h0m0s]", bad.Expect(500).Text);
@@ -89,11 +89,11 @@ public sealed class CatalogTests(SharedAgent shared) : IClassFixture<SharedAgent
     [InlineData("GET", "/v1/kv/x?index=zz", 400, "Invalid index")]
     [InlineData("GET", "/v1/kv/x?wait=zz", 400, "Invalid wait time")]
     [InlineData("PUT", "/v1/agent/service/deregister/nosuch", 200, "")]
-    public async Task Answer_is_as_specified(string method, string path, int status, string text) =>
+    public async Task Response_is_as_specified(string method, string path, int status, string text) =>
         Assert.Equal(text, (await _api.Send(new HttpMethod(method), path)).Expect(status).Text);
 
     [Fact]
-    public async Task Every_v1_answer_carries_the_common_headers()
+    public async Task Every_v1_response_carries_the_common_headers()
     {
         Answer answer = await _api.Get("/v1/status/leader");
         Assert.Equal("Accept-Encoding", answer.Headers["Vary"]);

@@ -2,11 +2,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Health checks while the configuration is read again and again.</summary>
+/// <summary>Tests health checks during repeated configuration reloads.</summary>
 public sealed class CheckReloadTests
 {
     [Fact]
-    public async Task Reloads_do_not_begin_the_count_of_failures_anew()
+    public async Task Reloads_do_not_reset_the_failure_count()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {

@@ -2,14 +2,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Scripts of health checks as children of the agent.</summary>
+/// <summary>Tests script checks as child processes of the agent.</summary>
 public sealed class CheckScriptTests
 {
-    /// <summary>A parent that does not want to know when its children end, as some supervisors are.</summary>
+    /// <summary>Starts the agent with SIGCHLD ignored, as some supervisors do.</summary>
     private static readonly string[] Ignoring = ["env", "--ignore-signal=CHLD"];
 
     [Fact]
-    public async Task Exit_codes_count_when_the_parent_ignores_ended_children()
+    public async Task Exit_codes_are_honored_when_the_parent_ignores_SIGCHLD()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
@@ -46,7 +46,7 @@ public sealed class CheckScriptTests
     private static async Task<string?> Status(Agent agent, string check) =>
         (await agent.Api.Get("/v1/agent/checks")).Json.GetProperty(check).GetProperty("Status").GetString();
 
-    /// <summary>One that has ended may wait for its new parent to look.</summary>
+    /// <summary>Treats a zombie, which its new parent has not reaped yet, as not running.</summary>
     private static bool IsRunning(string pid)
     {
         try

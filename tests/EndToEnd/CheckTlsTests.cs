@@ -8,7 +8,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Whose certificate an HTTPS check accepts, when the host trusts the authority.</summary>
+/// <summary>Tests which certificates an HTTPS check accepts when the host trusts the CA.</summary>
 public sealed class CheckTlsTests : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -29,7 +29,7 @@ public sealed class CheckTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificate_must_carry_the_name_of_the_check_and_no_other()
+    public async Task Certificate_must_match_the_server_name_of_the_check()
     {
         string trusted = Path.Combine(Leftovers.NewFolder("authority"), "ca.pem");
         File.WriteAllText(trusted, _authority.Pem);
@@ -89,7 +89,7 @@ public sealed class CheckTlsTests : IDisposable
             }
             catch (Exception fault) when (fault is IOException or AuthenticationException)
             {
-                // The agent did not like the certificate.
+                // The agent rejected the certificate.
             }
         }
     }

@@ -4,7 +4,9 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The commands of <c>lock</c> and <c>watch</c> end with all their processes, and can use the terminal.</summary>
+/// <summary>
+/// The child commands of <c>lock</c> and <c>watch</c> are terminated with all their descendants, and can use the terminal.
+/// </summary>
 public sealed class ChildGroupTests : IAsyncLifetime
 {
     private readonly List<Process> _processes = [];

@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Behaviour that client programs in the field rely on, one test for each.</summary>
+/// <summary>Tests behaviors that existing Consul clients rely on, one per test.</summary>
 [Collection(nameof(TimedTests))]
 public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
@@ -45,7 +45,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     }
 
     [Fact]
-    public async Task Index_never_goes_back_over_restart_and_restore()
+    public async Task Index_never_decreases_across_restart_and_restore()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { NodeName = "trap" });
         await agent.Api.Put("/v1/kv/k", "1");
@@ -78,7 +78,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     [InlineData("1ms")]
     [InlineData("50ms")]
     [InlineData("0.001m")]
-    public async Task Wait_takes_fractions_and_units(string wait)
+    public async Task Wait_accepts_fractions_and_units(string wait)
     {
         ulong index = (await _api.Get("/v1/kv/trap/units")).Index;
         (await _api.Get($"/v1/kv/trap/units?index={index + 1_000_000}&wait={wait}").WaitAsync(TimeSpan.FromSeconds(5))).Expect(404);
@@ -132,7 +132,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     }
 
     [Fact]
-    public async Task Request_keys_are_case_insensitive_and_durations_free()
+    public async Task Request_keys_are_case_insensitive_and_durations_are_lenient()
     {
         string id = (await _api.Put("/v1/session/create", """{"name":"x","ttl":"10s","lockdelay":"0.001s","BEHAVIOR":"delete"}"""))
             .Expect(200).Json.GetProperty("ID").GetString()!;
@@ -183,11 +183,11 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     [InlineData("/v1/session/renew/11111111-1111-1111-1111-111111111111", "", 404, "Session id '11111111-1111-1111-1111-111111111111' not found")]
     [InlineData("/v1/agent/check/pass/trap-nope", "", 500, "CheckID \"trap-nope\" does not have associated TTL")]
     [InlineData("/v1/agent/check/update/trap-nope", """{"Status":"passing"}""", 500, "CheckID \"trap-nope\" does not have associated TTL")]
-    public async Task Texts_that_programs_match_are_kept(string path, string body, int status, string start) =>
+    public async Task Error_messages_that_clients_match_are_preserved(string path, string body, int status, string start) =>
         Assert.StartsWith(start, (await _api.Put(path, body)).Expect(status).Text);
 
     [Fact]
-    public async Task Too_large_is_said_so()
+    public async Task Oversized_requests_get_descriptive_413_errors()
     {
         Assert.Contains("too large", (await _api.Put("/v1/kv/trap/large", new byte[524_289])).Expect(413).Text);
         string operations = string.Join(',', Enumerable.Repeat("""{"KV":{"Verb":"get","Key":"trap/row"}}""", 129));
@@ -195,7 +195,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     }
 
     [Fact]
-    public async Task Registration_repeated_moves_no_index()
+    public async Task Identical_registration_does_not_advance_the_index()
     {
         const string service = """{"Name":"trap-same","Port":80,"Tags":["a"],"Check":{"TTL":"60s","Status":"passing"}}""";
         await _api.Put("/v1/agent/service/register", service);
@@ -207,7 +207,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     }
 
     [Fact]
-    public async Task Agent_writes_by_get_are_refused()
+    public async Task Agent_writes_via_GET_are_rejected()
     {
         Answer answer = await _api.Get("/v1/agent/service/deregister/x");
         Assert.Equal("method GET not allowed", answer.Expect(405).Text);
@@ -215,7 +215,7 @@ public sealed class ClientTrapTests(SharedAgent shared) : IClassFixture<SharedAg
     }
 
     [Fact]
-    public async Task Datacenter_is_where_programs_look_for_it()
+    public async Task Agent_self_has_the_config_fields_that_clients_read()
     {
         JsonElement config = (await _api.Get("/v1/agent/self")).Json.GetProperty("Config");
         Assert.Equal("dc1", config.GetProperty("Datacenter").GetString());

@@ -7,7 +7,10 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The files of a cluster with a gossip key, certificates and tokens, whose clients get all three from the servers.</summary>
+/// <summary>
+/// The files of a cluster secured with a gossip key, TLS and ACLs. Clients get their key, certificate and token from the servers via
+/// auto-config.
+/// </summary>
 internal sealed class ClosedCluster : IDisposable
 {
     public const string Manager = "token=11111111-1111-1111-1111-111111111111";
@@ -43,14 +46,14 @@ internal sealed class ClosedCluster : IDisposable
 
     public JsonNode Kept(string node) => JsonNode.Parse(File.ReadAllText(KeptFile(node)))!;
 
-    /// <summary>For a client of either kind that knows one server and the authority, and nothing else.</summary>
+    /// <summary>Returns the flags for a Consul or Consul.Fast client that knows only one server address and the CA.</summary>
     public string[] ClientFlags(string node, int serverPort) =>
     [
         TrustFlag, $"-data-dir={_folder}/{node}", "-retry-interval=1s",
         $$"""-hcl=auto_config { enabled = true intro_token_file = "{{IntroFile(node)}}" server_addresses = ["127.0.0.1:{{serverPort}}"] }""",
     ];
 
-    /// <summary>Starts an agent of ours, which is a client unless the flags say otherwise.</summary>
+    /// <summary>Starts a Consul.Fast agent, which is a client unless the flags say otherwise.</summary>
     public static Agent Launch(string node, params string[] flags) => Agent.Launch(new AgentOptions
     {
         NodeName = node,
@@ -58,7 +61,7 @@ internal sealed class ClosedCluster : IDisposable
         Flags = [$"-node={node}", "-bind=127.0.0.1", "-client=127.0.0.1", "-data-dir=data", .. flags],
     });
 
-    /// <summary>Waits until a write passes through an agent, which takes the gossip key and a certificate.</summary>
+    /// <summary>Waits until a write through the agent succeeds, which requires the gossip key and a certificate.</summary>
     public static async Task WritesAsync(Api agent, ProcessOutput output)
     {
         try
@@ -72,7 +75,7 @@ internal sealed class ClosedCluster : IDisposable
         }
     }
 
-    /// <summary>Gives the mesh another root.</summary>
+    /// <summary>Rotates the Connect CA root.</summary>
     public static async Task RotateAsync(Api server)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);

@@ -2,15 +2,15 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Service managers and scripts start programs without standard streams.</summary>
+/// <summary>Service managers and scripts may start the agent with its standard streams closed.</summary>
 public sealed class ClosedOutputTests
 {
     [Fact]
-    public async Task Agent_without_standard_streams_runs_and_prints_into_nothing()
+    public async Task Agent_with_closed_standard_streams_runs_and_writes_to_dev_null()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Wrapper = ["sh", "-c", "exec \"$0\" \"$@\" <&- >&- 2>&-"] });
         (await agent.Api.Put("/v1/kv/a", "b")).Expect(200);
-        // A runtime that compiles while it runs has taken them for itself before the program begins.
+        // In a JIT build, the runtime has already reused these descriptors before Main runs.
         for (int stream = 0; stream <= 2 && ProgramFile.IsPublished; stream++)
         {
             Assert.Equal("/dev/null", new FileInfo($"/proc/{agent.ProcessId}/fd/{stream}").LinkTarget);

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Agents of one machine that find failures within a second or two; ends them all.</summary>
+/// <summary>A group of local agents tuned to detect failures within a second or two. Disposing it stops all of them.</summary>
 internal sealed class Cluster : IDisposable
 {
     internal const string Gossip = """
@@ -12,7 +12,7 @@ internal sealed class Cluster : IDisposable
         "performance":{"raft_multiplier":1,"leave_drain_time":"10ms"}
         """;
 
-    /// <summary>Not as short as it gets: the servers share the machine with all other tests.</summary>
+    /// <summary>Deliberately not minimal, because the servers share the machine with all other tests.</summary>
     private const string ServerTimes = """
         "gossip_lan":{"gossip_interval":"50ms","probe_interval":"500ms","probe_timeout":"300ms","suspicion_mult":3},
         "performance":{"raft_multiplier":3,"leave_drain_time":"1s","rpc_hold_timeout":"20s"}
@@ -20,8 +20,8 @@ internal sealed class Cluster : IDisposable
 
     private readonly List<Agent> _agents = [];
 
-    /// <summary>A server that leads.</summary>
-    /// <param name="config">More keys of the configuration, without braces.</param>
+    /// <summary>Starts a single server and waits until it is the leader.</summary>
+    /// <param name="config">Additional JSON configuration keys, without braces.</param>
     public async Task<Agent> ServerAsync(string name, string config = "", params string[] flags)
     {
         Agent agent = Agent.Launch(new AgentOptions { NodeName = name, Config = Config(config), Flags = flags });
@@ -30,8 +30,8 @@ internal sealed class Cluster : IDisposable
         return agent;
     }
 
-    /// <summary>Servers that have founded a cluster together.</summary>
-    /// <param name="config">More keys of the configuration, without braces.</param>
+    /// <summary>Starts servers and waits until they have bootstrapped a cluster.</summary>
+    /// <param name="config">Additional JSON configuration keys, without braces.</param>
     public async Task<Agent[]> ServersAsync(int count, string config = "")
     {
         Agent[] servers = [.. Enumerable.Range(1, count).Select(number => LaunchServer($"s{number}", count, config))];
@@ -46,14 +46,14 @@ internal sealed class Cluster : IDisposable
         return servers;
     }
 
-    /// <summary>The server that leads, as another one sees it; null for none.</summary>
+    /// <summary>Returns the leader as seen by the given agent, or null if there is none.</summary>
     public static async Task<Agent?> LeaderAsync(Agent asked, IEnumerable<Agent> servers)
     {
         string address = await LeaderOf(asked);
         return servers.FirstOrDefault(server => address == $"127.0.0.1:{server.ServerPort}");
     }
 
-    /// <summary>A client agent that knows nobody yet.</summary>
+    /// <summary>Starts a client agent that has not joined a cluster.</summary>
     public async Task<Agent> ClientAsync(string name, string config = "", params string[] flags)
     {
         string data = Path.Combine(Leftovers.NewFolder(name), "data");
@@ -71,7 +71,7 @@ internal sealed class Cluster : IDisposable
         return agent;
     }
 
-    /// <summary>A client agent that has joined the pool of another agent.</summary>
+    /// <summary>Starts a client agent and joins it to another agent's gossip pool.</summary>
     public async Task<Agent> JoinedClientAsync(string name, Agent other)
     {
         Agent agent = await ClientAsync(name);
@@ -82,12 +82,12 @@ internal sealed class Cluster : IDisposable
 
     public static Task Running(Agent agent) => Until.True(() => agent.Output.Contains("Consul agent running!"), $"{agent.Name} runs");
 
-    /// <summary>Waits until an agent sees a member like this.</summary>
-    /// <param name="status">The number of the API: 1 alive, 3 left, 4 failed; 0 for not at all.</param>
+    /// <summary>Waits until the agent sees the member with the given status.</summary>
+    /// <param name="status">The API's status code: 1 alive, 3 left, 4 failed; 0 if the member is absent.</param>
     public static Task Sees(Agent agent, string member, int status, string query = "") => Until.True(
         async () => await StatusOf(agent, member, query) == status, $"{agent.Name} sees {member} with status {status}");
 
-    /// <summary>Waits until the catalog of an agent's servers shows the health of a node like this; null for no such node.</summary>
+    /// <summary>Waits until the node's serfHealth check has the given status in the catalog. Null means that the node is absent.</summary>
     public static Task Health(Agent agent, string node, string? status) => Until.True(
         async () => (await agent.Api.Get($"/v1/health/node/{node}")) is { Status: 200 } answer && SerfHealth(answer.Json) == status,
         $"the health of {node} is {status ?? "gone"}");

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Agents that find each other by gossip: joining, failing, leaving, coming back.</summary>
+/// <summary>Tests gossip membership: agents join, fail, leave and rejoin.</summary>
 public sealed class ClusterTests : IDisposable
 {
     private const string Key = "AAECAwQFBgcICQoLDA0ODw==";
@@ -56,7 +56,7 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task Killed_client_comes_back_by_its_snapshot()
+    public async Task Killed_client_rejoins_from_its_serf_snapshot()
     {
         Agent server = await _cluster.ServerAsync("s1");
         Agent client = await _cluster.JoinedClientAsync("c1", server);
@@ -75,7 +75,7 @@ public sealed class ClusterTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("-rejoin")]
-    public async Task Client_that_left_comes_back_only_if_it_was_told_to(string flag)
+    public async Task Client_that_left_rejoins_only_with_the_rejoin_flag(string flag)
     {
         Agent server = await _cluster.ServerAsync("s1");
         Agent client = await _cluster.ClientAsync("c1", "", flag.Length > 0 ? [flag] : []);
@@ -116,7 +116,7 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task Server_leaves_in_order_and_its_clients_forget_it()
+    public async Task Server_leaves_gracefully_and_its_clients_forget_it()
     {
         Agent server = await _cluster.ServerAsync("s1");
         Agent client = await _cluster.JoinedClientAsync("c1", server);
@@ -129,7 +129,7 @@ public sealed class ClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task Agent_of_another_datacenter_is_refused()
+    public async Task Agent_of_another_datacenter_is_rejected()
     {
         Agent server = await _cluster.ServerAsync("s1");
         Agent client = await _cluster.ClientAsync("c1", "\"datacenter\":\"dc2\"");
@@ -146,7 +146,7 @@ public sealed class ClusterTests : IDisposable
     [InlineData(Key, OtherKey, false)]
     [InlineData(Key, null, false)]
     [InlineData(null, Key, false)]
-    public async Task Only_agents_with_the_key_are_let_in(string? theirs, string? ours, bool joins)
+    public async Task Only_agents_with_the_gossip_key_can_join(string? theirs, string? ours, bool joins)
     {
         Agent server = await _cluster.ServerAsync("s1", theirs is null ? "" : $"\"encrypt\":\"{theirs}\"");
         Agent client = await _cluster.ClientAsync("c1", ours is null ? "" : $"\"encrypt\":\"{ours}\"");
@@ -164,7 +164,7 @@ public sealed class ClusterTests : IDisposable
     [Theory]
     [InlineData("lan", "LAN Serf: Failed to create memberlist: Could not set up network transport: failed to obtain an address: ")]
     [InlineData("wan", "WAN Serf: ")]
-    public async Task Port_that_is_taken_is_told_in_the_words_of_consul(string pool, string head)
+    public async Task Port_in_use_is_reported_with_the_Consul_message(string pool, string head)
     {
         Agent server = await _cluster.ServerAsync("s1");
         int port = pool == "lan" ? server.LanPort : server.WanPort;

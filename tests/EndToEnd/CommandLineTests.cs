@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The commands against a running agent.</summary>
+/// <summary>Tests CLI commands against a running agent.</summary>
 public sealed class CommandLineTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Agent _agent = shared.Agent;
@@ -25,7 +25,7 @@ public sealed class CommandLineTests(SharedAgent shared) : IClassFixture<SharedA
     }
 
     [Fact]
-    public async Task Check_and_set_and_locks_report()
+    public async Task Check_and_set_and_lock_failures_are_reported()
     {
         Assert.Equal(0, (await _agent.Run("kv", "put", "-cas", "cli/cas", "1")).Exit);
         Assert.Equal("Error! Did not write to cli/cas: CAS performed with index=0 and key already exists.\n",
@@ -63,7 +63,7 @@ public sealed class CommandLineTests(SharedAgent shared) : IClassFixture<SharedA
     }
 
     [Fact]
-    public async Task Maintenance_is_switched_and_listed()
+    public async Task Maintenance_is_toggled_and_listed()
     {
         Assert.Equal("Node maintenance is now enabled\n", (await _agent.Run("maint", "-enable", "-reason=disk swap")).Out);
         Assert.Equal("Node:\n  Name:   n1\n  Reason: disk swap\n\n", (await _agent.Run("maint")).Out);
@@ -125,7 +125,7 @@ public sealed class CommandLineTests(SharedAgent shared) : IClassFixture<SharedA
     }
 
     [Fact]
-    public async Task Missing_agent_is_named()
+    public async Task Unreachable_agent_is_reported()
     {
         CommandResult result = await CommandResult.Of(["kv", "get", "-http-addr=127.0.0.1:1", "x"]);
         Assert.Equal(new CommandResult(1, "", "Error querying Consul agent: Get \"http://127.0.0.1:1/v1/kv/x\": "

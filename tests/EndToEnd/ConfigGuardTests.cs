@@ -3,17 +3,17 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>An agent that cannot give the protection it is asked for does not pretend to.</summary>
+/// <summary>An agent never appears to enforce a security setting that is not in effect.</summary>
 public sealed class ConfigGuardTests
 {
     private const string AccessControl = """{"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"all"}}}""";
 
     [Fact]
-    public async Task Agent_with_access_control_serves_who_has_a_token()
+    public async Task Agent_with_ACLs_serves_only_requests_with_a_valid_token()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = AccessControl });
         Assert.Equal("deny", (await agent.Api.Get("/v1/status/leader")).Headers["X-Consul-Default-Acl-Policy"]);
-        // The leader makes the token as soon as it leads.
+        // The leader creates the master token as soon as it gains leadership.
         await Until.True(async () => (await agent.Api.Put("/v1/kv/k?token=all", "v")).Status == 200, "a write with the token");
         (await agent.Api.Get("/v1/kv/k?token=all")).Expect(200);
         Assert.Equal("Permission denied", (await agent.Api.Get("/v1/kv/k")).Expect(403).Text);
@@ -23,7 +23,7 @@ public sealed class ConfigGuardTests
     }
 
     [Fact]
-    public async Task Reload_tells_what_it_does_not_apply()
+    public async Task Reload_logs_the_settings_it_does_not_apply()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"enable_script_checks":true}""" });
         await File.WriteAllTextAsync(agent.ConfigFile, """{"enable_script_checks":false,"http_config":{"block_endpoints":["/v1/catalog"]}}""");
@@ -53,7 +53,7 @@ public sealed class ConfigGuardTests
     }
 
     [Fact]
-    public async Task Services_of_a_file_are_registered_whatever_else_it_asks_for()
+    public async Task Services_register_ignores_other_settings_in_the_file()
     {
         using Agent agent = await Agent.StartAsync();
         string file = Path.Combine(agent.Folder, "all.json");

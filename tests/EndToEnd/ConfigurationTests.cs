@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Where settings come from, and listeners that settings make.</summary>
+/// <summary>Tests configuration sources and their precedence, and the configured listeners.</summary>
 public sealed class ConfigurationTests
 {
     [Fact]
@@ -23,7 +23,7 @@ public sealed class ConfigurationTests
     }
 
     [Fact]
-    public async Task Agent_ignores_the_variables_of_the_client()
+    public async Task Agent_ignores_the_CLI_environment_variables()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Environment = new() { ["CONSUL_HTTP_ADDR"] = "127.0.0.1:1" } });
         Assert.True(await agent.Api.HasLeader());

@@ -2,13 +2,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Tokens in a datacenter that copies them from the primary one.</summary>
+/// <summary>Tests tokens in a secondary datacenter that replicates them from the primary.</summary>
 public sealed class CopiedTokenTests
 {
     private const string Master = "11111111-2222-3333-4444-555555555555";
 
     [Fact]
-    public async Task They_count_while_the_primary_datacenter_is_away_and_nothing_can_be_copied()
+    public async Task Replicated_tokens_work_while_the_primary_datacenter_is_down()
     {
         using Agent primary = await Agent.StartAsync(new AgentOptions { NodeName = "n1", Config = Config($"\"master\":\"{Master}\"") });
         string join = $"\"datacenter\":\"dc2\",\"retry_join_wan\":[\"127.0.0.1:{primary.WanPort}\"],\"retry_interval_wan\":\"1s\",";

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What was acknowledged is never lost, whenever the process dies.</summary>
+/// <summary>Acknowledged writes are never lost, no matter when the process is killed.</summary>
 [Trait("Suite", "Smoke")]
 public sealed class CrashTests
 {
@@ -13,7 +13,7 @@ public sealed class CrashTests
     [Fact]
     public async Task Acknowledged_writes_survive_kill_after_kill()
     {
-        // Snapshots and truncations of the log happen in between.
+        // Low thresholds make snapshots and log compaction happen during the test.
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
             Config = """{"raft_snapshot_threshold":200,"raft_snapshot_interval":"1s","raft_trailing_logs":100}""",
@@ -33,7 +33,7 @@ public sealed class CrashTests
         }
     }
 
-    /// <summary>Compares every key with its value; the index of the tree never goes back.</summary>
+    /// <summary>Verifies every acknowledged key and value, and that the prefix's index never decreases.</summary>
     private static async Task<ulong> AllPresent(Agent agent, ConcurrentDictionary<string, string> acknowledged, ulong before, int round)
     {
         Answer answer = (await agent.Api.Get("/v1/kv/crash/?recurse")).Expect(200);

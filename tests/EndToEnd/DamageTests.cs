@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Data that is damaged or gone ends the start with a message that names it, and never with a stack trace.</summary>
+/// <summary>Corrupt or missing data aborts startup with a message that names the path, never with a stack trace.</summary>
 public sealed class DamageTests
 {
     public static readonly TheoryData<string> Damages =
@@ -12,7 +12,7 @@ public sealed class DamageTests
 
     [Theory]
     [MemberData(nameof(Damages))]
-    public async Task Damage_is_named_and_ends_the_start(string damage)
+    public async Task Corruption_is_reported_and_aborts_startup(string damage)
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
@@ -35,7 +35,7 @@ public sealed class DamageTests
         Assert.DoesNotContain("   at ", agent.Output.Text);
     }
 
-    /// <summary>Does it, and returns the path that the message must name.</summary>
+    /// <summary>Applies the damage and returns the path that the error message must name.</summary>
     private static string Damage(string damage, string raft)
     {
         string snapshots = Path.Combine(raft, "snapshots");

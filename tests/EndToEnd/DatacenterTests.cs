@@ -3,13 +3,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Two datacenters of one server each, and a client agent of the first.</summary>
+/// <summary>Tests two datacenters with one server each, plus a client agent in the first.</summary>
 public sealed class DatacenterTests : IDisposable
 {
     private const string Key = "AAECAwQFBgcICQoLDA0ODw==";
     private const string NewKey = "DwECAwQFBgcICQoLDA0ODw==";
 
-    /// <summary>What Consul 1.10 does with a datacenter that does not exist, for every endpoint.</summary>
+    /// <summary>Whether each Consul 1.10 endpoint honors or ignores a <c>dc</c> parameter that names an unknown datacenter.</summary>
     private const string Recorded = """
         honoured GET /v1/kv/k/a?dc=dc9
         honoured GET /v1/kv/k/?recurse&dc=dc9
@@ -205,8 +205,8 @@ public sealed class DatacenterTests : IDisposable
     }
 
     /// <summary>
-    /// Keys of the other datacenter's LAN pool are reached by no gossip of this one. On a busy machine an answer may come too late for
-    /// the quick pools of these tests, so that the operations, which can be repeated, are.
+    /// Verifies that keyring operations reach the other datacenter's LAN pool, which local gossip does not. The operations are idempotent
+    /// and are retried, because on a busy machine a response may miss the short gossip timeouts of these tests.
     /// </summary>
     private static async Task KeysChangeEverywhere(Agent first, Agent second)
     {
@@ -228,7 +228,9 @@ public sealed class DatacenterTests : IDisposable
         return answer;
     }
 
-    /// <summary>Endpoints that do not exist yet are left out: they answer 404 without an index.</summary>
+    /// <summary>
+    /// Returns the endpoints that differ from the recording. Unimplemented endpoints, which return 404 without an index, are skipped.
+    /// </summary>
     private static async Task<List<string>> Differences(Agent agent)
     {
         List<string> faults = [];

@@ -4,13 +4,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Neither many connections nor a single busy one takes the agent from the others.</summary>
+/// <summary>Neither many connections nor a single busy connection starves other clients.</summary>
 public sealed class DescriptorTests
 {
     private const string Unlimited = """{"limits":{"http_max_conns_per_client":0}}""";
 
     [Fact]
-    public async Task Connections_beyond_the_open_files_wait_and_the_others_are_served()
+    public async Task Connections_beyond_the_descriptor_limit_wait_while_others_are_served()
     {
         const int Files = 600;
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = Unlimited, Wrapper = ["prlimit", $"--nofile={Files}:{Files}"] });
@@ -22,7 +22,7 @@ public sealed class DescriptorTests
         {
             for (int i = 0; i < Files; i++) waiting.Add(await ConnectAsync(agent, query));
             await Until.True(() => agent.Output.Text.Contains("Nearly all files are open", StringComparison.Ordinal), "the line about open files");
-            // On a connection from before.
+            // This request uses a connection that was opened earlier.
             (await agent.Api.Put("/v1/kv/watched", "2")).Expect(200);
             await Until.True(() => waiting.Count(static socket => socket.Available > 0) > Files / 4, "the queries that were accepted to wake");
             Assert.Single(agent.Output.Text.Split('\n'), static line => line.Contains("files are open", StringComparison.Ordinal));
@@ -37,7 +37,7 @@ public sealed class DescriptorTests
     }
 
     [Fact]
-    public async Task Client_that_never_pauses_leaves_the_others_their_turn()
+    public async Task Pipelining_client_does_not_starve_others()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = Unlimited });
         byte[] requests = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat("GET /v1/kv/none HTTP/1.1\r\nHost: x\r\n\r\n", 2000)));
@@ -48,7 +48,7 @@ public sealed class DescriptorTests
         Task writing = Task.Run(() => UntilStopped(() => busy.SendAsync(requests, stop.Token)));
         for (int i = 0; i < 50; i++)
         {
-            // Each on a connection of its own, since connections are spread over the threads.
+            // Use a new connection for each request, because connections are distributed across threads.
             using var other = new Api($"http://{agent.HttpAddress}");
             (await other.Get("/v1/status/leader").WaitAsync(TimeSpan.FromSeconds(5))).Expect(200);
         }

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Logs that end in the middle of a write, logs that are damaged, disks that are full.</summary>
+/// <summary>Tests torn writes, corrupt Raft logs and full disks.</summary>
 public sealed class DiskTests
 {
     private const int Keys = 60;
@@ -45,7 +45,7 @@ public sealed class DiskTests
     }
 
     [Fact]
-    public async Task Data_of_a_newer_version_is_refused()
+    public async Task Data_of_a_newer_version_is_rejected()
     {
         using Agent agent = await Agent.StartAsync();
         await agent.KillAsync();
@@ -57,12 +57,12 @@ public sealed class DiskTests
     }
 
     [Fact]
-    public async Task Full_disk_refuses_writes_and_keeps_what_was_acknowledged()
+    public async Task Full_disk_rejects_writes_and_preserves_acknowledged_ones()
     {
         using var disk = SmallDisk.TryMount(100);
         if (disk is null)
         {
-            await Disk_without_room_for_a_log_refuses_the_start();
+            await Disk_without_space_for_a_log_fails_startup();
             return;
         }
 
@@ -88,11 +88,11 @@ public sealed class DiskTests
     }
 
     [Fact]
-    public async Task Disk_without_room_for_a_log_refuses_the_start()
+    public async Task Disk_without_space_for_a_log_fails_startup()
     {
-        // A limit on the size of a file stands in for the full disk: it needs no mount and works for every user.
+        // A file size limit simulates a full disk; it needs neither a mount nor privileges.
         string[] limited = ["env", "--ignore-signal=XFSZ", "prlimit", $"--fsize={64 * 1024}", "--"];
-        // Under the JIT the runtime itself would need a large file to keep code pages from being writable.
+        // Disable W^X, because under the JIT the runtime implements it with a large file.
         var environment = new Dictionary<string, string> { ["DOTNET_EnableWriteXorExecute"] = "0" };
         using Agent agent = Agent.Launch(new AgentOptions { Wrapper = limited, Environment = environment });
         Assert.Equal(1, await agent.WaitForExit());
@@ -100,7 +100,7 @@ public sealed class DiskTests
         Assert.DoesNotContain("Unhandled exception", agent.Output.Text);
     }
 
-    /// <summary>One batch per key: each write waits for the one before.</summary>
+    /// <summary>Writes the keys sequentially, so that each gets its own batch.</summary>
     private static async Task<int[]> WriteKeys(Agent agent)
     {
         int[] lengths = [.. Enumerable.Range(0, Keys).Select(i => 200 + (i * 3))];
@@ -119,8 +119,8 @@ public sealed class DiskTests
         }
     }
 
-    /// <summary>The file that holds the last key written, and where its data ends.</summary>
-    /// <param name="Others">The files beside it: what they say of the log belongs to it.</param>
+    /// <summary>The file that holds the last key written, and the offset where its data ends.</summary>
+    /// <param name="Others">The other files in the data directory, whose metadata must match the log.</param>
     private sealed record LogTail(string Path, byte[] Content, long End, Dictionary<string, byte[]> Others)
     {
         public static LogTail Find(string dataDir)
@@ -144,7 +144,7 @@ public sealed class DiskTests
             foreach ((string path, byte[] content) in Others) File.WriteAllBytes(path, content);
         }
 
-        /// <summary>How many bytes before the end of the data a key stands.</summary>
+        /// <summary>Returns the key's distance in bytes from the end of the data.</summary>
         public int FromEndOf(string key) => (int)(End - Content.AsSpan().IndexOf(Encoding.ASCII.GetBytes(key)));
 
         public static void Truncate(LogTail tail, int bytes) => File.WriteAllBytes(tail.Path, tail.Content[..(int)(tail.End - bytes)]);

@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The DNS interface of a running agent. What each name answers is tested where the answers are made.</summary>
+/// <summary>Tests the DNS interface of a running agent. The records for each name are covered by unit tests.</summary>
 public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private Agent Agent => shared.Agent;
@@ -22,9 +22,9 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.Contains($"DNS: {Agent.DnsPort})", Agent.Output.Text);
     }
 
-    /// <summary>More than Consul takes on one connection.</summary>
+    /// <summary>Sends more queries than Consul accepts on one connection.</summary>
     [Fact]
-    public async Task Questions_on_a_connection_do_not_wait_for_each_other()
+    public async Task Queries_can_be_pipelined_on_a_connection()
     {
         byte[][] questions = [.. Enumerable.Range(0, 300).Select(static id => DnsMessage.Query("n1.node.consul", "A", id))];
         List<DnsMessage> answers = await DnsClient.AskTogether(Agent.DnsPort, questions);
@@ -33,11 +33,11 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
-    public async Task Connection_that_asks_nothing_ends()
+    public async Task Connection_without_a_complete_query_is_closed()
     {
         using var silent = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         await silent.ConnectAsync(IPAddress.Loopback, Agent.DnsPort);
-        // Half a question.
+        // Send an incomplete query.
         await silent.SendAsync(DnsClient.Frame(DnsMessage.Query("n1.node.consul", "A"))[..9]);
         using var deadline = new CancellationTokenSource(Until.Deadline);
         int received = 0;
@@ -47,37 +47,37 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         }
         catch (SocketException reset) when (reset.SocketErrorCode == SocketError.ConnectionReset)
         {
-            // As good an end as any.
+            // A reset also counts as closing the connection.
         }
 
         Assert.Equal(0, received);
     }
 
     [Fact]
-    public async Task What_is_no_question_does_no_harm()
+    public async Task Invalid_queries_get_error_codes()
     {
         Assert.Equal("FORMERR qr rd\n", (await DnsClient.Ask(Agent.DnsPort, DnsMessage.Query("x", "A")[..^3])).Text);
         Assert.Equal("NOTIMP qr rd\n", (await DnsClient.Ask(Agent.DnsPort, DnsMessage.Query("x", "A", flags: 0x2900))).Text);
         Assert.Equal("REFUSED qr rd\n? example.com. IN A\n", (await DnsClient.Ask(Agent.DnsPort, "example.com", "A", payload: null)).Text);
     }
 
-    /// <summary>More than the agent and the system keep for it; what is asked afterwards is answered as if nothing had been.</summary>
+    /// <summary>Sends more queries than the agent and the kernel can queue. Later queries must be answered normally.</summary>
     [Fact]
-    public async Task Flood_leaves_nothing_behind()
+    public async Task Agent_recovers_after_a_query_flood()
     {
         using var flood = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         await flood.ConnectAsync(IPAddress.Loopback, Agent.DnsPort);
         byte[] question = DnsMessage.Query("7f000001.addr.consul", "A");
         for (int i = 0; i < 50_000; i++) await flood.SendAsync(question);
         var watch = System.Diagnostics.Stopwatch.StartNew();
-        // The system drops what comes while its own queue is full, so the first of these may be lost.
+        // The kernel drops datagrams while its queue is full, so the first attempt may be lost.
         Assert.Equal("NOERROR", (await DnsClient.Ask(Agent.DnsPort, question, TimeSpan.FromMilliseconds(200))).Code);
         Assert.True(watch.Elapsed < TimeSpan.FromSeconds(5), $"{watch.Elapsed}");
     }
 
-    /// <summary>A client takes the answer only from where it asked.</summary>
+    /// <summary>A client accepts a response only from the address it queried.</summary>
     [Fact]
-    public async Task Every_address_of_the_host_answers_for_itself()
+    public async Task Response_is_sent_from_the_queried_address()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"addresses":{"dns":"0.0.0.0"}}""" });
         using var client = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
@@ -90,7 +90,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
-    public async Task Long_answers_go_to_clients_that_take_them()
+    public async Task Large_responses_honor_the_EDNS_payload_size()
     {
         const int Count = 90;
         await Task.WhenAll(Enumerable.Range(1, Count).Select(i => Agent.Api.Put(
@@ -100,9 +100,9 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.InRange((await DnsClient.Ask(Agent.DnsPort, "long.service.consul", "SRV", payload: 4096)).Answers.Length, 50, Count - 1);
     }
 
-    /// <summary>One name server is silent, the other knows the name; both are mocks of this test.</summary>
+    /// <summary>One recursor never responds and the other resolves the name; both are local mocks.</summary>
     [Fact]
-    public async Task Silent_name_server_keeps_nobody_waiting()
+    public async Task Unresponsive_recursor_does_not_stall_queries()
     {
         using var silent = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         using var knowing = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
@@ -128,7 +128,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
-    public async Task Port_that_is_taken_is_named()
+    public async Task Port_in_use_is_reported()
     {
         using var taken = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
         int port = ((IPEndPoint)taken.Client.LocalEndPoint!).Port;
@@ -137,7 +137,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.Contains($"listen udp 127.0.0.1:{port}: bind: address already in use", agent.Output.Text);
     }
 
-    /// <summary>Gives every question an address until the socket is closed.</summary>
+    /// <summary>Answers every query with an A record until the socket is closed.</summary>
     private static async Task AnswerAsync(UdpClient server)
     {
         try

@@ -3,11 +3,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What <c>doctor</c> says about running agents.</summary>
+/// <summary>Tests what <c>doctor</c> reports about running agents.</summary>
 public sealed class DoctorTests
 {
     [Fact]
-    public async Task A_healthy_server_has_nothing_and_a_sick_service_is_found()
+    public async Task Healthy_server_passes_and_a_critical_service_is_reported()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"ports":{"grpc":8502}}""" });
         await Until.True(
@@ -31,7 +31,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Without_an_agent_it_says_so()
+    public async Task Unreachable_agent_is_reported()
     {
         CommandResult result = await CommandResult.Of(["doctor", $"-http-addr=127.0.0.1:{Ports.Free()}"]);
         Assert.Equal(1, result.Exit);
@@ -39,7 +39,7 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Service_that_the_catalog_refuses_is_found_until_it_is_taken()
+    public async Task Service_denied_by_the_catalog_is_reported_until_it_syncs()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
@@ -51,9 +51,9 @@ public sealed class DoctorTests
     }
 
     [Fact]
-    public async Task Certificate_authority_that_cannot_start_is_found()
+    public async Task Uninitialized_CA_is_reported()
     {
-        // It waits for a primary datacenter that is not there.
+        // The CA waits for a primary datacenter that does not exist.
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true},"primary_datacenter":"away"}""" });
         await Until.True(() => SaysAsync(agent, "CRITICAL  certificates: the Connect CA is not initialized"), "it is found");
     }

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Datacenters that copy no tokens ask the primary one about each, until it is gone.</summary>
+/// <summary>Tests the ACL down policy in datacenters without token replication, which resolve every token in the primary.</summary>
 public sealed class DownPolicyTests : IDisposable
 {
     private const string Master = "11111111-2222-3333-4444-555555555555";
@@ -15,13 +15,13 @@ public sealed class DownPolicyTests : IDisposable
     }
 
     [Fact]
-    public async Task Each_policy_decides_about_tokens_while_the_primary_datacenter_is_gone()
+    public async Task Each_down_policy_applies_while_the_primary_datacenter_is_down()
     {
         Agent primary = await StartAsync("dc1", "");
         (string Policy, int Known, int New)[] cases = [("extend-cache", 200, 403), ("async-cache", 200, 403), ("deny", 403, 403), ("allow", 200, 200)];
         var others = new List<Agent>();
         string join = $"\"retry_join_wan\":[\"127.0.0.1:{primary.WanPort}\"],\"retry_interval_wan\":\"200ms\",";
-        // One after another: on a busy machine four at once keep each other from having a leader in time.
+        // Start them sequentially: on a busy machine, four concurrent starts delay leader election past the timeout.
         foreach ((string policy, _, _) in cases) others.Add(await StartAsync($"dc{others.Count + 2}", join, policy));
         await Until.True(async () => (await ReadAsync(primary, Master)).Status is 200 or 404, "the token of the configuration");
         string known = await MakeTokenAsync(primary), unused = await MakeTokenAsync(primary);
@@ -33,7 +33,7 @@ public sealed class DownPolicyTests : IDisposable
 
         await KeepsNoTokensAsync(others[0], known);
         await primary.KillAsync();
-        // What was known about the token has to grow old first.
+        // Wait for the cached token to expire.
         await Until.True(async () => (await ReadAsync(others[2], known)).Status == 403, "the answer is too old");
         foreach ((Agent other, (string policy, int usedBefore, int never)) in others.Zip(cases))
         {
@@ -43,7 +43,7 @@ public sealed class DownPolicyTests : IDisposable
         }
     }
 
-    /// <summary>Tokens are those of the primary; there are no others, and nobody can log in.</summary>
+    /// <summary>Verifies that the only tokens are the primary's: local tokens and logins are disabled.</summary>
     private static async Task KeepsNoTokensAsync(Agent other, string known)
     {
         Answer local = await other.Api.Put($"/v1/acl/token?token={Master}", """{"Local":true}""");

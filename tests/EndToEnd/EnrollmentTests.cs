@@ -8,7 +8,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Clients that get what they need from the servers: <c>auto_config</c> and <c>auto_encrypt</c>.</summary>
+/// <summary>Tests clients that bootstrap from the servers with <c>auto_config</c> and <c>auto_encrypt</c>.</summary>
 public sealed class EnrollmentTests : IDisposable
 {
     private const string Node = "web-1.example";
@@ -22,7 +22,7 @@ public sealed class EnrollmentTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public async Task Intro_token_is_needed_at_first_and_when_the_certificate_has_ended()
+    public async Task Intro_token_is_needed_initially_and_after_the_certificate_expires()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions { Flags = [_cluster.ServerFlag] });
         string intro = _cluster.Issuer.TokenOf(Node);
@@ -34,7 +34,7 @@ public sealed class EnrollmentTests : IDisposable
         string token = KeptToken, first = KeptCertificate;
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(_cluster.KeptFile(Node)));
 
-        // A reload keeps what was given, and own settings win.
+        // A reload retains the settings from the servers, and local settings take precedence.
         (await client.Api.Put($"/v1/agent/reload?{ClosedCluster.Manager}")).Expect(200);
         (await client.Api.Get("/v1/agent/self")).Expect(403);
         string diagnosis = (await client.Run("doctor", $"-{ClosedCluster.Manager}")).Out;
@@ -46,7 +46,7 @@ public sealed class EnrollmentTests : IDisposable
         foreach (string secret in (string[])[intro, token, ClosedCluster.GossipKey, "PRIVATE KEY"])
             Assert.DoesNotContain(secret, self.Text + client.Output.Text + server.Output.Text, StringComparison.Ordinal);
 
-        // Late in its life the certificate is renewed with the agent's token.
+        // Near its expiry, the certificate is renewed using the agent token.
         File.Delete(_cluster.IntroFile(Node));
         await RestartAsync(client, static kept => kept["ValidAfter"] = "2001-01-01T00:00:00Z");
         await Until.True(() => KeptCertificate != first, "the next certificate in the file");
@@ -86,7 +86,7 @@ public sealed class EnrollmentTests : IDisposable
     }
 
     [Fact]
-    public async Task Certificate_by_auto_encrypt_has_the_names_of_a_real_one()
+    public async Task Auto_encrypt_certificate_has_the_same_names_as_in_Consul()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions
         {

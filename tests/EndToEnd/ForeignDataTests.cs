@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The data directory of a Consul server is neither taken for an empty one nor called damaged.</summary>
+/// <summary>A Consul server's data directory is neither treated as empty nor reported as corrupt.</summary>
 public sealed class ForeignDataTests
 {
     private const string Database = "raft/raft.db";
@@ -13,9 +13,9 @@ public sealed class ForeignDataTests
     [InlineData(Database, Database, Snapshot, "node-id")]
     [InlineData("raft/wal/wal-meta.db", "raft/wal/wal-meta.db")]
     [InlineData(Snapshot, Snapshot)]
-    // An earlier version has tried it, and left its mark.
+    // An earlier Consul.Fast version was started on the directory and left its version file.
     [InlineData(Database, Database, Snapshot, "raft/version")]
-    public async Task Start_is_refused_with_the_way_over(string named, params string[] files)
+    public async Task Startup_fails_with_migration_instructions(string named, params string[] files)
     {
         string data = Leftovers.NewFolder("foreign");
         foreach (string file in files)
@@ -35,9 +35,9 @@ public sealed class ForeignDataTests
         Assert.Equal(before, Describe(data));
     }
 
-    /// <summary>Earlier versions began a log of their own beside it: what they were told since is only there.</summary>
+    /// <summary>Earlier versions started their own log next to Consul's data, and later writes exist only in that log.</summary>
     [Fact]
-    public async Task Own_log_beside_it_counts()
+    public async Task Native_log_takes_precedence_over_Consul_data()
     {
         using Agent agent = await Agent.StartAsync();
         (await agent.Api.Put("/v1/kv/mine", "kept")).Expect(200);

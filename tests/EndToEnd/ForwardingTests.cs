@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Three servers: whichever is asked, it answers as the leader does.</summary>
+/// <summary>In a three-server cluster, every server responds as the leader does.</summary>
 public sealed class ForwardingTests : IDisposable
 {
     private readonly Cluster _cluster = new();
@@ -12,7 +12,7 @@ public sealed class ForwardingTests : IDisposable
     public void Dispose() => _cluster.Dispose();
 
     [Fact]
-    public async Task Followers_answer_as_the_leader_does()
+    public async Task Followers_respond_as_the_leader_does()
     {
         (Agent leader, Agent[] followers) = await FoundAsync();
         foreach (Agent follower in followers)
@@ -28,7 +28,7 @@ public sealed class ForwardingTests : IDisposable
     }
 
     [Fact]
-    public async Task Reads_through_followers_outlive_the_leader_and_are_never_wrong()
+    public async Task Reads_through_followers_survive_leader_loss_and_are_never_stale()
     {
         (Agent leader, Agent[] followers) = await FoundAsync();
         var registers = new List<Register>();
@@ -47,11 +47,11 @@ public sealed class ForwardingTests : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Archive_that_is_cut_short_does_not_pass_for_whole(bool byKilling)
+    public async Task Truncated_snapshot_download_fails(bool byKilling)
     {
         Agent server = (await _cluster.ServersAsync(1))[0];
         Agent client = await _cluster.JoinedClientAsync("c1", server);
-        // More than the sockets on the way hold.
+        // Write more data than the socket buffers along the path can hold.
         byte[] noise = RandomNumberGenerator.GetBytes(500_000);
         for (int i = 0; i < 100; i++) (await client.Api.Put($"/v1/kv/large/{i}", noise)).Expect(200);
         using var http = new HttpClient();
@@ -72,7 +72,7 @@ public sealed class ForwardingTests : IDisposable
     }
 
     [Fact]
-    public async Task Client_agent_moves_on_from_servers_that_leave_or_die()
+    public async Task Client_agent_fails_over_from_servers_that_leave_or_die()
     {
         (Agent leader, Agent[] followers) = await FoundAsync();
         Agent client = await _cluster.JoinedClientAsync("c1", leader);
@@ -184,8 +184,8 @@ public sealed class ForwardingTests : IDisposable
     }
 
     /// <summary>
-    /// A key that counts up, written through one agent and read through another: a read that began after a write was acknowledged
-    /// shows that write or a later one, and every read is answered.
+    /// A counter key that is written through one agent and read through another. Every read must succeed, and a read that starts after a
+    /// write is acknowledged must return that write or a later one.
     /// </summary>
     private sealed class Register
     {
@@ -219,7 +219,7 @@ public sealed class ForwardingTests : IDisposable
             {
                 int next = Interlocked.Increment(ref _attempted);
                 Answer written = await agent.Api.Put(_path, next.ToString(CultureInfo.InvariantCulture));
-                // Of a write that failed nobody knows whether it was done; the next one decides.
+                // The outcome of a failed write is unknown; the next write supersedes it.
                 if (written.Status == 200) Volatile.Write(ref _acknowledged, next);
             }
         }

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>A token counts from the moment its maker has the answer, through every agent of the datacenter.</summary>
+/// <summary>A new token works through every agent in the datacenter as soon as its creator receives the response.</summary>
 public sealed class FreshTokenTests
 {
     private const string Master = "11111111-2222-3333-4444-555555555555";

@@ -3,16 +3,16 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Nobody who asks a server that has just started sees less than was there before.</summary>
+/// <summary>A newly started server never serves data older than what was committed before it started.</summary>
 public sealed class FreshnessTests
 {
     private const int Keys = 600;
 
-    /// <summary>It has to catch up from a snapshot and from the log behind it.</summary>
+    /// <summary>Makes the server catch up from a snapshot and the log entries after it.</summary>
     private const string Snapshots = "\"raft_snapshot_threshold\":200,\"raft_snapshot_interval\":\"1s\",\"raft_trailing_logs\":50";
 
     [Fact]
-    public async Task Reads_through_a_server_that_starts_show_everything()
+    public async Task Reads_through_a_starting_server_return_all_keys()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3, Snapshots);
         Agent leader = await group.AgreesAsync(3);
@@ -21,12 +21,12 @@ public sealed class FreshnessTests
         await group.KillAsync(again);
         (await leader.Api.Put("/v1/kv/k/last", "v")).Expect(200);
         group.Restart(again);
-        // One that was never there before, and a client that may pick either.
+        // Also start a brand-new server; a client might pick either one.
         Agent added = group.Launch("s4", Snapshots);
         await Task.WhenAll(WatchAsync(again, "stale"), WatchAsync(again, "default"), WatchAsync(added, "stale"), WatchAsync(added, "default"));
     }
 
-    /// <summary>Reads all the time, from the first answer until the server has caught up.</summary>
+    /// <summary>Reads continuously from the first response until the server has caught up.</summary>
     private static async Task WatchAsync(Agent agent, string mode)
     {
         ulong newest = 0;
@@ -48,7 +48,7 @@ public sealed class FreshnessTests
                 Assert.Equal(Keys + 1, answer.Status == 200 ? answer.Json.GetArrayLength() : 0);
                 Assert.True(answer.Index >= newest, $"{agent.Name} went back from {newest} to {answer.Index}");
                 newest = answer.Index;
-                // Its own state, and no longer the leader's.
+                // A nonzero last contact means that the server served the read locally instead of forwarding it.
                 return ++answers > 20 && (mode != "stale" || answer.Headers["X-Consul-Lastcontact"] != "0");
             },
             $"{agent.Name} answers {mode} reads itself",

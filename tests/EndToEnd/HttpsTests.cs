@@ -7,9 +7,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>
-/// The API inside TLS, with certificates that the program has made itself: commands reach it, and new certificates are taken over.
-/// </summary>
+/// <summary>Tests the HTTPS API with certificates created by the <c>tls</c> command: CLI access and certificate reloading.</summary>
 public sealed class HttpsTests : IAsyncLifetime
 {
     private const string Authority = "consul-agent-ca.pem";
@@ -36,7 +34,7 @@ public sealed class HttpsTests : IAsyncLifetime
                 ["ca_file"] = PathOf(Authority),
                 ["cert_file"] = PathOf($"{Server}.pem"),
                 ["key_file"] = PathOf($"{Server}-key.pem"),
-                // Runs over HTTPS too, for the agent has it.
+                // The watch also uses HTTPS, because the agent has it enabled.
                 ["watches"] = new JsonArray(new JsonObject
                 {
                     ["type"] = "key",
@@ -68,7 +66,7 @@ public sealed class HttpsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Client_says_what_is_missing()
+    public async Task CLI_explains_TLS_errors()
     {
         Dictionary<string, string> address = new() { ["CONSUL_HTTP_ADDR"] = $"127.0.0.1:{_port}", ["CONSUL_HTTP_SSL"] = "true" };
         CommandResult unknown = await CommandResult.Of(["kv", "get", "a"], address, _folder);
@@ -88,7 +86,7 @@ public sealed class HttpsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Certificate_replaced_on_disk_is_taken_over()
+    public async Task Certificate_replaced_on_disk_is_reloaded()
     {
         string before = await ShownAsync(_port);
         await MakeAsync("cert", "renew", $"{Server}.pem");
@@ -170,7 +168,7 @@ public sealed class HttpsTests : IAsyncLifetime
 
     private string PathOf(string name) => Path.Combine(_folder, name);
 
-    /// <summary>The thumbprint of the certificate that a new connection meets.</summary>
+    /// <summary>Returns the thumbprint of the certificate presented on a new connection.</summary>
     private async Task<string> ShownAsync(int port)
     {
         using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);

@@ -3,14 +3,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Agents run on every machine, most of the time without work.</summary>
+/// <summary>Agents run on every machine and are mostly idle, so an idle agent should rarely wake up.</summary>
 public sealed class IdleTests
 {
-    /// <summary>Consul wakes some 250 times in a second.</summary>
+    /// <summary>For comparison, Consul wakes about 250 times per second.</summary>
     private const int WakesMax = 100;
 
     [Fact]
-    public async Task Agent_without_work_sleeps()
+    public async Task Idle_agent_rarely_wakes()
     {
         using Agent agent = await Agent.StartAsync();
         await Until.True(
@@ -23,7 +23,7 @@ public sealed class IdleTests
             $"a second with less than {WakesMax} wakes");
     }
 
-    /// <summary>How often the threads of a process have gone to sleep so far.</summary>
+    /// <summary>Returns the total voluntary context switches of the process's threads.</summary>
     private static long Wakes(int process) => Directory.GetDirectories($"/proc/{process}/task").Sum(static thread =>
     {
         try
@@ -33,7 +33,7 @@ public sealed class IdleTests
         }
         catch (IOException)
         {
-            // The thread has just ended.
+            // The thread has just exited.
             return 0;
         }
     });

@@ -6,7 +6,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>How agents find their pools, and how keys protect these. Texts are those of Consul 1.10.</summary>
+/// <summary>Tests joining gossip pools and gossip encryption. The messages match Consul 1.10.</summary>
 public sealed class JoinTests
 {
     private const string First = "AAECAwQFBgcICQoLDA0ODw==";
@@ -28,7 +28,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Exhausted_retries_end_the_agent()
+    public async Task Agent_exits_when_retries_are_exhausted()
     {
         using Agent client = Client("c1", """{"retry_interval":"1ms","retry_max":2}""", $"-retry-join=127.0.0.1:{Ports.Free()}");
         Assert.Equal(1, await client.WaitForExit());
@@ -38,7 +38,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Retries_do_not_hold_up_the_end()
+    public async Task Retries_do_not_delay_shutdown()
     {
         using Agent client = Client("c1", "{}", $"-retry-join=127.0.0.1:{Ports.Free()}", "-retry-join=provider=aws tag_key=k");
         await Until.True(() => client.Output.Contains("Join cluster failed, will retry: cluster=LAN retry_interval=30s"), "a failed attempt");
@@ -49,7 +49,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Failure_to_join_at_the_start_ends_the_agent()
+    public async Task Agent_exits_when_start_join_fails()
     {
         int port = Ports.Free();
         using Agent client = Client("c1", "{}", $"-join=127.0.0.1:{port}", "-join=a b");
@@ -64,7 +64,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Members_join_by_name_and_address_and_refuse_nonsense()
+    public async Task Join_accepts_names_and_addresses_and_rejects_invalid_ones()
     {
         using Agent server = await Agent.StartAsync();
         using Agent client = Client("c1", "{}");
@@ -106,11 +106,11 @@ public sealed class JoinTests
         Assert.Equal((500, "WAN Federation is disabled"), Both(await alone.Api.Put("/v1/agent/join/127.0.0.1?wan=1")));
     }
 
-    /// <summary>What an agent remembers of its pool counts after a crash, and after a leave only where that is wanted.</summary>
+    /// <summary>An agent rejoins from its Serf snapshot after a crash, but after a leave only with <c>rejoin_after_leave</c>.</summary>
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public async Task Agent_returns_to_its_pool_by_itself(bool crashes, bool rejoins)
+    public async Task Agent_rejoins_its_pool_automatically(bool crashes, bool rejoins)
     {
         using Agent server = await Agent.StartAsync();
         using Agent client = Client("c1", $$"""{"rejoin_after_leave":{{(rejoins ? "true" : "false")}}}""");
@@ -129,7 +129,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Readiness_is_told_to_the_service_manager_after_a_join()
+    public async Task Service_manager_is_notified_of_readiness_after_a_join()
     {
         using Agent server = await Agent.StartAsync();
         string path = Path.Combine(Leftovers.NewFolder("notify"), "socket");
@@ -142,7 +142,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Encrypted_pool_takes_who_has_its_key_and_remembers_it()
+    public async Task Encrypted_pool_requires_its_key_and_persists_it()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions { Config = $$"""{"encrypt":"{{First}}"}""" });
         Assert.Contains("Encrypt: Gossip: true", server.Output.Text);
@@ -214,7 +214,7 @@ public sealed class JoinTests
         }
     }
 
-    /// <summary>Whether the agent sees exactly these, all alive.</summary>
+    /// <summary>Returns whether the agent sees exactly the given members, all alive.</summary>
     private static async Task<bool> Knows(Agent agent, params string[] names)
     {
         string query = names[0].StartsWith('?') ? names[0] : "";

@@ -12,7 +12,7 @@ public sealed class KeyNameTests(SharedAgent shared) : IClassFixture<SharedAgent
     [InlineData("safe/a/./c", "safe/a/c")]
     [InlineData("safe//d", "safe/d")]
     [InlineData("/safe/e", "safe/e")]
-    public async Task Write_to_a_name_that_paths_cannot_carry_touches_no_other_key(string name, string other)
+    public async Task Write_to_a_non_canonical_path_touches_no_other_key(string name, string other)
     {
         (await _agent.Api.Put($"/v1/kv/{other}", "kept")).Expect(200);
         string path = "/v1/kv/" + Uri.EscapeDataString(name);
@@ -23,7 +23,7 @@ public sealed class KeyNameTests(SharedAgent shared) : IClassFixture<SharedAgent
     }
 
     [Fact]
-    public async Task Command_tells_why_a_name_is_refused()
+    public async Task Command_explains_why_a_name_is_rejected()
     {
         CommandResult result = await _agent.Run("kv", "put", "x/../y", "1");
         Assert.Equal(1, result.Exit);

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Keys and transactions through a running agent.</summary>
+/// <summary>Tests the KV store and transactions against a running agent.</summary>
 [Trait("Suite", "Smoke")]
 public sealed class KvTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
@@ -92,7 +92,7 @@ public sealed class KvTests(SharedAgent shared) : IClassFixture<SharedAgent>
     [InlineData("acquire=11111111-1111-1111-1111-111111111111", 500,
         "raft apply failed: invalid session \"11111111-1111-1111-1111-111111111111\"")]
     [InlineData("ns=x", 400, "Bad request: Invalid query parameter: \"ns\" - Namespaces are a Consul Enterprise feature")]
-    public async Task Wrong_write_is_explained(string query, int status, string text) =>
+    public async Task Invalid_write_is_explained(string query, int status, string text) =>
         Assert.Equal(text, (await _api.Put($"/v1/kv/wrong?{query}", "x")).Expect(status).Text);
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class KvTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
-    public async Task Value_of_any_bytes_comes_back()
+    public async Task Binary_value_round_trips()
     {
         byte[] value = [.. Enumerable.Range(0, 512 * 1024).Select(i => (byte)(i * 7))];
         await _api.Put("/v1/kv/big", value);

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Flags, fields and files of Consul 1.11 and later work, or are refused with the reason.</summary>
+/// <summary>Flags, fields and files from Consul 1.11 and later either work or are rejected with a reason.</summary>
 public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Agent _agent = shared.Agent;
@@ -41,11 +41,11 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     [InlineData("agent/check/register", """{"Name":"c","OSService":"x","Interval":"1s"}""", 400, "os_service checks work on Windows only")]
     [InlineData("config", """{"Kind":"api-gateway","Name":"a"}""", 400, "Config entry kind \"api-gateway\" is not supported.")]
     [InlineData("config", """{"Kind":"sameness-group","Name":"a"}""", 400, "is not supported: it needs cluster peering or partitions.")]
-    public async Task Bodies_pass_only_when_they_ask_for_nothing_that_is_missing(string path, string body, int status, string end) =>
+    public async Task Bodies_that_use_unsupported_features_are_rejected(string path, string body, int status, string end) =>
         Assert.EndsWith(end, (await _agent.Api.Put("/v1/" + path, body)).Expect(status).Text, StringComparison.Ordinal);
 
     [Fact]
-    public async Task Ping_without_TLS_comes_from_a_file_and_is_kept()
+    public async Task H2ping_without_TLS_is_read_from_a_file_and_persisted()
     {
         string file = Path.Combine(_agent.Folder, "ping.hcl");
         await File.WriteAllTextAsync(
@@ -84,7 +84,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     [InlineData("deny", "deny", 0)]
     [InlineData("deny", "allow", 1)]
     [InlineData("denny", "deny", 1)]
-    public async Task Default_for_intentions_never_promises_more_than_access_control_does(string intentions, string access, int exit)
+    public async Task Default_intention_policy_cannot_be_stricter_than_the_ACL_default(string intentions, string access, int exit)
     {
         string file = Path.Combine(_agent.Folder, "policy.hcl");
         await File.WriteAllTextAsync(file, $$"""
@@ -97,7 +97,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task Commands_take_a_path_before_the_API_and_no_partition()
+    public async Task Commands_accept_a_path_prefix_and_reject_a_partition()
     {
         (await _agent.Api.Put("/v1/kv/proxy/v1/kv/k", "behind")).Expect(200);
         Assert.Equal("behind\n", (await CommandResult.Of(["kv", "get", $"-http-addr=http://{_agent.HttpAddress}/v1/kv/proxy/", "k"])).Out);
@@ -108,7 +108,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     [Theory]
     [InlineData("catalog/nodes")]
     [InlineData("kv/key")]
-    public async Task Partition_in_a_header_is_refused(string path)
+    public async Task Partition_in_a_header_is_rejected(string path)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { { "X-Consul-Partition", "a" } } };
         using HttpResponseMessage response = await http.GetAsync(new Uri($"http://{_agent.HttpAddress}/v1/{path}"));
@@ -116,7 +116,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task Root_lives_as_long_as_the_settings_say()
+    public async Task CA_root_uses_the_configured_TTL()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"connect":{"enabled":true,"ca_config":{"root_cert_ttl":"9000h"}}}""" });
         Answer roots = null!;

@@ -2,11 +2,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Log files over restarts, and on a full disk.</summary>
+/// <summary>Tests log files across restarts and on a full disk.</summary>
 public sealed class LogFileTests
 {
     [Fact]
-    public async Task Restarts_leave_as_many_files_as_configured_and_what_is_not_ours()
+    public async Task Restarts_prune_to_the_configured_count_and_spare_unrelated_files()
     {
         string folder = Leftovers.NewFolder("log");
         string other = Path.Combine(folder, "consul-notes.log");
@@ -23,10 +23,10 @@ public sealed class LogFileTests
     }
 
     [Fact]
-    public async Task Full_disk_stops_the_file_alone_until_there_is_room()
+    public async Task Full_disk_stalls_only_the_log_file_until_space_is_freed()
     {
         using var disk = SmallDisk.TryMount(1);
-        // Only the superuser can have a disk that is small enough to fill.
+        // Mounting a disk small enough to fill requires root.
         if (disk is null) return;
         string folder = Directory.CreateDirectory(Path.Combine(disk.Path, "log")).FullName;
         using Agent agent = await Agent.StartAsync(new AgentOptions { Flags = [$"-log-file={folder}/", "-log-level=debug"] });
@@ -35,7 +35,7 @@ public sealed class LogFileTests
         await Until.True(
             async () =>
             {
-                // Each request is a line, and a few still fit.
+                // Each request logs a line, and the first few still fit.
                 (await agent.Api.Put("/v1/kv/a", "1")).Expect(200);
                 return agent.Output.Contains("Log lines do not get through, trying again: sink=file");
             },
@@ -58,7 +58,7 @@ public sealed class LogFileTests
         }
         catch (IOException)
         {
-            // Now there is no room.
+            // The disk is full.
         }
     }
 }

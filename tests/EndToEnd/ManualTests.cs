@@ -5,12 +5,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What the manual says can be done, and what its board for Grafana shows, is there.</summary>
+/// <summary>Verifies that the commands in the manual work and that the Grafana dashboard's metrics exist.</summary>
 public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
 {
     private static readonly string[] s_pages = ["operate.md", "backup.md", "monitor.md", "troubleshoot.md", "migrate.md"];
 
-    /// <summary>Lines that need more than a fresh agent, or do not end, by their beginnings. Each has to be in the pages.</summary>
+    /// <summary>
+    /// Prefixes of commands that are skipped because they need more than a fresh agent or never exit. Each prefix must occur in the manual.
+    /// </summary>
     private static readonly string[] s_elsewhere =
     [
         "for i in", "consul-fast agent", "consul-fast kv put -datacenter=dc2", "curl 'http://127.0.0.1:8500/v1/health/service/web?dc=dc2'",
@@ -23,7 +25,7 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
     public ManualTests(FreshAgent fresh) => _agent = fresh.Agent;
 
     [Fact]
-    public async Task Commands_of_the_pages_work()
+    public async Task Commands_in_the_manual_work()
     {
         string tools = Path.Combine(_agent.Folder, "tools");
         Directory.CreateDirectory(tools);
@@ -48,7 +50,7 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
     }
 
     [Fact]
-    public async Task Metrics_of_the_board_exist()
+    public async Task Dashboard_metrics_exist()
     {
         string shown = (await _agent.Api.Get("/v1/agent/metrics?format=prometheus")).Expect(200).Text;
         HashSet<string> known = [.. MetricName().Matches(shown).Select(static match => match.Value)];
@@ -64,7 +66,7 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
         Assert.All(used, name => Assert.Contains(name, known));
     }
 
-    /// <summary>The commands in the shell blocks of a page; a line that ends with a backslash goes on.</summary>
+    /// <summary>Returns the commands in a page's shell blocks. A trailing backslash continues the line.</summary>
     private static IEnumerable<string> Commands(string page) => ShellBlock().Matches(page)
         .SelectMany(static block => block.Groups[1].Value.Replace("\\\n", "", StringComparison.Ordinal).Split('\n'))
         .Where(static line => line.Length > 0 && line[0] != ' ' && line != "done");
@@ -96,7 +98,7 @@ public sealed partial class ManualTests : IClassFixture<ManualTests.FreshAgent>
     [GeneratedRegex(@"\b(?:consul|process)_\w+")]
     private static partial Regex MetricName();
 
-    /// <summary>An agent with its defaults, and metrics for Prometheus.</summary>
+    /// <summary>An agent with default settings and Prometheus metrics enabled.</summary>
     public sealed class FreshAgent : IAsyncLifetime
     {
         internal Agent Agent { get; private set; } = null!;

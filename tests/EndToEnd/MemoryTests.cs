@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Memory that the data needed once goes back to the system.</summary>
+/// <summary>Memory used by deleted data is returned to the OS.</summary>
 [StartsFirst]
 public sealed class MemoryTests
 {
@@ -12,7 +12,7 @@ public sealed class MemoryTests
     private static readonly TimeSpan s_deadline = TimeSpan.FromMinutes(3);
 
     [Fact]
-    public async Task Memory_of_deleted_keys_is_given_back()
+    public async Task Memory_of_deleted_keys_is_released()
     {
         using Agent agent = await Agent.StartAsync();
         for (int key = 0; key < Keys; key++)

@@ -6,7 +6,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Recorded conversations about the mesh that need whole agents are held again.</summary>
+/// <summary>Replays the recorded Connect HTTP exchanges that require full agents.</summary>
 public sealed class MeshConversationTests
 {
     private const string Entries = """
@@ -16,7 +16,7 @@ public sealed class MeshConversationTests
         """;
 
     [Fact]
-    public async Task Secondary_datacenter_answers_as_a_real_one()
+    public async Task Secondary_datacenter_responds_like_Consul()
     {
         using Agent primary = await Agent.StartAsync(new AgentOptions { Config = Entries });
         using Agent secondary = await Agent.StartAsync(new AgentOptions
@@ -24,7 +24,7 @@ public sealed class MeshConversationTests
             Config = """{"connect":{"enabled":true},"datacenter":"dc2","primary_datacenter":"dc1"}""",
             Flags = [$"-retry-join-wan=127.0.0.1:{primary.WanPort}", "-retry-interval-wan=1s"],
         });
-        // The authority's pauses grow while the primary is not known yet.
+        // The CA's retry backoff grows while the primary datacenter is still unknown.
         await Until.True(async () => (await secondary.Api.Get("/v1/connect/ca/roots")).Text.Contains("RootCert", StringComparison.Ordinal), "roots", 2 * Until.Deadline);
         Assert.Equal(19, await ReplayAsync(secondary, "http-secondary-dc"));
         string chain = (await secondary.Api.Get("/v1/agent/connect/ca/leaf/web")).Json.GetProperty("CertPEM").GetString()!;
@@ -32,14 +32,14 @@ public sealed class MeshConversationTests
     }
 
     [Fact]
-    public async Task Agent_without_the_mesh_answers_as_a_real_one()
+    public async Task Agent_with_Connect_disabled_responds_like_Consul()
     {
         using Agent agent = await Agent.StartAsync();
         Assert.Equal(24, await ReplayAsync(agent, "http-connect-disabled"));
     }
 
     [Fact]
-    public async Task Tokens_may_do_what_they_may_at_a_real_agent()
+    public async Task ACL_enforcement_matches_Consul()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
@@ -52,9 +52,9 @@ public sealed class MeshConversationTests
         Assert.Equal(74, await ReplayAsync(agent, "http-acl"));
     }
 
-    /// <summary>Which reads sleep on shows only from inside, and is tried on a server in the process of the tests.</summary>
+    /// <summary>Which queries stay blocked is observable only internally, so that is tested against an in-process server.</summary>
     [Fact]
-    public async Task Writes_are_news_to_the_reads_that_they_wake_at_a_real_agent()
+    public async Task Writes_wake_the_same_blocking_queries_as_in_Consul()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = Entries });
         await FillAsync(agent.Api);
@@ -63,7 +63,7 @@ public sealed class MeshConversationTests
         foreach (RecordedWrite write in RecordedWrite.All)
         {
             string body = write.Body.Replace("(EC PRIVATE KEY left out)", key.ExportECPrivateKeyPem().ReplaceLineEndings("\\n"), StringComparison.Ordinal);
-            // Certificates follow a new root at a moment of chance.
+            // Leaf certificates are reissued at a random time after a root rotation.
             if (body != write.Body) reads.Remove("/v1/agent/connect/ca/leaf/web");
             await Until.True(
                 async () => (await agent.Api.Get("/v1/agent/connect/ca/roots")).Index == (await agent.Api.Get("/v1/connect/ca/roots")).Index,
@@ -90,7 +90,7 @@ public sealed class MeshConversationTests
         }
     }
 
-    /// <summary>The services and gateways that the recorded agent had.</summary>
+    /// <summary>Registers the services and gateways that the recorded agent had.</summary>
     private static async Task FillAsync(Api api)
     {
         await ShowsAsync(api, "/v1/health/node/n1", "serfHealth");
@@ -118,7 +118,9 @@ public sealed class MeshConversationTests
     private static Task ShowsAsync(Api api, string path, string part) =>
         Until.True(async () => (await api.Get(path)).Text.Contains(part, StringComparison.Ordinal), $"{part} in {path}");
 
-    /// <summary>A request is repeated until its answer is the recorded one: leaders take office and copies arrive in their own time.</summary>
+    /// <summary>
+    /// Replays a recording. Each request is retried until its response matches, because leader election and replication are asynchronous.
+    /// </summary>
     private static async Task<int> ReplayAsync(Agent agent, string file)
     {
         var secrets = new Dictionary<string, string>();
@@ -134,7 +136,7 @@ public sealed class MeshConversationTests
                     async () =>
                     {
                         answer = await agent.Api.Send(new HttpMethod(recorded.Method), target, Encoding.UTF8.GetBytes(recorded.Body ?? ""));
-                        // Policies and tokens only set the scene.
+                        // Policies and tokens are only setup, so their response bodies are not compared.
                         return answer.Status == recorded.Status && (target.StartsWith("/v1/acl/", StringComparison.Ordinal)
                             || MeshAnswer.Constant(answer.Text) == MeshAnswer.Constant(recorded.Answer));
                     },

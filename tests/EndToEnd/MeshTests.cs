@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Two programs that know nothing of the mesh talk through its built-in proxies, until an intention keeps them apart.</summary>
+/// <summary>Two mesh-unaware applications communicate through the built-in proxies until an intention denies the connection.</summary>
 public sealed class MeshTests : IAsyncLifetime, IDisposable
 {
     private readonly List<(Process Process, ProcessOutput Output)> _proxies = [];
@@ -34,7 +34,7 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
     public void Dispose() => _service.Dispose();
 
     [Fact]
-    public async Task Services_talk_until_an_intention_keeps_them_apart()
+    public async Task Services_connect_until_an_intention_denies_it()
     {
         int port = ((IPEndPoint)_service.LocalEndpoint).Port, open = Ports.Free(), local = Ports.Free();
         (await _agent.Api.Put(
@@ -67,7 +67,7 @@ public sealed class MeshTests : IAsyncLifetime, IDisposable
         return output;
     }
 
-    /// <summary>Empty when the connection ends without an answer.</summary>
+    /// <summary>Sends a message and returns the response, or an empty string if the connection closes without one.</summary>
     private static async Task<string> AskAsync(int port)
     {
         try

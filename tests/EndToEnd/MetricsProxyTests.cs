@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The way of the page to a metrics server, which is one of the test's own.</summary>
+/// <summary>Tests the web UI's metrics proxy against a mock metrics server.</summary>
 public sealed class MetricsProxyTests : IDisposable
 {
     private const string Proxy = "/v1/internal/ui/metrics-proxy";
@@ -25,7 +25,7 @@ public sealed class MetricsProxyTests : IDisposable
     public void Dispose() => _server.Close();
 
     [Fact]
-    public async Task Query_and_answer_pass_with_the_operators_headers_and_without_the_token()
+    public async Task Request_is_proxied_with_the_configured_headers_and_without_the_token()
     {
         using Agent agent = await StartAsync($$""" "base_url":"http://{{_address}}/prom/","add_headers":[{"name":"X-Key","value":"secret"}] """);
 
@@ -45,7 +45,7 @@ public sealed class MetricsProxyTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_who_may_read_the_whole_catalog_comes_through_and_only_to_allowed_paths()
+    public async Task Proxy_requires_read_access_to_the_whole_catalog_and_an_allowed_path()
     {
         using Agent agent = await StartAsync($$""" "base_url":"http://{{_address}}" """, provider: "prometheus");
         const string All = """node_prefix "" { policy = "read" } service_prefix "" { policy = "read" }""";
@@ -60,7 +60,7 @@ public sealed class MetricsProxyTests : IDisposable
     }
 
     [Fact]
-    public async Task Reload_switches_the_proxy_on_and_a_server_that_is_away_is_named_in_the_log()
+    public async Task Reload_enables_the_proxy_and_an_unreachable_server_is_logged()
     {
         using Agent agent = await StartAsync("");
         Assert.Equal("Metrics proxy is not enabled", await (await GetAsync(agent, "/x")).Content.ReadAsStringAsync());

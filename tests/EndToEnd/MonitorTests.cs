@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Commands that watch an agent until the user has seen enough.</summary>
+/// <summary>Tests commands that monitor an agent until the user interrupts them.</summary>
 public sealed class MonitorTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Agent _agent = shared.Agent;
@@ -13,7 +13,7 @@ public sealed class MonitorTests(SharedAgent shared) : IClassFixture<SharedAgent
     [Theory]
     [InlineData(Signal.Interrupt)]
     [InlineData(Signal.Terminate)]
-    public async Task Monitor_shows_what_the_agent_itself_does_not_log_and_ends_when_told(int signal)
+    public async Task Monitor_streams_lines_below_the_agent_log_level_and_exits_on_a_signal(int signal)
     {
         string key = $"monitored/{signal}";
         (int exit, ProcessOutput output) = await WatchAsync(
@@ -29,7 +29,7 @@ public sealed class MonitorTests(SharedAgent shared) : IClassFixture<SharedAgent
     }
 
     [Fact]
-    public async Task Interrupted_debug_keeps_what_it_has()
+    public async Task Interrupted_debug_saves_its_partial_capture()
     {
         string output = Path.Combine(_agent.Folder, "recorded");
         (int exit, ProcessOutput said) = await WatchAsync(
@@ -46,7 +46,7 @@ public sealed class MonitorTests(SharedAgent shared) : IClassFixture<SharedAgent
         Assert.False(Directory.Exists(output));
     }
 
-    /// <summary>Runs a command until it has shown what is waited for, and ends it by a signal.</summary>
+    /// <summary>Runs a command until the expected output appears, then stops it with a signal.</summary>
     private async Task<(int Exit, ProcessOutput Output)> WatchAsync(string[] words, Func<ProcessOutput, Task<bool>> isSeen, int signal)
     {
         var start = new ProcessStartInfo(ProgramFile.FullPath, words) { RedirectStandardOutput = true, RedirectStandardError = true };

@@ -3,14 +3,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Servers keep their place and their data when their addresses change.</summary>
+/// <summary>Servers retain their Raft membership and data when their addresses change.</summary>
 public sealed class NewAddressTests
 {
-    /// <summary>It takes two seconds; the rest is for processes that start slowly on a busy machine.</summary>
+    /// <summary>Rejoining takes two seconds; the rest allows for slow process startup on a busy machine.</summary>
     private static readonly TimeSpan s_soon = TimeSpan.FromSeconds(45);
 
     [Fact]
-    public async Task Server_that_returns_elsewhere_has_its_vote_back_at_once()
+    public async Task Server_restarted_at_a_new_address_is_a_voter_immediately()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);
@@ -23,12 +23,12 @@ public sealed class NewAddressTests
     }
 
     [Fact]
-    public async Task Cluster_whose_servers_all_return_elsewhere_goes_on()
+    public async Task Cluster_recovers_when_all_servers_change_address()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);
         await ServerGroup.PutAsync(leader, "kept", "x");
-        // It remembers the old addresses, and tells them to whoever asks.
+        // The client remembers the old server addresses and gossips them to agents that join.
         using var clients = new Cluster();
         Agent client = await clients.JoinedClientAsync("c1", leader);
         Agent[] before = [.. group.Running];

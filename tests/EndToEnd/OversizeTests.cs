@@ -9,7 +9,7 @@ public sealed class OversizeTests
     private const int TagBytes = 65 << 20;
 
     [Fact]
-    public async Task Registration_that_is_too_large_is_refused_and_the_cluster_goes_on()
+    public async Task Oversized_registration_is_rejected_and_the_cluster_stays_available()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);
@@ -23,7 +23,7 @@ public sealed class OversizeTests
         }
     }
 
-    /// <summary>A service with one endless tag, made while it is sent.</summary>
+    /// <summary>A service registration with one huge tag, generated while it is sent.</summary>
     private sealed class Registration : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)

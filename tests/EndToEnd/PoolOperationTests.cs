@@ -4,14 +4,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>User events and the keys of gossip, in pools of running agents.</summary>
+/// <summary>Tests user events and gossip keyring operations on running agents.</summary>
 public sealed class PoolOperationTests
 {
     private const string Old = "zKNIY4HuiWCkeMxn4EAgmEMqlXAGJb1VsUQVHJRZgl8=";
     private const string New = "AAECAwQFBgcICQoLDA0ODw==";
 
     [Fact]
-    public async Task Events_reach_the_agents_that_they_are_for()
+    public async Task Events_reach_the_agents_that_match_their_filters()
     {
         using Agent server = await Agent.StartAsync();
         using Agent client = await ClientOf(server);
@@ -20,7 +20,7 @@ public sealed class PoolOperationTests
         Assert.Equal((1UL, "[]"), (before.Index, before.Text));
         Task<Answer> waiting = client.Api.Get("/v1/event/list?name=deploy&index=1&wait=60s");
 
-        // From a client agent it goes through a server.
+        // An event fired on a client agent is sent through a server.
         Answer fired = (await client.Api.Put("/v1/event/fire/deploy?service=web&tag=v1", "rev-42")).Expect(200);
         string id = fired.Json.GetProperty("ID").GetString()!;
         Answer seen = await waiting.WaitAsync(Until.Deadline);
@@ -30,7 +30,7 @@ public sealed class PoolOperationTests
         Assert.True(received.GetProperty("LTime").GetInt32() > 0);
         Assert.NotEqual(1UL, seen.Index);
 
-        // From the server to everybody, by the command line; the first event is for the client alone.
+        // Fire an unfiltered event from the server with the CLI. The first event matched only the client.
         CommandResult run = await server.Run("event", "-name=all", "payload");
         Assert.StartsWith("Event ID: ", run.Out);
         foreach (Agent agent in (Agent[])[server, client])
@@ -40,7 +40,7 @@ public sealed class PoolOperationTests
     }
 
     [Fact]
-    public async Task Faults_of_events_come_from_the_server_too()
+    public async Task Event_errors_from_the_server_reach_the_client()
     {
         using Agent server = await Agent.StartAsync();
         using Agent client = await ClientOf(server);
@@ -81,7 +81,7 @@ public sealed class PoolOperationTests
     }
 
     [Fact]
-    public async Task Keys_need_encryption_and_a_server()
+    public async Task Keyring_operations_require_encryption_and_a_server()
     {
         using Agent server = await Agent.StartAsync();
         using Agent client = await ClientOf(server);
@@ -130,7 +130,7 @@ public sealed class PoolOperationTests
         Assert.Equal((0, $"==> {doing} gossip encryption key...\n", ""), (run.Exit, run.Out, run.Error));
     }
 
-    /// <summary>What a list of keys prints when all members of the pools have one key.</summary>
+    /// <summary>Builds the expected keyring list output when all members of the pools share one key.</summary>
     private static Func<string, string> Pools(string kind, params (string Name, int Members)[] pools) => key =>
         $"==> Gathering {kind} encryption keys...\n"
         + string.Concat(pools.Select(pool => $"\n{pool.Name}:\n  {key} [{pool.Members}/{pool.Members}]\n"));

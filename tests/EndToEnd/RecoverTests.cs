@@ -3,12 +3,12 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>A cluster that lost its majority goes on by one command, without a restart.</summary>
+/// <summary>A cluster that has lost quorum is recovered with one command and no restart.</summary>
 [StartsFirst]
 public sealed class RecoverTests
 {
     [Fact]
-    public async Task One_of_three_goes_on_and_the_lost_ones_do_no_harm_when_they_come_back()
+    public async Task One_of_three_servers_recovers_and_returning_servers_are_fenced()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         await ServerGroup.PutAsync(group.Running[0], "before", "1");
@@ -38,7 +38,7 @@ public sealed class RecoverTests
         Assert.Equal("1", (await left.Api.Get("/v1/kv/before?raw")).Text);
         Assert.Equal(["s1"], (await ServerGroup.ConfigurationAsync(left)).Keys);
 
-        // The lost ones are a majority of what they remember.
+        // The lost servers form a quorum of their old Raft configuration.
         foreach (Agent server in lost) group.Restart(server);
         foreach (Agent server in lost)
         {
@@ -58,7 +58,7 @@ public sealed class RecoverTests
             "the survivor reports them");
         Assert.DoesNotContain("s1 was given up", (await left.Run("doctor")).Out, StringComparison.Ordinal);
 
-        // Without its data one of them is welcome.
+        // An abandoned server can rejoin once its data is wiped.
         foreach (Agent server in lost) await group.KillAsync(server);
         Directory.Delete(lost[0].DataDir, recursive: true);
         group.Restart(lost[0]);
@@ -66,16 +66,16 @@ public sealed class RecoverTests
             async () => (await ServerGroup.ConfigurationAsync(left)).GetValueOrDefault("s2") is { ValueKind: JsonValueKind.Object } server
                 && server.GetProperty("Voter").GetBoolean(),
             "it has a vote");
-        // The vote is the last entry of the log.
+        // The promotion to voter is the last entry in the log.
         await Until.True(async () => (await left.Api.Get("/v1/kv/after?consistent")).Status == 200, "both confirm a leader");
         (await left.Api.Get("/v1/snapshot")).Expect(200);
         await group.HaveAsync("after", "2");
     }
 
     [Fact]
-    public async Task Two_of_five_go_on_together()
+    public async Task Two_of_five_servers_recover_together()
     {
-        // Five processes on a busy machine hear of each other late.
+        // Five servers on a busy machine have long contact delays.
         using ServerGroup group = await ServerGroup.FoundAsync(5, autopilot: "\"last_contact_threshold\":\"5s\"");
         Agent leader = await group.AgreesAsync(5);
         await ServerGroup.PutAsync(leader, "before", "1");

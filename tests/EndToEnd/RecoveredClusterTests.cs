@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What clients, other datacenters and tokens see of a cluster that <c>operator raft recover</c> has recovered.</summary>
+/// <summary>Tests clients, other datacenters and tokens after a cluster is recovered with <c>operator raft recover</c>.</summary>
 [StartsFirst]
 public sealed class RecoveredClusterTests
 {
@@ -30,7 +30,7 @@ public sealed class RecoveredClusterTests
         string id = await File.ReadAllTextAsync(Path.Combine(survivor.DataDir, "raft", "cluster-id"));
         await Until.True(() => callers.All(caller => HasPersisted(caller, id)), "both callers have persisted the new cluster ID");
 
-        // The abandoned servers cannot learn of the recovery now, and elect a leader.
+        // With these agents down, the abandoned servers cannot learn of the recovery, so they elect a leader.
         await group.KillAsync(survivor);
         foreach (Agent caller in callers) await caller.KillAsync();
         foreach (Agent server in lost) group.Restart(server);

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Who is refused, or shown less than there is, learns of it.</summary>
+/// <summary>Callers are informed when ACLs deny a request or filter its results.</summary>
 public sealed class RefusalTests : IDisposable
 {
     private const string Access = """
@@ -23,7 +23,7 @@ public sealed class RefusalTests : IDisposable
     }
 
     [Fact]
-    public async Task Missing_right_and_hidden_rows_are_named_by_servers_and_clients()
+    public async Task Servers_and_clients_report_missing_permissions_and_filtered_results()
     {
         Agent server = await _cluster.ServerAsync("s1", Access);
         Agent client = await _cluster.ClientAsync("c1", Access, $"-retry-join={server.LanAddress}");

@@ -5,13 +5,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What becomes of registrations with an agent, in its catalog and over restarts.</summary>
+/// <summary>Tests how agent registrations reach the catalog and survive restarts.</summary>
 public sealed class RegistrationTests
 {
     private const string Service = """{"Name":"NAME","Check":{"CheckID":"alive","TTL":"60s"}}""";
 
     [Fact]
-    public async Task Service_is_not_healthy_for_want_of_its_check()
+    public async Task Service_does_not_become_healthy_by_losing_its_check()
     {
         using Agent agent = await Agent.StartAsync();
         (await agent.Api.Put("/v1/agent/service/register", Service.Replace("NAME", "a", StringComparison.Ordinal))).Expect(200);
@@ -26,7 +26,7 @@ public sealed class RegistrationTests
         await AssertCritical(agent, "a");
     }
 
-    /// <summary>The service is in the catalog, with its own check, and not handed out.</summary>
+    /// <summary>Asserts that the service is in the catalog with its own critical check, and is excluded from passing results.</summary>
     private static async Task AssertCritical(Agent agent, string service)
     {
         await Until.True(async () => (await agent.Api.Get("/v1/agent/checks")).Json.TryGetProperty("alive", out _), "the check");

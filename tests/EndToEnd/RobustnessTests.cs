@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Whatever clients send, the agent answers it and goes on.</summary>
+/// <summary>The agent responds to malformed or abusive client input and stays available.</summary>
 public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixture<RobustnessTests.WideAgent>
 {
     private const int IdleConnections = 2000;
@@ -12,7 +12,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     private readonly Agent _agent = wide.Agent;
 
     [Fact]
-    public async Task Value_above_the_limit_is_refused_and_at_the_limit_taken()
+    public async Task Value_is_rejected_above_the_limit_and_accepted_at_it()
     {
         const string text = "Request body(524289 bytes) too large, max size: 524288 bytes. "
             + "See https://www.consul.io/docs/agent/options.html#kv_max_value_size.";
@@ -21,7 +21,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     }
 
     [Fact]
-    public async Task Huge_bodies_leave_the_agent_well()
+    public async Task Agent_survives_huge_bodies()
     {
         (await _agent.Api.Put("/v1/txn", new byte[8 * 1024 * 1024])).Expect(413);
         (await _agent.Api.Put("/v1/kv/huge", new byte[64 * 1024 * 1024])).Expect(413);
@@ -48,7 +48,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     [InlineData("GET /v1/kv HTTP/1.1", "301")]
     [InlineData("GET /v1/agent/self/ HTTP/1.1", "404")]
     [InlineData("nonsense", "400")]
-    public async Task Odd_request_lines_are_answered(string line, string status)
+    public async Task Unusual_request_lines_get_a_response(string line, string status)
     {
         string answer = await Raw($"{line}\r\nHost: x\r\nConnection: close\r\n\r\n");
         Assert.StartsWith($"HTTP/1.1 {status} ", answer);
@@ -67,7 +67,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     }
 
     [Fact]
-    public async Task Requests_cut_in_the_middle_do_no_harm()
+    public async Task Truncated_requests_have_no_effect()
     {
         foreach (string start in (string[])["PUT /v1/kv/half HTTP/1.1\r\nHost: x\r\nContent-Length: 100\r\n\r\nonly some", "GET /v1/kv", "PUT /v1/txn HT"])
         {
@@ -84,7 +84,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     }
 
     [Fact]
-    public async Task Idle_connections_leave_room_for_others()
+    public async Task Idle_connections_do_not_block_others()
     {
         var idle = new List<Socket>();
         try
@@ -136,7 +136,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     }
 
     [Fact]
-    public async Task Aborted_watches_are_forgotten()
+    public async Task Aborted_blocking_queries_are_cleaned_up()
     {
         ulong index = (await _agent.Api.Get("/v1/kv/abort")).Expect(404).Index;
         for (int i = 0; i < 200; i++)
@@ -160,7 +160,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
         return await reader.ReadToEndAsync().WaitAsync(TimeSpan.FromSeconds(20));
     }
 
-    /// <summary>What the agent says unasked; empty when it says nothing for a moment.</summary>
+    /// <summary>Returns what the agent sends unprompted, or an empty string if nothing arrives within a short timeout.</summary>
     private static async Task<string> ReadSome(Socket socket)
     {
         using var text = new MemoryStream();
@@ -178,7 +178,7 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
         return Encoding.ASCII.GetString(text.ToArray());
     }
 
-    /// <summary>An agent that lets one client open as many connections as it likes.</summary>
+    /// <summary>An agent without a per-client connection limit.</summary>
     public sealed class WideAgent : IAsyncLifetime
     {
         internal Agent Agent { get; private set; } = null!;

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What goes over the RPC port, made by hand so that it can be cut and bent.</summary>
+/// <summary>Hand-built RPC wire messages, so that tests can truncate and corrupt them.</summary>
 internal static class RpcBytes
 {
     public const byte Plain = 0;
@@ -20,7 +20,7 @@ internal static class RpcBytes
 
     private static readonly byte[] s_nothing = [0x80];
 
-    /// <summary>One yamux frame.</summary>
+    /// <summary>Builds one yamux frame.</summary>
     public static byte[] Frame(byte type, ushort flags, uint stream, ReadOnlySpan<byte> data = default)
     {
         byte[] frame = new byte[FrameHeader + data.Length];
@@ -32,22 +32,22 @@ internal static class RpcBytes
         return frame;
     }
 
-    /// <summary>Header and body of a call; the body is one msgpack value.</summary>
+    /// <summary>Builds an RPC request from a header and a body. The body is one msgpack value.</summary>
     public static byte[] Call(string method, byte[] body, byte seq = 1) =>
         [0x82, .. Text("Seq"), seq, .. Text("ServiceMethod"), .. Text(method), .. body];
 
     public static byte[] Ping { get; } = Call("Status.Ping", s_nothing);
 
-    /// <summary>The one right answer to <see cref="Ping"/>.</summary>
+    /// <summary>The exact expected reply to <see cref="Ping"/>.</summary>
     public static byte[] Pong { get; } =
         [0x83, .. Text("Error"), 0xa0, .. Text("Seq"), 1, .. Text("ServiceMethod"), .. Text("Status.Ping"), 0x80];
 
-    /// <summary>The values of all keys below a prefix.</summary>
+    /// <summary>Builds a KVS.List request for a prefix.</summary>
     public static byte[] List(string prefix) => Call("KVS.List", [0x82, .. Text("Datacenter"), .. Text("dc1"), .. Text("Key"), .. Text(prefix)]);
 
-    /// <summary>The request of a snapshot connection.</summary>
+    /// <summary>Builds the request header of a snapshot connection.</summary>
     public static byte[] SnapshotRequest(byte operation) => [0x82, .. Text("Datacenter"), .. Text("dc1"), .. Text("Op"), operation];
 
-    /// <summary>A short text.</summary>
+    /// <summary>Encodes a msgpack fixstr.</summary>
     private static byte[] Text(string text) => [(byte)(0xa0 + text.Length), .. Encoding.ASCII.GetBytes(text)];
 }

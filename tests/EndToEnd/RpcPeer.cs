@@ -7,7 +7,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>One connection to an RPC port, driven byte by byte.</summary>
+/// <summary>A raw connection to an RPC port.</summary>
 internal sealed class RpcPeer : IAsyncDisposable
 {
     private readonly Socket _socket;
@@ -19,10 +19,10 @@ internal sealed class RpcPeer : IAsyncDisposable
         Stream = new NetworkStream(socket, ownsSocket: true);
     }
 
-    /// <summary>In the clear or inside TLS.</summary>
+    /// <summary>The plaintext or TLS stream.</summary>
     public Stream Stream { get; private set; }
 
-    /// <summary>Connects and sends.</summary>
+    /// <summary>Connects and sends the initial bytes.</summary>
     public static async Task<RpcPeer> ConnectAsync(int port, params byte[] first)
     {
         var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
@@ -41,7 +41,7 @@ internal sealed class RpcPeer : IAsyncDisposable
         return peer;
     }
 
-    /// <summary>Shakes hands, showing a certificate if there is one and taking any; gives what the server showed.</summary>
+    /// <summary>Performs a TLS handshake with an optional client certificate. Accepts any server certificate and returns it.</summary>
     public async Task<X509Certificate2> UpgradeAsync(X509Certificate2? certificate, string? alpn = null)
     {
         var tls = new SslStream(Stream);
@@ -58,7 +58,7 @@ internal sealed class RpcPeer : IAsyncDisposable
 
     public Task SendAsync(byte[] bytes) => Stream.WriteAsync(bytes).AsTask().WaitAsync(Until.Deadline);
 
-    /// <summary>A call on a plain connection or with a new stream, with its answer compared to the byte.</summary>
+    /// <summary>Sends a ping on a plain connection or a new yamux stream, and compares the reply byte for byte.</summary>
     public async Task PingAsync(bool multiplexed = true)
     {
         byte[] answer = multiplexed ? await CallOnNewStreamAsync(RpcBytes.Ping, RpcBytes.Pong.Length) : await CallAsync();
@@ -71,7 +71,7 @@ internal sealed class RpcPeer : IAsyncDisposable
         }
     }
 
-    /// <summary>Reads exactly so many bytes; fails at the end of the connection.</summary>
+    /// <summary>Reads exactly the given number of bytes; fails on EOF.</summary>
     public async Task<byte[]> ReadAsync(int count)
     {
         byte[] bytes = new byte[count];
@@ -79,10 +79,10 @@ internal sealed class RpcPeer : IAsyncDisposable
         return bytes;
     }
 
-    /// <summary>Waits for the end of the connection; fails when anything comes before it.</summary>
+    /// <summary>Waits for EOF; fails if any data arrives first.</summary>
     public async Task ExpectSilentEndAsync() => Assert.Equal(0, await Stream.ReadAsync(new byte[1]).AsTask().WaitAsync(Until.Deadline));
 
-    /// <summary>Reads until a text has come; fails at the end of the connection.</summary>
+    /// <summary>Reads until the text has been received; fails on EOF.</summary>
     public async Task ExpectTextAsync(string text)
     {
         var come = new StringBuilder();
@@ -95,7 +95,7 @@ internal sealed class RpcPeer : IAsyncDisposable
         }
     }
 
-    /// <summary>True when the connection ends, in order or not, before anything comes.</summary>
+    /// <summary>Returns true if the connection is closed or reset before any data arrives.</summary>
     public async Task<bool> EndsAsync()
     {
         try
@@ -108,7 +108,7 @@ internal sealed class RpcPeer : IAsyncDisposable
         }
     }
 
-    /// <summary>Takes whatever comes, so that the server can send; ends with the connection.</summary>
+    /// <summary>Discards incoming data until the connection closes, so that the server's writes do not block.</summary>
     public async Task DrainAsync()
     {
         byte[] buffer = new byte[64 * 1024];
@@ -124,7 +124,7 @@ internal sealed class RpcPeer : IAsyncDisposable
         }
     }
 
-    /// <summary>Breaks the connection off instead of closing it.</summary>
+    /// <summary>Resets the connection instead of closing it gracefully.</summary>
     public void Abort()
     {
         _socket.LingerState = new LingerOption(true, 0);

@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The RPC port of the running program: what it takes, what it refuses, and who pays for bad peers.</summary>
+/// <summary>Tests what a running agent's RPC port accepts and rejects, and that misbehaving peers do not affect others.</summary>
 [Collection(nameof(TimedTests))]
 public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<RpcPortTests.PortAgent>
 {
@@ -32,7 +32,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     [InlineData(0x09)]
     [InlineData(0x16)]
     [InlineData(0xff)]
-    public async Task Mode_that_is_not_served_is_closed_without_a_word(byte mode)
+    public async Task Unsupported_mode_byte_closes_the_connection_silently(byte mode)
     {
         await using RpcPeer peer = await ConnectAsync(mode);
         await peer.ExpectSilentEndAsync();
@@ -41,7 +41,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     [Theory]
     [InlineData(RpcBytes.Plain, false)]
     [InlineData(RpcBytes.Multiplexed, true)]
-    public async Task Mode_that_is_served_answers_calls(byte mode, bool multiplexed)
+    public async Task Supported_mode_serves_RPCs(byte mode, bool multiplexed)
     {
         await using RpcPeer peer = await ConnectAsync(mode);
         for (int i = 0; i < 3; i++) await peer.PingAsync(multiplexed);
@@ -56,7 +56,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     }
 
     [Fact]
-    public async Task Silent_connection_is_closed_after_the_configured_time_but_not_once_it_has_a_mode()
+    public async Task Handshake_timeout_closes_only_connections_that_sent_no_mode_byte()
     {
         await using RpcPeer served = await ConnectAsync(RpcBytes.Multiplexed);
         await using RpcPeer plain = await ConnectAsync(RpcBytes.Plain);
@@ -99,7 +99,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     }
 
     [Fact]
-    public async Task Call_sent_in_part_harms_nobody()
+    public async Task Partial_RPC_does_not_affect_other_connections()
     {
         await using RpcPeer other = await ConnectAsync(RpcBytes.Multiplexed);
         for (int length = 1; length < RpcBytes.Ping.Length; length++)
@@ -142,7 +142,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
             await other.PingAsync();
         }
 
-        // A map of four thousand million pairs, a text as long, and a frame as long.
+        // Declare a map of four billion pairs, and a string and a frame of four billion bytes.
         foreach (byte[] lie in (byte[][])[
             [RpcBytes.Plain, 0xdf, 0xff, 0xff, 0xff, 0xff],
             [RpcBytes.Plain, 0x82, 0xdb, 0xff, 0xff, 0xff, 0xff],
@@ -156,7 +156,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     }
 
     [Fact]
-    public async Task Hundred_thousand_streams_of_one_peer_cost_little_and_nobody_else()
+    public async Task Stream_flood_uses_little_memory_and_does_not_stall_other_peers()
     {
         using Agent agent = await Agent.StartAsync();
         await using RpcPeer other = await PingedAsync(agent);
@@ -184,7 +184,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     }
 
     [Fact]
-    public async Task Readers_that_do_not_read_hold_up_nobody()
+    public async Task Stalled_readers_do_not_block_others()
     {
         using Agent agent = await Agent.StartAsync();
         for (int i = 0; i < ListedKeys; i++) (await agent.Api.Put($"/v1/kv/big/{i:D2}", new byte[ListedValue])).Expect(200);
@@ -198,21 +198,21 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
             lazy.Add(await RpcPeer.ConnectAsync(agent.ServerPort, [RpcBytes.Multiplexed, .. RpcBytes.Frame(RpcBytes.Data, RpcBytes.Syn, 1, list)]));
         }
 
-        // The first byte of each answer says that the rest waits for its reader.
+        // After the first byte of each reply, the rest is blocked on its reader.
         foreach (RpcPeer peer in lazy) await peer.ReadAsync(1);
         for (int i = 0; i < 200; i++) await other.PingAsync();
         Assert.Equal("true", (await agent.Api.Put("/v1/kv/beside", "x")).Expect(200).Text);
         long grown = agent.ResidentBytes - before;
         Assert.True(grown < 400 * Megabyte, $"grown by {grown / Megabyte} MB");
 
-        // Who reads after all, gets all.
+        // A slow reader still receives the whole reply.
         await lazy[0].ReadAsync(ListedKeys * ListedValue);
         foreach (RpcPeer peer in lazy) peer.Abort();
         await other.PingAsync();
     }
 
     [Fact]
-    public async Task Client_comes_back_after_the_server_was_killed()
+    public async Task Client_reconnects_after_the_server_was_killed()
     {
         using Agent agent = await Agent.StartAsync();
         using var timers = new TimerWheel();
@@ -233,7 +233,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
     }
 
     [Fact]
-    public async Task Occupied_server_port_is_named()
+    public async Task Server_port_in_use_is_reported()
     {
         using Agent second = Agent.Launch(new AgentOptions { Flags = [$"-server-port={_agent.ServerPort}"], NodeName = "n2" });
         Assert.Equal(1, await second.WaitForExit());
@@ -253,7 +253,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
         return peer;
     }
 
-    /// <summary>A connection that has been served; null when it was closed instead.</summary>
+    /// <summary>Returns a connection on which a ping succeeded, or null if the server closed it.</summary>
     private static async Task<RpcPeer?> TryPingAsync(Agent agent)
     {
         RpcPeer peer = await RpcPeer.ConnectAsync(agent.ServerPort);
@@ -270,7 +270,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
         }
     }
 
-    /// <summary>An agent with little patience for silent peers and no limit of their number.</summary>
+    /// <summary>An agent with a short handshake timeout and no per-client connection limit.</summary>
     public sealed class PortAgent : IAsyncLifetime
     {
         internal Agent Agent { get; private set; } = null!;

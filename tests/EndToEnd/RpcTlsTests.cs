@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>TLS on the RPC port of the running program, and certificates that change while it runs.</summary>
+/// <summary>Tests TLS on a running agent's RPC port, including certificate reloads.</summary>
 public sealed class RpcTlsTests : IDisposable
 {
     private const byte TlsInsecure = 7;
@@ -43,7 +43,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Verified_port_takes_calls_inside_tls_and_refuses_all_else()
+    public async Task Verify_incoming_accepts_RPCs_only_over_tls()
     {
         using Agent agent = await StartAsync();
         foreach (byte mode in (byte[])[0, 1, 2, 4, 5, 6, 8])
@@ -73,7 +73,7 @@ public sealed class RpcTlsTests : IDisposable
     [InlineData(0x06)]
     [InlineData(0x08)]
     [InlineData(0x16)]
-    public async Task Mode_that_does_not_exist_inside_tls_is_closed(byte inner)
+    public async Task Unsupported_mode_inside_tls_closes_the_connection(byte inner)
     {
         using Agent agent = await StartAsync();
         await using RpcPeer peer = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Tls);
@@ -83,7 +83,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Peer_without_a_known_certificate_is_refused()
+    public async Task Peer_without_a_trusted_certificate_is_rejected()
     {
         using Agent agent = await StartAsync();
         using X509Certificate2 foreign = _stranger.Client();
@@ -107,7 +107,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Peer_without_a_certificate_gets_the_reduced_services()
+    public async Task Peer_without_a_certificate_gets_only_the_insecure_endpoints()
     {
         using Agent agent = await StartAsync();
         await using RpcPeer sign = await RpcPeer.ConnectAsync(agent.ServerPort, TlsInsecure);
@@ -122,7 +122,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Port_that_does_not_verify_offers_tls_beside_the_clear()
+    public async Task Without_verify_incoming_both_tls_and_plaintext_work()
     {
         using Agent agent = await StartAsync(("verify_incoming", false));
         await using RpcPeer clear = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Multiplexed);
@@ -134,7 +134,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Handshake_that_does_not_come_is_given_up()
+    public async Task Stalled_handshake_times_out()
     {
         using Agent agent = await StartAsync(("limits", new JsonObject { ["rpc_handshake_timeout"] = "300ms" }));
         foreach (byte mode in (byte[])[RpcBytes.Tls, TlsInsecure])
@@ -149,7 +149,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Reload_takes_new_certificates_for_new_connections_and_no_bad_ones()
+    public async Task Reload_applies_valid_certificates_to_new_connections_and_rejects_invalid_ones()
     {
         using Agent agent = await StartAsync();
         await using RpcPeer old = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Tls);
@@ -171,7 +171,7 @@ public sealed class RpcTlsTests : IDisposable
         Assert.Equal(next.Thumbprint, await ShownAsync(agent));
         await old.PingAsync();
 
-        // A new authority: who came with the old one's certificate stays, but does not come again.
+        // Switch to a new CA. Existing connections with a certificate from the old CA stay open, but new ones are rejected.
         Write("ca.pem", _stranger.Pem);
         using X509Certificate2 other = _stranger.Server();
         WritePair(other);
@@ -193,7 +193,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Reload_can_begin_to_verify()
+    public async Task Reload_can_enable_verify_incoming()
     {
         using Agent agent = await StartAsync(("verify_incoming", false));
         await using RpcPeer clear = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Multiplexed);
@@ -212,7 +212,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Dialer_demands_the_name_of_a_server()
+    public async Task Dialer_verifies_the_server_hostname()
     {
         using Agent server = await StartAsync();
         Assert.Null(await CallAsync(server, "dc1"));
@@ -221,7 +221,7 @@ public sealed class RpcTlsTests : IDisposable
             + "x509: certificate is valid for server.dc1.consul, localhost, not server.dc2.consul",
             await CallAsync(server, "dc2"));
 
-        // A client agent's certificate does not make a server.
+        // A client agent's certificate is not accepted as a server certificate.
         WritePair(_client);
         using Agent impostor = await StartAsync();
         Assert.Equal(
@@ -249,7 +249,7 @@ public sealed class RpcTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Start_with_a_key_of_another_certificate_says_so()
+    public async Task Start_with_a_mismatched_key_says_why()
     {
         Write("key.pem", KeyOf(_client));
         using Agent agent = Agent.Launch(new AgentOptions { Config = Config() });
@@ -263,7 +263,7 @@ public sealed class RpcTlsTests : IDisposable
     private Task<Agent> StartAsync(params (string Key, JsonNode Value)[] changes) =>
         Agent.StartAsync(new AgentOptions { Config = Config(changes) });
 
-    /// <summary>A configuration that verifies, with the files of this test.</summary>
+    /// <summary>Returns a configuration with <c>verify_incoming</c> and this test's certificate files.</summary>
     private string Config(params (string Key, JsonNode Value)[] changes)
     {
         var config = new JsonObject
@@ -277,7 +277,7 @@ public sealed class RpcTlsTests : IDisposable
         return config.ToJsonString();
     }
 
-    /// <summary>The thumbprint of the certificate that a new connection meets; null when the handshake fails.</summary>
+    /// <summary>Returns the thumbprint of the certificate presented on a new connection, or null if the handshake fails.</summary>
     private async Task<string?> ShownAsync(Agent agent)
     {
         await using RpcPeer peer = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Tls);
@@ -291,7 +291,7 @@ public sealed class RpcTlsTests : IDisposable
         }
     }
 
-    /// <summary>Calls a server with our own client, which demands a server's name; gives the error.</summary>
+    /// <summary>Pings a server through the RPC pool with server hostname verification, and returns the error, if any.</summary>
     private async Task<string?> CallAsync(Agent agent, string datacenter)
     {
         Write("client.pem", _client.ExportCertificatePem());

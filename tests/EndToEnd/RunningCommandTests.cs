@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Commands that run other commands: under a lock, or at the agents.</summary>
+/// <summary>Tests <c>lock</c> and <c>exec</c>, which run child commands.</summary>
 public sealed class RunningCommandTests : IAsyncLifetime
 {
     private Agent _agent = null!;
@@ -18,7 +18,7 @@ public sealed class RunningCommandTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_keeps_others_out_and_takes_its_command_along_when_it_is_lost()
+    public async Task Lock_excludes_others_and_terminates_its_child_when_lost()
     {
         Task<CommandResult> holder = _agent.Run("lock", "-verbose", "job", "exec sleep 300");
         string? session = null;

@@ -2,11 +2,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Snapshots that a server saves by itself, and configuration that reloads by itself.</summary>
+/// <summary>Tests scheduled snapshots and automatic configuration reloads.</summary>
 public sealed class ScheduleTests
 {
     [Fact]
-    public async Task Snapshots_are_saved_proven_and_pruned_and_a_failure_shows()
+    public async Task Snapshots_are_saved_verified_and_pruned_and_failures_are_reported()
     {
         string backups = Path.Combine(Leftovers.NewFolder("backups"), "consul");
         using Agent agent = await Agent.StartAsync(new AgentOptions
@@ -37,7 +37,7 @@ public sealed class ScheduleTests
     }
 
     [Fact]
-    public async Task Changed_files_are_taken_over()
+    public async Task Changed_files_are_reloaded()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"auto_reload_config":true}""" });
         await File.WriteAllTextAsync(agent.ConfigFile, """{"auto_reload_config":true,"service":{"name":"added","port":80}}""");

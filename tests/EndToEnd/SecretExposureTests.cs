@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>A running agent reveals no secrets and no unreadable names, and its callers cannot forge log lines.</summary>
+/// <summary>A running agent reveals neither secrets nor names that the token may not read, and callers cannot forge log lines.</summary>
 public sealed class SecretExposureTests
 {
     private const string Root = "11111111-2222-4333-8444-555555555555";

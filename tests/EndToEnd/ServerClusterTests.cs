@@ -4,11 +4,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Several servers: founding, losing, joining, leaving and moving them.</summary>
+/// <summary>Tests multi-server clusters: bootstrap, server loss, join, leave and address changes.</summary>
 [Collection(nameof(TimedTests))]
 public sealed class ServerClusterTests
 {
-    /// <summary>Without a published program the first call of everything is slow.</summary>
+    /// <summary>In a JIT build, every code path is slow on first use.</summary>
     private static readonly TimeSpan s_failOver = ProgramFile.IsPublished ? TimeSpan.FromSeconds(2.5) : TimeSpan.FromSeconds(15);
 
     [Fact]
@@ -18,7 +18,7 @@ public sealed class ServerClusterTests
         Agent leader = await group.AgreesAsync(3);
         await ServerGroup.PutAsync(group.Follower(leader), "before", "1");
         await group.HaveAsync("before", "1");
-        // A member that the catalog never had cannot turn critical there.
+        // Wait for the registration first: a member that is not in the catalog cannot become critical there.
         await Cluster.Health(leader, leader.Name, "passing");
         await group.KillAsync(leader);
         long died = Stopwatch.GetTimestamp();
@@ -34,7 +34,7 @@ public sealed class ServerClusterTests
     }
 
     [Fact]
-    public async Task Follower_that_is_restarted_disturbs_nobody()
+    public async Task Follower_restart_causes_no_election()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);
@@ -55,7 +55,7 @@ public sealed class ServerClusterTests
     }
 
     [Fact]
-    public async Task Server_that_joins_gets_a_vote_and_one_that_leaves_takes_it_along()
+    public async Task Joining_server_is_promoted_to_voter_and_leaving_server_is_removed()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);
@@ -78,7 +78,7 @@ public sealed class ServerClusterTests
     }
 
     [Fact]
-    public async Task Leader_that_leaves_hands_over_first()
+    public async Task Leaving_leader_transfers_leadership_first()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);
@@ -93,20 +93,20 @@ public sealed class ServerClusterTests
     }
 
     [Fact]
-    public async Task Server_with_a_new_address_keeps_its_place()
+    public async Task Server_with_a_new_address_remains_a_voter()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3, autopilot: "\"cleanup_dead_servers\":false");
         Agent leader = await group.AgreesAsync(3);
         Agent old = group.Follower(leader);
         await group.KillAsync(old);
         Agent moved = group.Launch(old.Name, dataDir: old.DataDir, bind: "127.0.0.7");
-        // The pools give a name to another address only when its owner has been dead for half a minute.
+        // Gossip allows a name to move to a new address only after its owner has been dead for 30 seconds.
         await group.AgreesAsync(3, TimeSpan.FromSeconds(90));
         await Until.True(
             async () => (await ServerGroup.PeersAsync(leader)).Contains($"127.0.0.7:{ServerGroup.Number(moved.ServerPort)}"),
             "the configuration has the new address");
         Assert.True(await VotesAsync(leader, moved.Name));
-        // Now it is needed for the majority.
+        // With the third server down, the moved server is needed for quorum.
         Agent third = group.Running.First(agent => agent != leader && agent != moved);
         await group.KillAsync(third);
         await ServerGroup.PutAsync(leader, "after", "1");
@@ -128,7 +128,7 @@ public sealed class ServerClusterTests
     }
 
     [Fact]
-    public async Task Survivor_goes_on_alone_with_a_peers_file()
+    public async Task Sole_survivor_recovers_with_a_peers_file()
     {
         using ServerGroup group = await ServerGroup.FoundAsync(3);
         Agent leader = await group.AgreesAsync(3);

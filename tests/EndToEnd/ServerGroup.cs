@@ -4,7 +4,9 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Servers of one datacenter as processes with ports of their own, that elect leaders quickly; ends them all.</summary>
+/// <summary>
+/// The server processes of one datacenter, each with its own ports and tuned for fast elections. Disposing the group stops them all.
+/// </summary>
 internal sealed class ServerGroup : IDisposable
 {
     private const string Common = Cluster.Gossip + ",\"retry_interval\":\"200ms\"";
@@ -14,12 +16,12 @@ internal sealed class ServerGroup : IDisposable
     private readonly List<Agent> _all = [];
     private string _autopilot = QuickVotes;
 
-    /// <summary>The servers that are meant to run.</summary>
+    /// <summary>The servers that are expected to be running.</summary>
     public List<Agent> Running { get; } = [];
 
-    /// <summary>Servers that have founded a cluster together.</summary>
-    /// <param name="config">More keys of the configuration of each, without braces.</param>
-    /// <param name="autopilot">More settings of the autopilot.</param>
+    /// <summary>Starts servers and waits until they have bootstrapped a cluster.</summary>
+    /// <param name="config">Additional JSON configuration keys for each server, without braces.</param>
+    /// <param name="autopilot">Additional Autopilot settings.</param>
     public static async Task<ServerGroup> FoundAsync(int count, string config = "", string autopilot = "")
     {
         var group = new ServerGroup { _autopilot = autopilot.Length == 0 ? QuickVotes : $"{QuickVotes},{autopilot}" };
@@ -36,9 +38,9 @@ internal sealed class ServerGroup : IDisposable
         }
     }
 
-    /// <summary>Starts a server that joins the first one that runs, and waits for nothing.</summary>
-    /// <param name="dataDir">Data of a server that ran before; null for none.</param>
-    /// <param name="bind">Its address.</param>
+    /// <summary>Launches a server that joins the first running server. Does not wait for it to start.</summary>
+    /// <param name="dataDir">The data directory of an earlier server, or null for a new directory.</param>
+    /// <param name="bind">The bind address.</param>
     public Agent Launch(string name, string config = "", string expect = "", string? dataDir = null, string bind = "127.0.0.1")
     {
         string data = dataDir ?? Path.Combine(Leftovers.NewFolder(name), "data");
@@ -59,7 +61,7 @@ internal sealed class ServerGroup : IDisposable
         return agent;
     }
 
-    /// <summary>Waits until all running servers know the same leader, one of them, and so many servers.</summary>
+    /// <summary>Waits until all running servers agree on a running leader and report the given number of peers.</summary>
     public async Task<Agent> AgreesAsync(int servers, TimeSpan? deadline = null)
     {
         Agent? leader = null;
@@ -80,7 +82,7 @@ internal sealed class ServerGroup : IDisposable
         return leader!;
     }
 
-    /// <summary>The running server that all running ones take for their leader, or null.</summary>
+    /// <summary>Returns the running server that all running servers see as the leader, or null.</summary>
     public async Task<Agent?> LeaderAsync()
     {
         var seen = new HashSet<string>();
@@ -88,7 +90,7 @@ internal sealed class ServerGroup : IDisposable
         return seen.Count == 1 ? Running.FirstOrDefault(agent => seen.First().EndsWith($":{agent.ServerPort}\"", StringComparison.Ordinal)) : null;
     }
 
-    /// <summary>A running server that does not lead.</summary>
+    /// <summary>Returns a running server that is not the leader.</summary>
     public Agent Follower(Agent leader) => Running.First(agent => agent != leader);
 
     public async Task KillAsync(Agent agent)
@@ -97,34 +99,34 @@ internal sealed class ServerGroup : IDisposable
         await agent.KillAsync();
     }
 
-    /// <summary>Starts a server again, as it was.</summary>
+    /// <summary>Restarts a server with the same configuration and data.</summary>
     public void Restart(Agent agent)
     {
         agent.Start();
         Running.Add(agent);
     }
 
-    /// <summary>Addresses of the servers in an agent's configuration of Raft; empty when it does not answer.</summary>
+    /// <summary>Returns the peer addresses in an agent's Raft configuration, or an empty list if the agent does not respond.</summary>
     public static async Task<List<string>> PeersAsync(Agent agent)
     {
         string text = await AskAsync(agent, "/v1/status/peers");
         return text.StartsWith('[') ? [.. JsonDocument.Parse(text).RootElement.EnumerateArray().Select(static e => e.GetString()!)] : [];
     }
 
-    /// <summary>The servers in an agent's configuration, by name.</summary>
+    /// <summary>Returns the servers in an agent's Raft configuration, keyed by node name.</summary>
     public static async Task<Dictionary<string, JsonElement>> ConfigurationAsync(Agent agent) =>
         (await agent.Api.Get("/v1/operator/raft/configuration?stale")).Expect(200).Json.GetProperty("Servers").EnumerateArray()
             .ToDictionary(static server => server.GetProperty("Node").GetString()!);
 
-    /// <summary>A figure of an agent's Raft.</summary>
+    /// <summary>Returns one of an agent's Raft stats.</summary>
     public static async Task<string> RaftAsync(Agent agent, string figure) =>
         (await agent.Api.Get("/v1/agent/self")).Expect(200).Json.GetProperty("Stats").GetProperty("raft").GetProperty(figure).GetString()!;
 
-    /// <summary>Writes a key through an agent; tries again while there is no leader.</summary>
+    /// <summary>Writes a key through an agent, retrying while there is no leader.</summary>
     public static Task PutAsync(Agent agent, string key, string value) => Until.True(
         async () => (await agent.Api.Put($"/v1/kv/{key}", value)).Status == 200, $"{agent.Name} writes {key}");
 
-    /// <summary>Waits until each running server has applied a key itself.</summary>
+    /// <summary>Waits until every running server has applied the key locally.</summary>
     public async Task HaveAsync(string key, string? value)
     {
         foreach (Agent agent in Running)
@@ -142,7 +144,7 @@ internal sealed class ServerGroup : IDisposable
 
     public static string Number(int number) => number.ToString(CultureInfo.InvariantCulture);
 
-    /// <summary>The answer, or nothing while the agent does not answer.</summary>
+    /// <summary>Returns the response body, or an empty string if the request fails.</summary>
     private static async Task<string> AskAsync(Agent agent, string path)
     {
         try

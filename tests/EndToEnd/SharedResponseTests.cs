@@ -3,13 +3,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Large answers that many wait for.</summary>
+/// <summary>Tests large responses that are shared by many blocking queries.</summary>
 public sealed class SharedResponseTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Api _api = shared.Agent.Api;
 
     [Fact]
-    public async Task All_who_wait_for_a_large_tree_get_its_new_state()
+    public async Task All_blocking_queries_on_a_large_tree_get_its_new_state()
     {
         const int Entries = 12, Readers = 20;
         byte[] value = new byte[300_000];

@@ -2,14 +2,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>How the agent ends and reloads.</summary>
+/// <summary>Tests agent shutdown and reload.</summary>
 [StartsFirst]
 public sealed class SignalTests
 {
     [Theory]
     [InlineData(Signal.Terminate)]
     [InlineData(Signal.Interrupt)]
-    public async Task Server_ends_at_once_by_default(int signal)
+    public async Task Server_exits_immediately_by_default(int signal)
     {
         using Agent agent = await Agent.StartAsync();
         agent.Send(signal);
@@ -32,7 +32,7 @@ public sealed class SignalTests
     }
 
     [Fact]
-    public async Task Blocked_queries_are_answered_and_do_not_hold_up_the_end()
+    public async Task Blocking_queries_return_and_do_not_delay_shutdown()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"telemetry":{"prometheus_retention_time":"60s"}}""" });
         await agent.Api.Put("/v1/kv/k", "1");
@@ -42,7 +42,7 @@ public sealed class SignalTests
         agent.Send(Signal.Terminate);
         await agent.WaitForExit(TimeSpan.FromSeconds(10));
         await Until.True(() => blocked.All(static task => task.IsCompleted), "the queries end");
-        // The server's own few waits were counted too, so that as many queries may have come too late.
+        // The gauge also counts the server's few internal blocking queries, so that many test queries may have arrived too late.
         Answer[] answers = await Task.WhenAll(blocked.Where(static task => task.IsCompletedSuccessfully));
         Assert.InRange(answers.Count(static answer => answer is { Status: 200, Text: "1" }), 40, 50);
     }
@@ -59,7 +59,7 @@ public sealed class SignalTests
     }
 
     [Fact]
-    public async Task Hangup_with_a_wrong_configuration_changes_nothing()
+    public async Task Hangup_with_an_invalid_configuration_changes_nothing()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = """{"service":{"name":"one"}}""" });
         await Until.True(async () => (await agent.Api.Get("/v1/catalog/service/one")).Json.GetArrayLength() == 1, "service one");
@@ -69,7 +69,7 @@ public sealed class SignalTests
         Assert.Equal(1, (await agent.Api.Get("/v1/catalog/service/one")).Json.GetArrayLength());
     }
 
-    /// <summary>What nohup does, and a shell with what it runs in the background.</summary>
+    /// <summary>Starts the agent with signals ignored, as nohup does and as a shell does for background jobs.</summary>
     private static readonly string[] Ignoring = ["sh", "-c", "trap '' HUP INT TERM; exec \"$@\"", "sh"];
 
     [Theory]

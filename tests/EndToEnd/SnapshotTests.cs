@@ -5,11 +5,11 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Archives hold exactly the state at their index.</summary>
+/// <summary>A snapshot holds exactly the state at its index.</summary>
 public sealed class SnapshotTests
 {
     [Fact]
-    public async Task Archive_saved_under_load_equals_the_state_at_its_index()
+    public async Task Snapshot_saved_under_load_equals_the_state_at_its_index()
     {
         using Agent source = await Agent.StartAsync();
         var acknowledged = new ConcurrentDictionary<string, string>();
@@ -71,7 +71,7 @@ public sealed class SnapshotTests
     }
 
     [Fact]
-    public async Task Damaged_archives_are_refused_and_change_nothing()
+    public async Task Corrupt_snapshots_are_rejected_and_change_nothing()
     {
         using Agent agent = await Agent.StartAsync();
         await agent.Api.Put("/v1/kv/k", "kept");

@@ -3,17 +3,17 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What runs in a memory starts in it again.</summary>
+/// <summary>A server can restart within the same memory limit that it ran in.</summary>
 public sealed class StartMemoryTests
 {
     private const int ValueBytes = 500 * 1024;
     private const int Values = 240;
 
-    /// <summary>Little more than one and a half times the values.</summary>
+    /// <summary>Slightly more than 1.5 times the total size of the values.</summary>
     private const int HeapMax = 200 << 20;
 
     [Fact]
-    public async Task Server_starts_again_in_the_memory_that_it_ran_in()
+    public async Task Server_restarts_within_the_same_heap_limit()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {
@@ -27,7 +27,7 @@ public sealed class StartMemoryTests
             (await agent.Api.Put($"/v1/kv/large/{i}", value)).Expect(200);
         }
 
-        // From the log alone, and then from a snapshot with that log behind it.
+        // Restart from the log alone, then from a snapshot with the same log still on disk.
         await RestartAsync(agent);
         (await agent.Api.Get("/v1/snapshot")).Expect(200);
         await RestartAsync(agent);

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Starting, and refusing to start.</summary>
+/// <summary>Tests agent startup and startup errors.</summary>
 [Collection(nameof(TimedTests))]
 public sealed class StartTests
 {
@@ -11,7 +11,7 @@ public sealed class StartTests
     private static readonly TimeSpan s_builtLimit = TimeSpan.FromSeconds(5);
 
     [Fact]
-    public async Task Single_server_leads_within_its_budget()
+    public async Task Single_server_becomes_leader_within_its_time_budget()
     {
         TimeSpan best = TimeSpan.MaxValue;
         for (int attempt = 0; attempt < 3; attempt++)
@@ -51,7 +51,7 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task Second_agent_on_a_data_dir_is_refused()
+    public async Task Second_agent_on_a_data_dir_is_rejected()
     {
         using Agent first = await Agent.StartAsync();
         using Agent second = Agent.Launch(new AgentOptions { DataDir = first.DataDir, NodeName = "n2" });
@@ -61,7 +61,7 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task Data_dir_that_cannot_be_written_is_refused()
+    public async Task Unwritable_data_dir_is_rejected()
     {
         using Agent agent = Agent.Launch(new AgentOptions { DataDir = "/proc/consul-fast-data" });
         Assert.Equal(1, await agent.WaitForExit());
@@ -70,7 +70,7 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task Data_dir_that_is_a_file_is_refused()
+    public async Task Data_dir_that_is_a_file_is_rejected()
     {
         string file = Path.Combine(Leftovers.NewFolder("file"), "data");
         File.WriteAllText(file, "");
@@ -80,7 +80,7 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task Occupied_port_is_named()
+    public async Task Port_in_use_is_reported()
     {
         using Agent first = await Agent.StartAsync();
         using Agent second = Agent.Launch(new AgentOptions { Flags = [$"-http-port={first.HttpPort}"], NodeName = "n2" });
@@ -93,7 +93,7 @@ public sealed class StartTests
     [InlineData("-bogus", "flag provided but not defined: -bogus")]
     [InlineData("extra", "==> Unexpected extra arguments: [extra]")]
     [InlineData("-log-level=zz", "==> Invalid log level: zz. Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]")]
-    public async Task Wrong_flags_are_refused(string flag, string message)
+    public async Task Invalid_flags_are_rejected(string flag, string message)
     {
         using Agent agent = Agent.Launch(new AgentOptions { Flags = [flag] });
         Assert.Equal(1, await agent.WaitForExit());
@@ -101,7 +101,7 @@ public sealed class StartTests
     }
 
     [Fact]
-    public async Task Missing_data_dir_is_refused()
+    public async Task Missing_data_dir_is_rejected()
     {
         using Agent agent = Agent.Launch(new AgentOptions { Server = false, Flags = ["-server", "-bind=127.0.0.1"] });
         Assert.Equal(1, await agent.WaitForExit());

@@ -2,12 +2,12 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Clusters that meet stay apart, each with its own data, and say who met whom.</summary>
+/// <summary>Clusters that are joined by accident do not merge. Each retains its data and logs both cluster IDs.</summary>
 [StartsFirst]
 public sealed class StrangerTests
 {
     [Fact]
-    public async Task Clusters_that_meet_by_one_address_too_many_stay_two()
+    public async Task Clusters_joined_by_a_stray_address_do_not_merge()
     {
         using ServerGroup ours = await ServerGroup.FoundAsync(1);
         using ServerGroup theirs = await ServerGroup.FoundAsync(1);
@@ -21,7 +21,7 @@ public sealed class StrangerTests
         string counterpart = $"part of wrong cluster '{await ClusterAsync(a)}' (expected '{await ClusterAsync(b)}')";
         await Until.True(() => IsError(a, refusal) && IsError(b, counterpart), "both servers report it");
 
-        // A client that was given both has one of them, and does not bring the other along.
+        // A client configured to join both clusters joins only one and does not bridge them.
         using var clients = new Cluster();
         Agent client = await clients.ClientAsync("c1", "", $"-retry-join={a.LanAddress}", $"-retry-join={b.LanAddress}");
         await Until.True(() => client.Output.Contains("part of wrong cluster"), "the client reports it as well");
@@ -34,7 +34,7 @@ public sealed class StrangerTests
     }
 
     [Fact]
-    public async Task Server_that_was_installed_anew_to_lead_alone_stays_out_of_its_old_cluster()
+    public async Task Wiped_server_that_bootstraps_alone_cannot_join_its_old_cluster()
     {
         using var group = new ServerGroup();
         for (int n = 1; n <= 3; n++) group.Launch($"s{n}", "\"bootstrap_expect\":3");
@@ -42,7 +42,7 @@ public sealed class StrangerTests
         await ServerGroup.PutAsync(leader, "whose", "ours");
         Agent stranger = group.Follower(leader);
         await group.KillAsync(stranger);
-        // Before that a server of the same name at the same address answers for it.
+        // Wait for the removal; until then, a server with the same name and address would be taken for the old peer.
         await Until.True(async () => (await ServerGroup.PeersAsync(leader)).Count == 2, "its old place in the cluster is given up");
         Directory.Delete(stranger.DataDir, recursive: true);
         string config = await File.ReadAllTextAsync(stranger.ConfigFile);
@@ -59,7 +59,7 @@ public sealed class StrangerTests
     }
 
     [Fact]
-    public async Task Restored_cluster_takes_new_servers_and_those_that_missed_it()
+    public async Task Restored_cluster_accepts_new_servers_and_servers_that_missed_the_restore()
     {
         using ServerGroup theirs = await ServerGroup.FoundAsync(1);
         await ServerGroup.PutAsync(theirs.Running[0], "whose", "theirs");
@@ -80,7 +80,7 @@ public sealed class StrangerTests
         static bool IsVoter(System.Text.Json.JsonElement server) => server.GetProperty("Voter").GetBoolean();
     }
 
-    /// <summary>The id by which a server names its cluster, empty for none.</summary>
+    /// <summary>Returns the server's cluster ID, or an empty string if it has none.</summary>
     private static async Task<string> ClusterAsync(Agent server) =>
         (await server.Api.Get("/v1/agent/self")).Expect(200).Json.GetProperty("Member").GetProperty("Tags").TryGetProperty("cluster", out var id)
             ? id.GetString()! : "";

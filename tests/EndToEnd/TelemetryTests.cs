@@ -6,17 +6,17 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Whoever takes logs and metrics may hang; the agent does not.</summary>
+/// <summary>A hung log or metrics sink must not block the agent.</summary>
 public sealed class TelemetryTests
 {
-    /// <summary>What a pipe holds.</summary>
+    /// <summary>The capacity of a pipe buffer.</summary>
     private const int PipeSize = 64 * 1024;
 
-    /// <summary>Asks for the metrics on standard error.</summary>
+    /// <summary>SIGUSR1, which dumps the metrics to stderr.</summary>
     private const int UserOne = 10;
 
     [Fact]
-    public async Task Output_that_nobody_reads_holds_up_neither_requests_nor_the_end()
+    public async Task Unread_output_blocks_neither_requests_nor_shutdown()
     {
         string pipe = Path.Combine(Leftovers.NewFolder("pipe"), "output");
         using (Process make = Process.Start("mkfifo", pipe)) await make.WaitForExitAsync();
@@ -34,7 +34,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
-    public async Task Metrics_server_that_takes_no_connection_does_not_hold_up_the_end()
+    public async Task Metrics_server_that_never_accepts_does_not_delay_shutdown()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start(backlog: 0);
@@ -59,7 +59,7 @@ public sealed class TelemetryTests
         string[] names =
             [.. lines.Where(static line => line.StartsWith("# HELP ", StringComparison.Ordinal)).Select(static line => line.Split(' ')[2])];
         Assert.Equal(names.Length, names.Distinct().Count());
-        // Names from before 1.9 are made of paths; nobody describes them.
+        // Pre-1.9 metric names are derived from request paths and have no help text.
         string[] plain = [.. names.Where(name => lines.Contains($"# HELP {name} {name}"))];
         Assert.All(plain, static name => Assert.StartsWith("consul_http_", name));
         string[] expected =
@@ -68,7 +68,7 @@ public sealed class TelemetryTests
     }
 
     [Fact]
-    public async Task Pools_tell_how_they_fare()
+    public async Task Gossip_pools_emit_metrics()
     {
         const string Config = """{"telemetry":{"prometheus_retention_time":"1m","disable_hostname":true}}""";
         using Agent agent = await Agent.StartAsync(new AgentOptions { Config = Config });
@@ -87,7 +87,7 @@ public sealed class TelemetryTests
             "the figures of the pool");
     }
 
-    /// <summary>Takes the only place in the queue of a listener, so that later connections are not answered.</summary>
+    /// <summary>Fills the listener's only backlog slot, so that later connection attempts hang.</summary>
     private static async Task<Socket> FillAsync(IPEndPoint listener)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);

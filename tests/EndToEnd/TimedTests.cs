@@ -1,5 +1,5 @@
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Classes that measure times: each runs alone, after the others.</summary>
+/// <summary>The collection for timing-sensitive test classes. Each runs alone, after the other tests.</summary>
 [CollectionDefinition(nameof(TimedTests), DisableParallelization = true)]
 public sealed class TimedTests;

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Who asks how much, what two agents answer, and what newer programs ask for.</summary>
+/// <summary>Tests <c>operator top</c>, <c>debug answer-diff</c>, and requests that newer Consul clients send.</summary>
 public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     private readonly Agent _agent = shared.Agent;
@@ -21,7 +21,7 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
-    public async Task Answers_of_two_clusters_are_compared()
+    public async Task Responses_of_two_clusters_are_compared()
     {
         using Agent other = await Agent.StartAsync(new AgentOptions { NodeName = "other" });
         (await _agent.Api.Put("/v1/kv/app/a", "1")).Expect(200);
@@ -38,7 +38,7 @@ public sealed class TopTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
-    public async Task What_newer_programs_ask_for_is_answered_or_refused_with_a_reason()
+    public async Task Requests_from_newer_clients_are_served_or_rejected_with_a_reason()
     {
         (await _agent.Api.Put("/v1/catalog/register", """{"Node":"e1","Address":"10.0.0.1","Service":{"ID":"f1","Service":"filtered","Tags":["a"],"Port":1}}""")).Expect(200);
         (await _agent.Api.Put("/v1/catalog/register", """{"Node":"e2","Address":"10.0.0.2","Service":{"ID":"f2","Service":"filtered","Tags":["b"],"Port":2}}""")).Expect(200);

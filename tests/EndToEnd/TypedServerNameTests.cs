@@ -8,7 +8,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>The commands verify the agent under the name that they are told, and say what is wrong with a certificate.</summary>
+/// <summary>CLI commands verify the agent's certificate against the configured server name, and explain certificate errors.</summary>
 public sealed class TypedServerNameTests : IDisposable
 {
     private readonly TestAuthority _authority = new();
@@ -35,7 +35,7 @@ public sealed class TypedServerNameTests : IDisposable
     }
 
     [Fact]
-    public async Task Name_of_a_flag_or_variable_is_asked_for_and_verified()
+    public async Task Server_name_from_a_flag_or_variable_is_sent_as_SNI_and_verified()
     {
         Assert.Equal(new CommandResult(0, "dc1\n", ""), await Run("-tls-server-name=svc.example"));
         Dictionary<string, string> variables = new() { ["CONSUL_HTTP_ADDR"] = Address, ["CONSUL_CACERT"] = _authorityFile, ["CONSUL_TLS_SERVER_NAME"] = "svc.example" };

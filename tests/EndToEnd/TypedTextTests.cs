@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>What people type and paste never ends a process without a word that helps.</summary>
+/// <summary>Unusual user input produces a helpful error message, never a crash.</summary>
 public sealed class TypedTextTests
 {
     [Theory]
@@ -17,7 +17,7 @@ public sealed class TypedTextTests
     }
 
     [Fact]
-    public async Task Argument_may_hold_half_a_character()
+    public async Task Argument_may_contain_a_lone_surrogate()
     {
         CommandResult result = await CommandResult.Of(["kv", "get", "-http-addr=zz\ud83d://x", "k"]);
         Assert.Equal(1, result.Exit);
@@ -25,7 +25,7 @@ public sealed class TypedTextTests
     }
 
     [Fact]
-    public async Task Folder_that_cannot_be_written_is_named_with_the_reason()
+    public async Task Unwritable_data_dir_is_reported_with_the_reason()
     {
         using Agent agent = Agent.Launch(new AgentOptions { DataDir = "/proc/consul-fast-data" });
         Assert.Equal(1, await agent.WaitForExit());

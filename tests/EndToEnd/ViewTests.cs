@@ -2,12 +2,12 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Health that a client agent follows for those who ask it.</summary>
+/// <summary>Tests the materialized health views that a client agent maintains for its callers.</summary>
 public sealed class ViewTests
 {
     private const string First = """{"Node":"n1","Address":"10.0.0.1","Service":{"Service":"web","Port":1}}""";
 
-    /// <summary>Through changes, the death of the leader, and a restored snapshot.</summary>
+    /// <summary>Covers catalog changes, loss of the leader, and a snapshot restore.</summary>
     [Fact]
     public async Task Every_waiter_sees_every_final_state()
     {

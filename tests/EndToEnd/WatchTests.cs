@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Watches of the configuration and of the command line, with their handlers.</summary>
+/// <summary>Tests watches from the configuration and the command line, and their handlers.</summary>
 public sealed class WatchTests
 {
     [Fact]
@@ -17,7 +17,7 @@ public sealed class WatchTests
                     {"type":"key","key":"k","args":["sh","-c","echo $CONSUL_INDEX $(cat) >> {{{folder}}}/key"]},
                     {"type":"nodes","args":["sh","-c","sleep 300 & echo $! $$ >> {{{folder}}}/pids; yes"]}]}
                 """,
-            // No way to the agent itself.
+            // Requests to the local agent must bypass this unreachable proxy.
             Environment = { ["HTTP_PROXY"] = "http://127.0.0.1:1" },
         });
         string[] Lines(string name) => File.Exists(Path.Combine(folder, name)) ? File.ReadAllLines(Path.Combine(folder, name)) : [];
@@ -36,7 +36,7 @@ public sealed class WatchTests
         await agent.Api.Put("/v1/kv/k", "y");
         await Until.True(() => Lines("key").Length == calls + 2, "the refused configuration changes nothing");
 
-        // The one that never ends was not started again.
+        // The handler that never exits was not started a second time.
         string[] running = Assert.Single(Lines("pids")).Split(' ');
         agent.Send(Signal.Terminate);
         await agent.WaitForExit(TimeSpan.FromSeconds(10));
@@ -44,7 +44,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task Watch_that_cannot_run_keeps_the_agent_from_starting()
+    public async Task Invalid_watch_keeps_the_agent_from_starting()
     {
         using Agent agent = Agent.Launch(new AgentOptions { Config = """{"watches":[{"type":"key","args":["true"]}]}""" });
         Assert.Equal(1, await agent.WaitForExit());

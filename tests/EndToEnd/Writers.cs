@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Several clients that write new keys one after the other until stopped, and note which writes were acknowledged.</summary>
+/// <summary>Concurrent clients that each write new keys sequentially until stopped, and record which writes were acknowledged.</summary>
 internal sealed class Writers : IDisposable
 {
     private readonly CancellationTokenSource _stop = new();

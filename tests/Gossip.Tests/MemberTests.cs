@@ -16,7 +16,7 @@ public sealed class MemberTests
     }
 
     [Fact]
-    public void Status_numbers_are_those_of_the_wire() =>
+    public void Status_values_match_the_wire_format() =>
         Assert.Equal([0, 1, 2, 3, 4], Enum.GetValues<MemberStatus>().Select(static s => (int)s));
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class EventCodecTests
     private readonly ProtobufWriter _writer = new();
 
     [Fact]
-    public void Recorded_events_are_written_as_they_came()
+    public void Recorded_events_round_trip()
     {
         Assert.True(RecordedMessages.Events.Count > 30);
         foreach (byte[] recorded in RecordedMessages.Events)
@@ -18,14 +18,14 @@ public sealed class EventCodecTests
             SubscriptionEvent value = Assert.IsType<SubscriptionEvent>(EventCodec.Read(recorded.AsSpan(GrpcFrame.HeaderBytes)));
             Assert.NotEqual(EventKind.Unknown, value.Kind);
             byte[] written = GrpcFrame.Encode(_writer, value, EventCodec.Write);
-            // Real servers write maps in any order.
+            // Consul servers encode map entries in arbitrary order.
             if (HasMaps(value)) Assert.Equal(recorded.Order(), written.Order());
             else Assert.Equal(recorded, written);
         }
     }
 
     [Fact]
-    public void Event_says_what_it_was_recorded_for()
+    public void Recorded_events_decode_to_the_expected_values()
     {
         SubscriptionEvent batch = RecordedMessages.Events.Select(Decode).First(static value => value.Kind == EventKind.Batch);
         Assert.Equal((745UL, 2), (batch.Index, batch.Events.Count));
@@ -43,16 +43,16 @@ public sealed class EventCodecTests
     }
 
     [Fact]
-    public void Every_field_of_an_instance_arrives()
+    public void Every_field_of_an_instance_round_trips()
     {
         CheckServiceNode instance = FullInstance.Create();
         byte[] sent = GrpcFrame.Encode(_writer, SubscriptionEvent.Register(7, instance), EventCodec.Write);
         Assert.Equal(Encode(instance), Encode(Decode(sent).Instance!));
     }
 
-    /// <summary>Servers store ten thousand levels, and a call for each would be more than a thread has room for.</summary>
+    /// <summary>Servers accept 10,000 nesting levels, so recursing once per level would overflow the stack.</summary>
     [Fact]
-    public void Settings_of_any_depth_arrive()
+    public void Deeply_nested_proxy_config_round_trips()
     {
         object? inner = "core";
         for (int i = 0; i < 4000; i++) inner = i % 3 == 0 ? new List<object?> { 1.5, inner } : new FreeMap([new("a", inner), new("b", null)]);
@@ -64,7 +64,7 @@ public sealed class EventCodecTests
     }
 
     [Fact]
-    public void Bytes_that_were_changed_or_cut_are_read_or_refused()
+    public void Corrupt_or_truncated_input_is_decoded_or_rejected()
     {
         var random = new Random(7);
         foreach (byte[] recorded in RecordedMessages.Events)
@@ -80,7 +80,7 @@ public sealed class EventCodecTests
     }
 
     [Fact]
-    public void Batches_inside_each_other_are_refused()
+    public void Nested_batches_are_rejected()
     {
         SubscriptionEvent inner = SubscriptionEvent.Batch(1, [SubscriptionEvent.EndOfSnapshot(1)]);
         byte[] sent = GrpcFrame.Encode(_writer, SubscriptionEvent.Batch(1, [inner]), EventCodec.Write);

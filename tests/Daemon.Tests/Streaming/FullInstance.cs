@@ -2,7 +2,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
-/// <summary>An instance in which every field that subscriptions carry says something.</summary>
+/// <summary>A service instance with every field that subscriptions carry populated.</summary>
 internal static class FullInstance
 {
     public static CheckServiceNode Create() => new(

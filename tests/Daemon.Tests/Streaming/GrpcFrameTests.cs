@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Tests.Streaming;
 public sealed class GrpcFrameTests
 {
     [Fact]
-    public void Message_is_taken_when_it_is_whole()
+    public void Message_is_read_only_when_complete()
     {
         byte[] bytes = [0, 0, 0, 0, 2, 7, 8, 0];
         for (int length = 0; length < 7; length++)
@@ -26,7 +26,7 @@ public sealed class GrpcFrameTests
     [InlineData(new byte[] { 0, 0xff, 0xff, 0xff, 0xff }, GrpcFrameStatus.TooLong)]
     [InlineData(new byte[] { 0, 0, 0, 0, 11 }, GrpcFrameStatus.TooLong)]
     [InlineData(new byte[] { 1, 0, 0, 0, 1 }, GrpcFrameStatus.Compressed)]
-    public void What_cannot_be_taken_shows_in_the_prefix(byte[] bytes, object status)
+    public void Oversized_or_compressed_frame_is_detected_from_its_header(byte[] bytes, object status)
     {
         var input = new ReadOnlySequence<byte>(bytes);
         Assert.Equal((GrpcFrameStatus)status, GrpcFrame.TryRead(ref input, 10, out _, out _));
@@ -35,7 +35,7 @@ public sealed class GrpcFrameTests
     [Theory]
     [InlineData("ACL not found", "ACL not found")]
     [InlineData("100% größe\n", "100%25 gr%C3%B6%C3%9Fe%0A")]
-    public void Texts_of_a_status_travel_as_ASCII(string text, string escaped)
+    public void Status_messages_are_percent_encoded(string text, string escaped)
     {
         Assert.Equal(escaped, GrpcStatus.Escape(text));
         Assert.Equal(text, GrpcStatus.Unescape(escaped));
@@ -45,5 +45,5 @@ public sealed class GrpcFrameTests
     [InlineData("%")]
     [InlineData("%4")]
     [InlineData("50%zz")]
-    public void Percent_sign_that_begins_nothing_stands_for_itself(string text) => Assert.Equal(text, GrpcStatus.Unescape(text));
+    public void Invalid_percent_escape_is_left_unchanged(string text) => Assert.Equal(text, GrpcStatus.Unescape(text));
 }

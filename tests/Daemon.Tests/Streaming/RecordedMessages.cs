@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
-/// <summary>The messages of real clients and servers, with their prefixes.</summary>
+/// <summary>Messages recorded from Consul clients and servers, including their gRPC frame headers.</summary>
 internal static class RecordedMessages
 {
     public static IReadOnlyList<byte[]> Requests { get; } = Read('C');

@@ -8,7 +8,7 @@ public sealed class SubscribeRequestTests
     private readonly ProtobufWriter _writer = new();
 
     [Fact]
-    public void Recorded_requests_are_written_as_they_came()
+    public void Recorded_requests_round_trip()
     {
         int count = 0;
         foreach (byte[] recorded in RecordedMessages.Requests)
@@ -18,12 +18,12 @@ public sealed class SubscribeRequestTests
             count++;
         }
 
-        // All but the one that was sent to be refused.
+        // All requests decode except the deliberately invalid one.
         Assert.Equal(RecordedMessages.Requests.Count - 1, count);
     }
 
     [Fact]
-    public void Service_of_a_newer_agent_stands_in_its_subject()
+    public void Service_name_is_read_from_the_subject_sent_by_newer_agents()
     {
         _writer.Clear();
         _writer.WriteInt32(1, 1);

@@ -6,8 +6,8 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
 /// <summary>
-/// What an agent makes of the events of a service, by its own rules: it keeps what it has when it loses the connection, and tells
-/// where it was when it comes back.
+/// Models an agent's materialized view of a service. The view retains its state when it loses the connection, and resubscribes with its
+/// last index.
 /// </summary>
 internal sealed class SubscribedView(EventPublisher publisher, SubscriptionTopic topic, string service, int seed)
 {
@@ -49,7 +49,7 @@ internal sealed class SubscribedView(EventPublisher publisher, SubscriptionTopic
                 {
                     Read(messages, ref isResumed);
                     patience--;
-                    // Who lags far enough must begin anew.
+                    // A subscriber that lags far enough must restart from a new snapshot.
                     if (_random.Next(100) == 0) await Task.Delay(_random.Next(30), CancellationToken.None);
                 }
             }

@@ -3,17 +3,17 @@ using Consul.Fast.Daemon.Streaming.Wire;
 
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
-/// <summary>The client's end of one subscription.</summary>
+/// <summary>The client side of one subscription.</summary>
 internal sealed class Subscriber(Task<HttpResponseMessage> answer) : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private Stream? _body;
 
-    /// <summary>False as long as the server has said nothing at all.</summary>
+    /// <summary>False until the server starts its response.</summary>
     public bool HasBegun => answer.IsCompleted;
 
-    /// <summary>The next event; null at the end.</summary>
+    /// <summary>Returns the next event, or null at the end of the stream.</summary>
     public async Task<SubscriptionEvent?> NextAsync()
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -25,7 +25,7 @@ internal sealed class Subscriber(Task<HttpResponseMessage> answer) : IDisposable
         return EventCodec.Read(message);
     }
 
-    /// <summary>The next events in short: kind, index and what they are about.</summary>
+    /// <summary>Returns a summary of the next events: kind, index and instance.</summary>
     public async Task<string> ReadAsync(int count)
     {
         var texts = new List<string>();
@@ -33,7 +33,7 @@ internal sealed class Subscriber(Task<HttpResponseMessage> answer) : IDisposable
         return string.Join(" ", texts);
     }
 
-    /// <summary>How the call ended, as <c>code message</c>.</summary>
+    /// <summary>Returns the final gRPC status as <c>code message</c>.</summary>
     public async Task<string> StatusAsync()
     {
         while (await NextAsync() is not null)

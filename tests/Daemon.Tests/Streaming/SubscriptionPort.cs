@@ -16,7 +16,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
-/// <summary>The part of a server's port that takes subscriptions, on loopback, with a client of another make.</summary>
+/// <summary>The gRPC subscription endpoint of a server's RPC port on loopback, with an independent HTTP/2 client.</summary>
 internal sealed class SubscriptionPort : IProtocolHandlers, IAsyncDisposable
 {
     public const string Path = "/subscribe.StateChangeSubscription/Subscribe";
@@ -35,17 +35,17 @@ internal sealed class SubscriptionPort : IProtocolHandlers, IAsyncDisposable
 
     public GrpcServer Server { get; }
 
-    /// <summary>All its streams are on one connection.</summary>
+    /// <summary>Multiplexes all streams over one connection.</summary>
     public HttpClient Client { get; }
 
-    /// <summary>The ways to other datacenters.</summary>
+    /// <summary>The routes to other datacenters.</summary>
     public FakeRoutes Others { get; private init; } = new();
 
     public IPEndPoint Address => _acceptor.LocalEndPoint;
 
     public static Task<SubscriptionPort> OpenAsync(StateStore store, params string[] hcl) => OpenAsync(store, static _ => default, hcl);
 
-    /// <param name="awaitState">As the server's own: waits until its state may be shown.</param>
+    /// <param name="awaitState">Waits until the state store may be served, as a real server does.</param>
     public static Task<SubscriptionPort> OpenAsync(
         StateStore store, Func<CancellationToken, ValueTask<string?>> awaitState, params string[] hcl)
     {

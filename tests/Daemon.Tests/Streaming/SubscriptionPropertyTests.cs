@@ -11,8 +11,8 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
 /// <summary>
-/// Random changes of the catalog against subscribers that come, lag, lose their connection and resume: in the end each has just what
-/// the state itself answers.
+/// Applies random catalog changes while subscribers connect, lag, disconnect and resume. Every view must converge to the state store's
+/// query result.
 /// </summary>
 public sealed class SubscriptionPropertyTests
 {
@@ -24,7 +24,7 @@ public sealed class SubscriptionPropertyTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public async Task Every_view_ends_with_the_answer_of_the_state(int seed)
+    public async Task Every_view_converges_to_the_state_store(int seed)
     {
         using var timers = new TimerWheel();
         var store = new StateStore(new WatchHub(timers), TimeProvider.System);

@@ -12,7 +12,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Streaming;
 
-/// <summary>What real servers do in the recorded conversations, through HTTP/2.</summary>
+/// <summary>Tests subscriptions over HTTP/2 against the behavior recorded from Consul servers.</summary>
 public sealed class SubscriptionTests : IAsyncLifetime
 {
     private const string Aborted = "10 subscription closed by server, client must reset state and resubscribe";
@@ -43,7 +43,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
         Assert.Equal($"+n1/w1@{Index} EndOfSnapshot@{Index}", await subscriber.ReadAsync(2));
         await RegisterAsync("w2");
         Assert.Equal($"+n1/w2@{Index}", await subscriber.ReadAsync(1));
-        // The same once more, and another service: neither is news.
+        // Neither an identical registration nor a different service produces an event.
         await RegisterAsync("w2");
         await RegisterAsync("other", service: "other");
         await _server.PutAsync("/v1/catalog/register", """{"Node":"n1","Address":"10.0.0.9"}""");
@@ -55,7 +55,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_has_the_last_event_gets_the_next_one_and_nothing_else()
+    public async Task Up_to_date_subscriber_resumes_without_a_snapshot()
     {
         using Subscriber first = _port.Subscribe("web");
         await first.ReadAsync(2);
@@ -72,7 +72,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Service_without_instances_has_an_empty_snapshot_until_the_first_comes()
+    public async Task Service_without_instances_gets_an_empty_snapshot_then_its_first_instance()
     {
         using Subscriber subscriber = _port.Subscribe("new");
         Assert.StartsWith("EndOfSnapshot@", await subscriber.ReadAsync(1), StringComparison.Ordinal);
@@ -81,7 +81,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Proxies_are_told_to_those_who_ask_for_the_mesh()
+    public async Task Connect_topic_streams_proxy_instances()
     {
         using Subscriber subscriber = _port.Subscribe(new SubscribeRequest(SubscriptionTopic.ServiceHealthConnect, "web"));
         Assert.StartsWith("EndOfSnapshot@", await subscriber.ReadAsync(1), StringComparison.Ordinal);
@@ -92,7 +92,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Restored_state_ends_all_streams()
+    public async Task Snapshot_restore_closes_all_streams()
     {
         IStateCapture earlier = _server.Store.Capture();
         using Subscriber asleep = _port.Subscribe("web");
@@ -129,7 +129,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     [InlineData("", 1, "3 Key is required")]
     [InlineData("web", 9, "2 unknown topic 9")]
     [InlineData("web", 0, "2 unknown topic Unknown")]
-    public async Task Request_that_asks_for_nothing_is_refused(string key, int topic, string status) =>
+    public async Task Missing_key_or_unknown_topic_is_rejected(string key, int topic, string status) =>
         Assert.Equal(status, await _port.Subscribe(new SubscribeRequest((SubscriptionTopic)topic, key)).StatusAsync());
 
     [Theory]
@@ -137,16 +137,16 @@ public sealed class SubscriptionTests : IAsyncLifetime
     [InlineData("00000000", "13 unexpected EOF")]
     [InlineData("0100000000", "13 grpc: compressed flag set with identity or empty encoding")]
     [InlineData("00ffffffff", "8 grpc: received message larger than max (4294967295 vs. 65536)")]
-    public async Task Message_that_cannot_be_read_is_refused(string body, string status) =>
+    public async Task Malformed_message_is_rejected(string body, string status) =>
         Assert.Equal(status, await _port.Call(SubscriptionPort.Path, Convert.FromHexString(body)).StatusAsync());
 
     [Theory]
     [InlineData("/subscribe.StateChangeSubscription/Nope", "12 unknown method Nope for service subscribe.StateChangeSubscription")]
     [InlineData("/other.Service/Subscribe", "12 unknown service other.Service")]
-    public async Task Unknown_call_is_refused(string path, string status) => Assert.Equal(status, await _port.Call(path, new byte[5]).StatusAsync());
+    public async Task Unknown_method_is_rejected(string path, string status) => Assert.Equal(status, await _port.Call(path, new byte[5]).StatusAsync());
 
     [Fact]
-    public async Task Long_name_is_not_repeated_at_length()
+    public async Task Long_name_is_truncated_in_the_error()
     {
         string path = string.Concat(Enumerable.Repeat("%25", 4000));
         string status = await _port.Call($"/{path}/Subscribe", new byte[5]).StatusAsync();
@@ -155,7 +155,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Connection_that_speaks_something_else_is_closed()
+    public async Task Connection_with_an_unsupported_protocol_is_closed()
     {
         await using NetworkStream wrong = await _port.ConnectAsync(8);
         await wrong.WriteAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
@@ -166,7 +166,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Subscribers_that_have_gone_leave_nothing_behind()
+    public async Task Disconnected_subscribers_leak_no_state()
     {
         Subscriber[] subscribers = [.. Enumerable.Range(0, 20).Select(i => _port.Subscribe(i % 2 == 0 ? "web" : "other" + i))];
         foreach (Subscriber subscriber in subscribers) await subscriber.NextAsync();
@@ -177,7 +177,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Subscriber_that_does_not_read_has_to_begin_anew_and_holds_up_nobody()
+    public async Task Stalled_subscriber_is_reset_and_does_not_block_others()
     {
         using Subscriber idle = _port.Subscribe("web");
         using Subscriber busy = _port.Subscribe("web");
@@ -202,12 +202,12 @@ public sealed class SubscriptionTests : IAsyncLifetime
         }
         catch (IOException)
         {
-            // Bytes that nobody read make it a reset.
+            // Closing a connection with unread bytes causes a TCP reset.
         }
     }
 
     [Fact]
-    public async Task Server_that_has_just_started_shows_nothing_before_it_is_up_to_date()
+    public async Task Newly_started_server_streams_nothing_until_it_has_caught_up()
     {
         _server.Raft.Role = RaftRole.Follower;
         _server.Raft.LastContact = null;
@@ -220,7 +220,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Subscription_to_another_datacenter_is_passed_on()
+    public async Task Subscription_to_another_datacenter_is_forwarded()
     {
         SubscriptionPort there = await SubscriptionPort.OpenAsync(_server.Store, "datacenter = \"dc2\"");
         _port.Others.Add("dc2", "down", new IPEndPoint(IPAddress.Loopback, ClosedPort()));
@@ -231,7 +231,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
         Assert.Equal(["down"], _port.Others.Failed);
         await RegisterAsync("w2");
         Assert.Equal($"+n1/w2@{Index}", await subscriber.ReadAsync(1));
-        // What the server there refuses is refused here in its words.
+        // An error from the remote server is passed through unchanged.
         using Subscriber refused = _port.Subscribe(request with { Key = "" });
         Assert.Equal("3 Key is required", await refused.StatusAsync());
         await there.DisposeAsync();
@@ -240,7 +240,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
         Assert.Equal("14 No path to datacenter", await nowhere.StatusAsync());
     }
 
-    /// <summary>A port that was free a moment ago, and refuses connections.</summary>
+    /// <summary>Returns a port that was free a moment ago and refuses connections.</summary>
     private static int ClosedPort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
-/// <summary>Names, changes and removal of log files.</summary>
+/// <summary>Tests log file naming, rotation and pruning.</summary>
 public sealed class LogFileTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-log-").FullName;
@@ -19,7 +19,7 @@ public sealed class LogFileTests : IDisposable
     [InlineData(0, 4)]
     [InlineData(2, 3)]
     [InlineData(-1, 1)]
-    public void New_file_begins_when_one_is_full_and_as_many_stay_as_configured(int keep, int files)
+    public void Rotates_by_size_and_retains_the_configured_number_of_files(int keep, int files)
     {
         using (var output = new FileLogOutput(Config("/") with { RotateBytes = 1, RotateMaxFiles = keep }, _time))
         {
@@ -32,7 +32,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void New_file_begins_when_one_is_old_whatever_the_clock_says()
+    public void Rotates_by_age_regardless_of_the_wall_clock()
     {
         using var output = new FileLogOutput(Config("/x.txt") with { RotateDuration = TimeSpan.FromHours(1) }, _time);
         Write(output, "1");
@@ -45,7 +45,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void Old_files_go_at_the_start_and_no_others_do()
+    public void Startup_prunes_only_old_log_files()
     {
         string[] others = ["consul-notes.log", "consul-20260101.log", "consul-1700000000000000000.log.gz", "consul.log",
             "other-1700000000000000000.log", "consul-170000000000000000x.log"];
@@ -62,7 +62,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void Name_with_a_pattern_stands_for_itself()
+    public void Wildcard_in_the_file_name_is_literal()
     {
         File.WriteAllText(Path.Combine(_folder, "ab-1700000000000000000.log"), "");
         new FileLogOutput(Config("/a*.log") with { RotateMaxFiles = -1 }, _time).Dispose();
@@ -70,7 +70,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void Folder_that_went_is_made_again()
+    public void Deleted_directory_is_recreated()
     {
         using var output = new FileLogOutput(Config("/") with { RotateMaxFiles = 1, RotateBytes = 1 }, _time);
         Write(output, "1");
@@ -79,9 +79,9 @@ public sealed class LogFileTests : IDisposable
         Assert.Single(Names());
     }
 
-    /// <summary>Its name may be a slip.</summary>
+    /// <summary>The directory name may be a typo, so the directory is not created.</summary>
     [Fact]
-    public void Folder_that_never_was_is_a_fault_at_the_start()
+    public void Missing_directory_is_a_startup_error()
     {
         Assert.Throws<DirectoryNotFoundException>(() => new FileLogOutput(Config("/none/x"), _time));
         var fault = Assert.Throws<ConfigException>(() => AgentLogging.Create(Config("/none/x"), Stream.Null));
@@ -90,7 +90,7 @@ public sealed class LogFileTests : IDisposable
     }
 
     [Fact]
-    public void File_that_cannot_be_made_is_a_fault_and_the_lines_are_not_lost()
+    public void Failure_to_create_a_file_is_reported_and_loses_no_lines()
     {
         string sub = Directory.CreateDirectory(Path.Combine(_folder, "sub")).FullName;
         using var output = new FileLogOutput(Config("/sub/") with { RotateBytes = 1 }, _time);

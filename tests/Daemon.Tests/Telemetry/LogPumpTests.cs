@@ -9,13 +9,13 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
-/// <summary>Outputs of the log that hang or fail.</summary>
+/// <summary>Tests log outputs that hang or fail.</summary>
 public sealed class LogPumpTests
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
     [Fact]
-    public async Task Output_that_hangs_holds_up_neither_the_others_nor_the_end()
+    public async Task Hung_output_blocks_neither_other_outputs_nor_shutdown()
     {
         using var hanging = new TestOutput("hanging") { Hangs = true };
         using var sound = new TestOutput("sound");
@@ -29,7 +29,7 @@ public sealed class LogPumpTests
     }
 
     [Fact]
-    public async Task Lines_without_room_are_counted_and_told_of_when_there_is_room_again()
+    public async Task Dropped_lines_are_counted_and_reported_once_the_queue_drains()
     {
         using var output = new TestOutput("out");
         await using var logging = new AgentLogging(LogLevel.Information, false, [output]);
@@ -51,7 +51,7 @@ public sealed class LogPumpTests
     }
 
     [Fact]
-    public async Task Lines_that_fail_are_tried_again_in_their_order_and_the_fault_is_told_once()
+    public async Task Failed_lines_are_retried_in_order_and_the_error_is_logged_once()
     {
         using var failing = new TestOutput("failing") { Fault = "no room" };
         using var sound = new TestOutput("sound");
@@ -69,7 +69,7 @@ public sealed class LogPumpTests
     }
 
     [Fact]
-    public async Task Standard_error_that_nobody_reads_holds_up_nobody()
+    public async Task Unread_stderr_does_not_block_writers()
     {
         using var reader = new ManualResetEventSlim();
         using var target = new HangingWriter(reader);
@@ -88,7 +88,7 @@ public sealed class LogPumpTests
     private static void Write(AgentLogging logging, string text) =>
         logging.Write(LogLevel.Information, "agent", text, null, [], null);
 
-    /// <summary>Hangs or fails for as long as it is told to.</summary>
+    /// <summary>A log output that hangs or fails on demand.</summary>
     private sealed class TestOutput(string name) : ILogOutput
     {
         private readonly Lock _gate = new();

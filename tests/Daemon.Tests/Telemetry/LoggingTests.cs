@@ -48,7 +48,7 @@ public sealed partial class LoggingTests : IDisposable
     }
 
     [Fact]
-    public async Task Lines_wait_for_the_start_and_are_never_lost_at_the_end()
+    public async Task Lines_are_buffered_until_start_and_flushed_on_shutdown()
     {
         await using (AgentLogging logging = Create(new LoggingConfig()))
         {
@@ -60,7 +60,7 @@ public sealed partial class LoggingTests : IDisposable
     }
 
     [Fact]
-    public async Task Level_changes_while_running_and_readers_have_their_own()
+    public async Task Level_changes_at_runtime_and_monitors_have_their_own_level()
     {
         await using AgentLogging logging = Create(new LoggingConfig { Level = "err" });
         ILogger logger = logging.CreateLogger("agent");
@@ -81,7 +81,7 @@ public sealed partial class LoggingTests : IDisposable
     }
 
     [Fact]
-    public void Unknown_level_is_refused() => Assert.Equal(
+    public void Unknown_level_is_rejected() => Assert.Equal(
         "Invalid log level: zz. Valid log levels are: [TRACE DEBUG INFO WARN ERR ERROR]",
         Assert.Throws<ConfigException>(() => Create(new LoggingConfig { Level = "zz" })).Message);
 

@@ -18,11 +18,11 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
-/// <summary>The parts report under the names and labels that operators have on their screens.</summary>
+/// <summary>Components emit metrics under the names and labels that operators' dashboards use.</summary>
 public sealed class MeasuredPartsTests
 {
     [Fact]
-    public async Task Calls_and_commands_are_measured()
+    public async Task RPCs_and_FSM_commands_are_measured()
     {
         await using TestServer server = await TestServer.StartAsync();
         await server.PutAsync("/v1/kv/a", "1");
@@ -35,7 +35,7 @@ public sealed class MeasuredPartsTests
         await server.PutAsync("/v1/catalog/deregister", """{"Node":"m"}""");
         await server.PutAsync("/v1/txn", """[{"KV":{"Verb":"set","Key":"a"}}]""");
         await server.PutAsync("/v1/txn", """[{"KV":{"Verb":"get","Key":"a"}}]""");
-        // The first registration is the test server's own.
+        // The test server's self-registration accounts for the first registration.
         Assert.Equal(
             """
             Sample consul.catalog.deregister 1
@@ -60,7 +60,7 @@ public sealed class MeasuredPartsTests
     }
 
     [Fact]
-    public async Task Questions_for_services_are_counted_without_their_names()
+    public async Task Service_queries_are_counted_without_service_name_labels()
     {
         await using TestServer server = await TestServer.StartAsync();
         await server.PutAsync("/v1/catalog/register", """{"Node":"m","Address":"10.0.0.1","Service":{"Service":"web","Tags":["a"]}}""");
@@ -123,7 +123,7 @@ public sealed class MeasuredPartsTests
     }
 
     [Fact]
-    public async Task Server_tells_how_far_it_is_and_what_it_holds()
+    public async Task Server_emits_Raft_index_and_state_usage_gauges()
     {
         await using TestServer server = await TestServer.StartAsync();
         await server.PutAsync("/v1/kv/a", "1");
@@ -178,7 +178,7 @@ public sealed class MeasuredPartsTests
         return default;
     }
 
-    /// <summary>A line for each series that has values: kind, name, labels, number of values.</summary>
+    /// <summary>Formats one line per non-empty series: kind, name, labels and value count.</summary>
     private static string Shown(MetricsRegistry metrics) => string.Join('\n', metrics.All()
         .Select(static series => (Series: series, series.ReadTotals().Count)).Where(static s => s.Count > 0)
         .Select(static s => $"{s.Series.Kind} {s.Series.Name}{MetricLabel.Join(s.Series.Labels)} {s.Count}"));

@@ -36,7 +36,7 @@ public sealed class MetricsTests
     }
 
     [Fact]
-    public void First_interval_is_shown_as_far_as_it_has_come()
+    public void First_interval_is_shown_while_incomplete()
     {
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", _clock);
         metrics.IncrCounter("a");
@@ -44,7 +44,7 @@ public sealed class MetricsTests
     }
 
     [Fact]
-    public void A_minute_of_intervals_is_kept()
+    public void A_minute_of_intervals_is_retained()
     {
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", _clock);
         for (int i = 0; i < 20; i++)
@@ -61,7 +61,7 @@ public sealed class MetricsTests
     }
 
     [Fact]
-    public void Host_name_is_in_gauges_only_and_only_when_metrics_leave_the_process()
+    public void Hostname_prefixes_only_gauges_and_only_when_metrics_are_exported()
     {
         var config = new TelemetryConfig { PrometheusRetentionTime = TimeSpan.FromMinutes(1) };
         Assert.Equal(["consul.c", "consul.h.g"], Names(config));
@@ -70,7 +70,7 @@ public sealed class MetricsTests
     }
 
     [Fact]
-    public void Longest_prefix_decides_and_a_reload_changes_it()
+    public void Longest_filter_prefix_wins_and_filters_are_reloadable()
     {
         var metrics = new MetricsRegistry(
             new TelemetryConfig { BlockedPrefixes = ["consul.raft"], AllowedPrefixes = ["consul.raft.apply"] }, "h", _clock);
@@ -109,7 +109,7 @@ public sealed class MetricsTests
     }
 
     [Fact]
-    public void Prometheus_text_has_known_metrics_from_the_start_and_keeps_what_it_has()
+    public void Prometheus_text_predeclares_metrics_and_retains_unlabelled_series()
     {
         MetricsRegistry metrics = WithPrometheus();
         metrics.Declare([new(MetricKind.Counter, "raft.apply", "Commands"), new(MetricKind.Sample, "s", "")]);
@@ -125,7 +125,7 @@ public sealed class MetricsTests
                 "consul_s{quantile=\"0.9\"} NaN", "consul_s{quantile=\"0.99\"} NaN", "consul_s_sum 0", "consul_s_count 0"],
             lines);
         _clock.Advance(TimeSpan.FromMinutes(2));
-        // A server that nobody calls any more may be gone.
+        // The idle labelled series expires, because its server may no longer exist.
         Assert.Equal(lines[1..], Values());
         metrics.Reload(new TelemetryConfig { BlockedPrefixes = ["consul.raft", "consul.s"] });
         Assert.Equal(["consul_later 1"], Values());
@@ -135,7 +135,7 @@ public sealed class MetricsTests
     }
 
     [Fact]
-    public void Prometheus_text_has_the_figures_of_the_process()
+    public void Prometheus_text_has_process_metrics()
     {
         Dictionary<string, double> values = PrometheusText.Write(WithPrometheus()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Where(static line => line[0] != '#').Select(static line => line.Split(' '))
@@ -150,7 +150,7 @@ public sealed class MetricsTests
     }
 
     [Fact]
-    public void Clock_that_is_set_hides_nothing()
+    public void Wall_clock_step_hides_no_metrics()
     {
         var metrics = new MetricsRegistry(new TelemetryConfig(), "h", _clock);
         metrics.IncrCounter("before");
@@ -216,7 +216,7 @@ public sealed class MetricsTests
             _passed += time.Ticks;
         }
 
-        /// <summary>As an operator does, while no time passes.</summary>
+        /// <summary>Steps the wall clock, as an operator might, without advancing monotonic time.</summary>
         public void Set(TimeSpan change) => _now += change;
     }
 }

@@ -29,7 +29,7 @@ public sealed class StatsdTests
     }
 
     [Fact]
-    public async Task Values_arrive_over_tcp_and_again_when_the_server_was_away()
+    public async Task Values_arrive_over_tcp_and_after_a_reconnect()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
@@ -47,7 +47,7 @@ public sealed class StatsdTests
     }
 
     [Fact]
-    public async Task Server_that_talks_keeps_its_connection()
+    public async Task Data_from_the_server_does_not_close_the_connection()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
@@ -65,7 +65,7 @@ public sealed class StatsdTests
     }
 
     [Fact]
-    public async Task Server_that_never_reads_holds_up_neither_recording_nor_the_end()
+    public async Task Server_that_never_reads_blocks_neither_recording_nor_shutdown()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Server.ReceiveBufferSize = 4096;
@@ -85,7 +85,7 @@ public sealed class StatsdTests
     }
 
     [Fact]
-    public async Task Name_that_is_found_later_or_moves_is_followed()
+    public async Task Hostname_is_resolved_again_after_failure_or_address_change()
     {
         using UdpClient first = Listen("127.0.0.1", 0), second = Listen("127.0.0.2", Port(first));
         NameAnswer answer = new([], "no such host");
@@ -112,7 +112,7 @@ public sealed class StatsdTests
     }
 
     [Fact]
-    public async Task Absent_server_disturbs_nobody()
+    public async Task Unreachable_server_only_drops_metrics()
     {
         await using StatsdSink sink = Sink(1, tcp: true);
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", TimeProvider.System, sink);
@@ -121,7 +121,7 @@ public sealed class StatsdTests
     }
 
     [Fact]
-    public void Address_without_port_is_refused()
+    public void Address_without_port_is_rejected()
     {
         var config = new TelemetryConfig { StatsdAddress = "host" };
         Assert.Equal(

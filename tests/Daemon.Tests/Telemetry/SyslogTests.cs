@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
-/// <summary>What a syslog daemon gets, and what happens when there is none or it hangs.</summary>
+/// <summary>Tests the messages sent to the syslog daemon, and the behavior when the daemon is missing or hangs.</summary>
 public sealed class SyslogTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-syslog-").FullName;
@@ -41,7 +41,7 @@ public sealed class SyslogTests : IDisposable
     }
 
     [Fact]
-    public void Line_is_kept_over_a_restart_of_the_daemon()
+    public void No_line_is_lost_across_a_daemon_restart()
     {
         using SyslogOutput output = Open();
         Assert.Equal(0, output.Write([Line(5, LogLevel.Information, "a")], out string? fault));
@@ -57,7 +57,7 @@ public sealed class SyslogTests : IDisposable
     }
 
     [Fact]
-    public void Daemon_that_wants_connections_gets_one()
+    public void Stream_socket_is_supported()
     {
         using Socket daemon = Listen(SocketType.Stream);
         daemon.Listen();
@@ -68,7 +68,7 @@ public sealed class SyslogTests : IDisposable
     }
 
     [Fact]
-    public void Line_that_no_datagram_holds_is_cut()
+    public void Line_too_long_for_a_datagram_is_truncated()
     {
         using Socket daemon = Listen(SocketType.Dgram);
         using SyslogOutput output = Open();
@@ -78,7 +78,7 @@ public sealed class SyslogTests : IDisposable
     }
 
     [Fact]
-    public async Task Daemon_that_hangs_holds_up_nobody()
+    public async Task Hung_daemon_does_not_block_logging()
     {
         using Socket daemon = Listen(SocketType.Dgram);
         using var seen = new MemoryStream();

@@ -3,11 +3,11 @@ using Consul.Fast.Daemon.Telemetry.Traffic;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;
 
-/// <summary>Counting who comes most often.</summary>
+/// <summary>Tests the bounded counter of the most frequent names.</summary>
 public sealed class TallyTests
 {
     [Fact]
-    public void The_most_frequent_stay_however_many_names_come()
+    public void Most_frequent_names_survive_high_cardinality()
     {
         var tally = new Tally();
         for (int i = 0; i < 50_000; i++)

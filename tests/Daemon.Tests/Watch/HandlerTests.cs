@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Watch;
 
 namespace Consul.Fast.Daemon.Tests.Watch;
 
-/// <summary>What the handlers of the configuration do with new data, and what the log tells of it.</summary>
+/// <summary>Tests how configured watch handlers receive new data, and what they log.</summary>
 public sealed class HandlerTests : IDisposable
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
@@ -18,14 +18,14 @@ public sealed class HandlerTests : IDisposable
     public void Dispose() => _scripts.Dispose();
 
     [Fact]
-    public async Task Command_gets_the_data_and_their_index()
+    public async Task Command_receives_the_data_and_index()
     {
         await Run(Result, "sh", "-c", "cat; echo $CONSUL_INDEX >&2");
         Assert.Equal("Debug: watch handler output: watch_handler=command output=[1]\n7\n", Assert.Single(_log.Lines));
     }
 
     [Fact]
-    public async Task Command_that_fails_is_named_with_the_end_of_its_output()
+    public async Task Failed_command_is_logged_with_the_tail_of_its_output()
     {
         await Run(Result, "sh", "-c", "head -c 5000 /dev/zero | tr '\\0' x; exit 3");
         Assert.Equal(
@@ -37,10 +37,10 @@ public sealed class HandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task Data_that_nobody_reads_hold_up_nothing() => await Run(new WatchResult(7, new byte[1 << 20]), "true");
+    public async Task Command_that_ignores_stdin_does_not_block() => await Run(new WatchResult(7, new byte[1 << 20]), "true");
 
     [Fact]
-    public async Task End_of_the_agent_ends_the_command()
+    public async Task Agent_shutdown_terminates_the_command()
     {
         using var end = new CancellationTokenSource(TimeSpan.FromMilliseconds(200));
         await new ScriptHandler(["sleep", "300"], "", _scripts, _log).HandleAsync(Result, end.Token).WaitAsync(Deadline);
@@ -50,7 +50,7 @@ public sealed class HandlerTests : IDisposable
     [Theory]
     [InlineData(200, "Trace: http watch handler output: watch={0} output=seen")]
     [InlineData(500, "Error: http watch handler failed with output: watch={0} status=500 Internal Server Error output=seen")]
-    public async Task Url_gets_the_data(int status, string expected)
+    public async Task Http_handler_sends_the_data(int status, string expected)
     {
         using StubAgent server = new StubAgent().Answer("PUT /hook", "seen", status);
         string url = $"http://{server.Address}/hook";
@@ -61,7 +61,7 @@ public sealed class HandlerTests : IDisposable
     }
 
     [Fact]
-    public async Task Url_that_does_not_answer_is_given_up()
+    public async Task Http_handler_times_out_without_a_response()
     {
         using StubAgent server = new StubAgent().Answer("POST /hook", "", status: 0);
         string url = $"http://{server.Address}/hook";

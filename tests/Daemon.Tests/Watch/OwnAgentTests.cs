@@ -12,7 +12,7 @@ public sealed class OwnAgentTests
     private static readonly ListenAddress s_socket = ListenAddress.Unix("/run/consul.sock");
 
     [Fact]
-    public void Address_of_its_own_is_preferred()
+    public void Specific_IP_address_is_preferred()
     {
         Assert.Equal("http://10.0.0.1:8500", AddressOf([s_any, s_socket, s_own]));
         Assert.Equal("http://127.0.0.1:8500", AddressOf([s_socket, s_any]));
@@ -22,7 +22,7 @@ public sealed class OwnAgentTests
     }
 
     [Fact]
-    public void Https_comes_first_and_has_the_certificates_of_the_agent()
+    public void Https_is_preferred_and_uses_the_agent_certificates()
     {
         var config = new AgentConfig
         {

@@ -17,7 +17,7 @@ public sealed class WatchCommandTests : IDisposable
     [InlineData("Unsupported state: zz", "-type=checks", "-state=zz")]
     [InlineData("Invalid parameters: [key]", "-type=nodes", "-key=a")]
     [InlineData("Failed to parse passingonly flag: strconv.ParseBool: parsing \"x\": invalid syntax", "-type=nodes", "-passingonly=x")]
-    public async Task Wrong_call_is_refused(string error, params string[] flags) =>
+    public async Task Invalid_flags_are_rejected(string error, params string[] flags) =>
         Assert.Equal(new CliRun(1, "", error + "\n"), await _agent.Run(["watch", .. flags]));
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class WatchCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_a_command_the_first_answer_is_printed() => Assert.Equal(
+    public async Task Without_a_command_the_first_result_is_printed() => Assert.Equal(
         new CliRun(0, """
             {
                 "Key": "k",
@@ -52,7 +52,7 @@ public sealed class WatchCommandTests : IDisposable
         Assert.Equal(new CliRun(1, "", error + "\n"), await _agent.Run(["watch", "-type=key", "-key=k", .. words]));
 
     [Fact]
-    public async Task Flags_behind_the_command_are_its_own()
+    public async Task Flags_after_the_command_are_passed_to_it()
     {
         string file = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         CliRun run = await _agent.Run("watch", "-type=key", "-key=k", "-shell=false", "sh", "-c", $"cat > {file}; exit 1", "-type=x");
@@ -64,7 +64,7 @@ public sealed class WatchCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Agent_that_is_not_there_is_named_at_once() => Assert.Equal(
+    public async Task Unreachable_agent_is_reported_immediately() => Assert.Equal(
         new CliRun(1, "", "Error querying Consul agent: Get \"http://127.0.0.1:1/v1/status/leader\": "
             + "dial tcp 127.0.0.1:1: connect: connection refused\n"),
         await CliRun.Of("watch", "-type=nodes", "-http-addr=127.0.0.1:1"));

@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Watch;
 
 namespace Consul.Fast.Daemon.Tests.Watch;
 
-/// <summary>Watches as the configuration describes them. The texts of the refusals are Consul's.</summary>
+/// <summary>Tests watch definitions in the agent configuration. The error messages match Consul's.</summary>
 public sealed class WatchDefinitionTests
 {
     private const string NotParsed = "Failed to parse watch (map[string]interface {}{";
@@ -29,7 +29,7 @@ public sealed class WatchDefinitionTests
     [InlineData("type = \"service\" service = \"a\" tag = 5", NotParsed + "\"tag\":5}): Expecting tag to be a string or []string")]
     [InlineData("type = \"nodes\" args = [\"a\"] x = true y = [2.5]",
         NotParsed + "\"args\":[]interface {}{\"a\"}, \"x\":true, \"y\":[]interface {}{2.5}}): Invalid parameters: [x y]")]
-    public void Watch_that_cannot_run_is_refused(string watch, string expected) => Assert.Equal(expected, Refusal(watch));
+    public void Invalid_watch_is_rejected(string watch, string expected) => Assert.Equal(expected, Refusal(watch));
 
     [Theory]
     [InlineData("", "Handler type 'http' requires 'http_handler_config' to be set")]
@@ -40,7 +40,7 @@ public sealed class WatchDefinitionTests
     [InlineData("http_handler_config { path = 5 }", "Failed to parse 'http_handler_config': Expecting path to be a string")]
     [InlineData("http_handler_config { path = \"http://a\" header { A = 5 } }",
         "Failed to parse 'http_handler_config': Expecting header A to be a list of strings")]
-    public void Http_handler_that_cannot_run_is_refused(string handler, string expected) =>
+    public void Invalid_http_handler_is_rejected(string handler, string expected) =>
         Assert.EndsWith($"}}): {expected}", Refusal($"type = \"nodes\" handler_type = \"http\" {handler}"));
 
     [Fact]
@@ -55,11 +55,11 @@ public sealed class WatchDefinitionTests
     }
 
     [Fact]
-    public void Api_is_needed() => Assert.Equal(
+    public void Watches_require_an_HTTP_endpoint() => Assert.Equal(
         "watch plans require an HTTP or HTTPS endpoint", RefusalOf("ports { http = -1 }", "watches { type = \"nodes\" args = [\"a\"] }"));
 
     [Fact]
-    public void All_files_count() => Assert.Equal(["nodes", "services"], AgentWatches.Read(ConfigSetup.Server(
+    public void Watches_from_all_files_are_merged() => Assert.Equal(["nodes", "services"], AgentWatches.Read(ConfigSetup.Server(
         "watches { type = \"nodes\" args = \"a\" }", "watches = [{ type = \"services\" handler = \"a\" }]").Config)
         .Select(static watch => watch.Plan.Type));
 

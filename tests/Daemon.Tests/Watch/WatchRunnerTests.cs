@@ -7,7 +7,7 @@ using Consul.Fast.Daemon.Watch;
 
 namespace Consul.Fast.Daemon.Tests.Watch;
 
-/// <summary>When a handler is called, and with what.</summary>
+/// <summary>Tests when a watch handler is invoked, and with what data.</summary>
 public sealed class WatchRunnerTests : IDisposable
 {
     private const string First = "6f0c8f3e-0000-0000-0000-000000000001";
@@ -25,7 +25,7 @@ public sealed class WatchRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Handler_gets_the_first_answer_and_each_new_one()
+    public async Task Handler_gets_the_first_result_and_each_change()
     {
         _agent.Answer("GET /v1/catalog/services", """{"b":["x"],"a":null}""", index: 5)
             .Answer("GET /v1/catalog/services?index=5", """{"a":null,"b":["x"]}""", index: 6)
@@ -33,7 +33,7 @@ public sealed class WatchRunnerTests : IDisposable
             .Answer("GET /v1/catalog/services?index=7", "", status: 0);
         Task run = Run("services");
         Assert.Equal("5 {\"a\":null,\"b\":[\"x\"]}\n", await Next(_handled));
-        // What moved the index to 6 was something else.
+        // The result did not change at index 6, so the handler is not invoked for it.
         Assert.Equal("7 {}\n", await Next(_handled));
         await _stop.CancelAsync();
         await run.WaitAsync(TimeSpan.FromSeconds(10));
@@ -41,14 +41,14 @@ public sealed class WatchRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Error_is_followed_by_longer_and_longer_pauses_and_then_the_same_data_count_as_new()
+    public async Task Errors_increase_the_backoff_and_unchanged_data_is_then_delivered_again()
     {
         const string Call = "GET /v1/kv/k";
         _agent.Answer(Call, "[]", index: 5).Answer($"{Call}?index=5", "broken", status: 500);
         Task run = Run("key", ("key", "/k"));
         Assert.Equal("5 null\n", await Next(_handled));
         Assert.Equal(("Unexpected response code: 500 (broken)", TimeSpan.FromSeconds(5)), await Next(_failed));
-        // The next question is the first one again.
+        // After an error, the next query starts over without an index.
         Assert.Equal("5 null\n", await Next(_handled));
         _agent.Answer(Call, "{}", index: 5);
         Assert.Equal(TimeSpan.FromSeconds(5), (await Next(_failed)).Retry);
@@ -69,9 +69,9 @@ public sealed class WatchRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_new_events_are_handed_on()
+    public async Task Only_new_events_are_delivered()
     {
-        // Both halves of an id, combined.
+        // An event's index is the XOR of the two halves of its ID.
         const ulong firstIndex = 0x6f0c8f3e00000000 ^ 1UL, secondIndex = 0x6f0c8f3e00000000 ^ 2UL;
         _agent.Answer("GET /v1/event/list?name=e", $$"""[{"ID":"{{First}}","Payload":"eA=="}]""", index: firstIndex)
             .Answer($"GET /v1/event/list?index={firstIndex}&name=e", $$"""[{"ID":"{{First}}"},{"ID":"{{Second}}"}]""", index: secondIndex)
@@ -83,7 +83,7 @@ public sealed class WatchRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Agent_that_does_not_wait_is_not_asked_without_pause()
+    public async Task Queries_are_throttled_when_the_agent_does_not_block()
     {
         _agent.Answer("GET /v1/catalog/nodes", "[]", index: 1).Answer("GET /v1/catalog/nodes?index=1", "[]", index: 1);
         Task run = Run("nodes", TimeProvider.System);

@@ -5,7 +5,7 @@ using Consul.Fast.Net.GoCompat;
 
 namespace Consul.Fast.Daemon.Tests.Watch;
 
-/// <summary>What handlers get, as recorded from Consul.</summary>
+/// <summary>Compares the JSON passed to watch handlers with output recorded from Consul.</summary>
 public sealed class WatchShapeTests
 {
     private const string Definition = "\"Definition\":{\"Interval\":\"0s\",\"Timeout\":\"0s\",\"DeregisterCriticalServiceAfter\":\"0s\",\"HTTP\":\"\","

@@ -2,13 +2,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
-/// <summary>More client agents come than the process may have files.</summary>
+/// <summary>Tests a server that has more client agents connecting than its file descriptor limit allows.</summary>
 public sealed class DescriptorTests
 {
     private const int Limit = 400;
 
     [Fact]
-    public async Task Agent_takes_all_files_that_the_system_allows()
+    public async Task Agent_raises_its_descriptor_limit_to_the_hard_limit()
     {
         using Agent agent = Agent.Launch(new AgentOptions { Wrapper = ["prlimit", "--nofile=256:4096"] });
         await Until.True(() => agent.Output.Contains("Few files may be open for a server"), "the warning that these are few");
@@ -17,7 +17,7 @@ public sealed class DescriptorTests
     }
 
     [Fact]
-    public async Task Thousandth_connection_does_not_silence_the_agent()
+    public async Task Agent_stays_responsive_when_connections_exceed_the_descriptor_limit()
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions
         {

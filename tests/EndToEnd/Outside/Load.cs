@@ -3,7 +3,9 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
-/// <summary>Asks an agent the same again and again, at leisure, and notes the slowest answer. Every answer has to be a good one.</summary>
+/// <summary>
+/// Sends the same request to an agent repeatedly at a low rate and records the maximum latency. Every request must succeed.
+/// </summary>
 internal sealed class Load : IAsyncDisposable
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(20);
@@ -13,7 +15,7 @@ internal sealed class Load : IAsyncDisposable
     private readonly Task _running;
     private readonly Lock _gate = new();
 
-    /// <summary>When the call under way began.</summary>
+    /// <summary>The start time of the request in flight.</summary>
     private long _since = Stopwatch.GetTimestamp();
     private TimeSpan _slowest;
 
@@ -23,7 +25,7 @@ internal sealed class Load : IAsyncDisposable
         _running = RunAsync();
     }
 
-    /// <summary>The longest that a call has taken since this was asked last. One that is under way counts.</summary>
+    /// <summary>Returns and resets the maximum latency, which includes the request in flight.</summary>
     public TimeSpan TakeSlowest()
     {
         lock (_gate)
@@ -34,7 +36,7 @@ internal sealed class Load : IAsyncDisposable
         }
     }
 
-    /// <summary>Ends after the call under way. Throws when one had a bad answer.</summary>
+    /// <summary>Stops after the request in flight. Throws if any request failed.</summary>
     public async ValueTask DisposeAsync()
     {
         await _end.CancelAsync();

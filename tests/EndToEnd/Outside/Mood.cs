@@ -1,16 +1,16 @@
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
-/// <summary>How a service outside the agent behaves.</summary>
+/// <summary>The simulated behavior of an external dependency.</summary>
 internal enum Mood
 {
     Working,
 
-    /// <summary>Answers after seconds.</summary>
+    /// <summary>Responds after several seconds.</summary>
     Slow,
 
-    /// <summary>Takes everything and never answers.</summary>
+    /// <summary>Accepts requests but never responds.</summary>
     Silent,
 
-    /// <summary>Is reached, and says no.</summary>
+    /// <summary>The host is reachable but refuses the connection or query.</summary>
     Refusing,
 }

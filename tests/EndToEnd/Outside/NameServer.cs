@@ -6,8 +6,8 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
 /// <summary>
-/// A name server that knows every name as this host, for agents that are started with <see cref="Wrapper"/>: in a mount namespace
-/// of their own, where it is the only one. Only the superuser can have one.
+/// A mock DNS server that resolves every name to loopback. Agents started with <see cref="Wrapper"/> run in their own mount namespace,
+/// where it is the only name server. Requires root.
 /// </summary>
 internal sealed class NameServer : IDisposable
 {
@@ -33,14 +33,14 @@ internal sealed class NameServer : IDisposable
 
     public int Calls => _calls;
 
-    /// <summary>Words in front of the program.</summary>
+    /// <summary>The command prefix for starting an agent.</summary>
     public string[] Wrapper => ["unshare", "--mount", "sh", "-c", "mount --bind \"$0\" /etc/resolv.conf && exec \"$@\"", _file];
 
     public void Be(Mood mood) => _mood = mood;
 
     public void Dispose() => _socket.Dispose();
 
-    /// <summary>The port is always the same, so the address has to be free.</summary>
+    /// <summary>Binds to a free loopback address, because the port must always be 53.</summary>
     private static IPAddress Bind(Socket socket)
     {
         for (int attempt = 0; ; attempt++)
@@ -53,7 +53,7 @@ internal sealed class NameServer : IDisposable
             }
             catch (SocketException inUse) when (inUse.SocketErrorCode == SocketError.AddressAlreadyInUse && attempt < 10)
             {
-                // Another run has chosen the same.
+                // Another test run has picked the same address.
             }
         }
     }
@@ -86,11 +86,11 @@ internal sealed class NameServer : IDisposable
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // Who asked is gone, or the test is over.
+            // The client is gone, or the test is over.
         }
     }
 
-    /// <summary>The question again with one address, none for other kinds of records, or the refusal.</summary>
+    /// <summary>Builds the response: the question plus one A record, no records for other query types, or REFUSED.</summary>
     private static byte[] Answer(ReadOnlySpan<byte> query, bool refuses)
     {
         int end = HeaderBytes;

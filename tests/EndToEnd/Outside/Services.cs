@@ -3,10 +3,10 @@ using System.Text;
 
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
-/// <summary>What the services outside say when they work.</summary>
+/// <summary>Connection handlers for the mock external services in their healthy state.</summary>
 internal static class Services
 {
-    /// <summary>An HTTP server that is well, and a Docker engine in whose containers every command succeeds.</summary>
+    /// <summary>Acts as a healthy HTTP server, and as a Docker engine on which every exec succeeds.</summary>
     public static async Task HttpAsync(NetworkStream caller)
     {
         using var reader = new StreamReader(caller, Encoding.ASCII, leaveOpen: true);
@@ -20,11 +20,11 @@ internal static class Services
         string answer = $"HTTP/1.1 {status}\r\nContent-Type: application/json\r\nContent-Length: {body.Length}\r\nConnection: close\r\n\r\n{body}";
         await caller.WriteAsync(Encoding.ASCII.GetBytes(answer));
         caller.Socket.Shutdown(SocketShutdown.Send);
-        // Closing while something of the caller's is unread would take the answer away from it.
+        // Closing with unread request data would reset the connection and discard the response.
         await ReadAllAsync(caller);
     }
 
-    /// <summary>A server that takes metrics and never says anything.</summary>
+    /// <summary>Acts as a metrics server that reads everything and never responds.</summary>
     public static async Task ReadAllAsync(NetworkStream caller)
     {
         byte[] buffer = new byte[4096];

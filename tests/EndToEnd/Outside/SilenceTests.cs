@@ -4,8 +4,8 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
 /// <summary>
-/// All that an agent talks to outside the cluster becomes slow, silent, refusing, and well again, and so does one of the other servers.
-/// Who reads and writes does not notice, the leader stays, and the agent ends when it is told to.
+/// Makes all of an agent's external dependencies slow, unresponsive, refusing and healthy again, and pauses one other server. Reads and
+/// writes are unaffected, the leader does not change, and the agent still shuts down on request.
 /// </summary>
 [Collection(nameof(TimedTests))]
 public sealed class SilenceTests : IAsyncLifetime, IDisposable
@@ -13,11 +13,13 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
     private const int NamedChecks = 40;
     private const string Hanging = "hanging";
 
-    /// <summary>Elections not as quick as they get: the servers share the machine with the test.</summary>
+    /// <summary>Election timeouts are deliberately not minimal, because the servers share the machine with the test.</summary>
     private const string Common =
         "\"performance\":{\"raft_multiplier\":3},\"autopilot\":{\"server_stabilization_time\":\"1s\",\"cleanup_dead_servers\":false}";
 
-    /// <summary>What an answer may take beyond the usual; a pool that is held up by what is silent takes many seconds.</summary>
+    /// <summary>
+    /// The allowed latency above the baseline. A thread pool blocked by unresponsive dependencies would add many seconds.
+    /// </summary>
     private static readonly TimeSpan s_extra = TimeSpan.FromSeconds(1);
 
     private readonly NameServer _names = new();
@@ -49,7 +51,7 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Nobody_notices_what_is_silent_outside()
+    public async Task Unresponsive_dependencies_do_not_stall_requests()
     {
         await Until.True(ChecksPassAsync, "all checks of services that work pass");
         string term = await ServerGroup.RaftAsync(Leader, "term");
@@ -88,9 +90,9 @@ public sealed class SilenceTests : IAsyncLifetime, IDisposable
     {
         _names.Be(mood);
         foreach (TcpService service in (TcpService[])[_targets, _docker, _metrics]) service.Be(mood);
-        // Nobody answers at the other end of a join, ever.
+        // The join target never responds, in any phase.
         _pool.Be(Mood.Silent);
-        // Its system goes on accepting connections for it.
+        // The kernel keeps accepting connections for the stopped process.
         if (_agents.Count > 1) Other.Send(mood == Mood.Silent ? Signal.Stop : Signal.Continue);
     }
 

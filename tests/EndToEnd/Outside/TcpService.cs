@@ -5,8 +5,8 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests.Outside;
 
-/// <summary>A service on a loopback port, in the mood that the test gives it.</summary>
-/// <param name="serve">Speaks with one caller; it may end at any time.</param>
+/// <summary>A mock TCP service on a loopback port whose behavior the test controls.</summary>
+/// <param name="serve">Handles one connection; may return at any time.</param>
 internal sealed class TcpService(Func<NetworkStream, Task> serve) : IDisposable
 {
     private static readonly TimeSpan s_slowness = TimeSpan.FromSeconds(2);
@@ -19,10 +19,10 @@ internal sealed class TcpService(Func<NetworkStream, Task> serve) : IDisposable
 
     public int Port { get; } = Ports.Free();
 
-    /// <summary>Callers so far; those who were refused are not seen.</summary>
+    /// <summary>The number of accepted connections. Refused connections are not counted.</summary>
     public int Calls => _calls;
 
-    /// <summary>Later callers meet this mood; those who wait for an answer go on waiting.</summary>
+    /// <summary>Sets the behavior for new connections. Connections that are waiting for a response keep waiting.</summary>
     public void Be(Mood mood)
     {
         _mood = mood;
@@ -63,7 +63,7 @@ internal sealed class TcpService(Func<NetworkStream, Task> serve) : IDisposable
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // Nobody is to be answered any more.
+            // The listener was closed.
         }
     }
 

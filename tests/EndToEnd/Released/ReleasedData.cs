@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests.Released;
 
-/// <summary>An unpacked archive of what a released version stored. <c>README.md</c> in this folder describes its files.</summary>
+/// <summary>An unpacked archive of data written by a released version. <c>README.md</c> in this folder describes its files.</summary>
 internal sealed class ReleasedData
 {
     /// <summary>The agent's own services and checks return to the catalog shortly after startup.</summary>
@@ -65,7 +65,7 @@ internal sealed class ReleasedData
         return Compare(expected, path == "/v1/agent/self" ? actual!["Config"]!["NodeID"] : actual, path);
     }
 
-    /// <summary>The first difference, empty for none. Additional fields are allowed.</summary>
+    /// <summary>Returns the first difference, or an empty string if there is none. Additional fields are allowed.</summary>
     private static string Compare(JsonNode? expected, JsonNode? actual, string place)
     {
         switch (expected, actual)

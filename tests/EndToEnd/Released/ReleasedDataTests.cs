@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests.Released;
 
-/// <summary>Data that a released version stored opens completely.</summary>
+/// <summary>Data written by a released version loads completely.</summary>
 public sealed class ReleasedDataTests
 {
     private const string WithAcls = "35de41bc";

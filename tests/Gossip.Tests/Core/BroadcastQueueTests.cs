@@ -20,7 +20,7 @@ public sealed class BroadcastQueueTests
     }
 
     [Fact]
-    public void Less_often_sent_goes_before_larger()
+    public void Fewer_transmits_take_priority_over_size()
     {
         Broadcast sent = Add(50);
         _queue.Take(60, 2, _taken);
@@ -32,7 +32,7 @@ public sealed class BroadcastQueueTests
     }
 
     [Fact]
-    public void Broadcast_is_done_when_it_was_sent_often_enough()
+    public void Broadcast_is_removed_at_the_retransmit_limit()
     {
         Broadcast broadcast = Add(10);
         for (int i = 1; i <= 4; i++)

@@ -8,7 +8,7 @@ using Consul.Fast.Gossip.Tests.Core.Fakes;
 
 namespace Consul.Fast.Gossip.Tests.Core;
 
-/// <summary>Runs alone: its work would delay the probes of other tests.</summary>
+/// <summary>Runs alone, because its CPU load would delay the probes of other tests.</summary>
 [CollectionDefinition(nameof(CostTests), DisableParallelization = true)]
 public sealed class CostCollection;
 
@@ -41,7 +41,7 @@ public sealed class CostTests
         GossipCore core = Pool(Members, output);
         TimeSpan now = TimeSpan.Zero;
         byte[] payload = PingPayload();
-        // Every member measured once, as after some hours.
+        // Record an RTT for every member, as would be the case after a few hours.
         for (int i = 0; i < 3 * Members; i++)
         {
             now += TimeSpan.FromSeconds(1);
@@ -78,7 +78,7 @@ public sealed class CostTests
         return core;
     }
 
-    /// <summary>What a member of a living pool gets and does, over and over: probes, probes for others, news, old news, rounds of gossip.</summary>
+    /// <summary>Generates a member's steady-state traffic: pings, indirect pings, new and stale updates, and gossip rounds.</summary>
     private sealed class Traffic(GossipCore core, NullOutput output)
     {
         private readonly byte[] _payload = PingPayload();

@@ -2,7 +2,7 @@ using Consul.Fast.Gossip.Core;
 
 namespace Consul.Fast.Gossip.Tests.Core;
 
-/// <summary>The tables of the specification; peers reckon with the same numbers.</summary>
+/// <summary>Checks the formulas against the specification's tables. Peers rely on the same values.</summary>
 public sealed class FormulaTests
 {
     [Theory]
@@ -55,7 +55,7 @@ public sealed class FormulaTests
     [InlineData(1000, 6)]
     [InlineData(10000, 10)]
     [InlineData(100000, 13)]
-    public void State_exchanges_get_rarer_in_large_pools(int n, int factor) =>
+    public void Push_pull_interval_grows_with_the_pool(int n, int factor) =>
         Assert.Equal(factor * TimeSpan.FromSeconds(30), Formulas.PushPullInterval(TimeSpan.FromSeconds(30), n));
 
     [Theory]

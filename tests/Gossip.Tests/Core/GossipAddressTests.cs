@@ -7,7 +7,7 @@ public sealed class GossipAddressTests
     private static readonly GossipAddress V4 = GossipAddress.IPv4(10, 77, 0, 9, 8301);
 
     [Fact]
-    public void Forms_of_one_address_differ_but_name_the_same_place()
+    public void IPv4_and_mapped_forms_are_unequal_but_the_same_endpoint()
     {
         byte[] mapped = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 77, 0, 9];
         Assert.True(GossipAddress.TryFrom(mapped, 8301, out GossipAddress v6));
@@ -41,7 +41,7 @@ public sealed class GossipAddressTests
         Assert.Equal(within, V4.IsWithin(GossipAddress.IPv4(10, 77, 0, 8, 0), bits));
 
     [Fact]
-    public void Networks_see_through_the_mapped_form()
+    public void IPv4_mapped_networks_match_IPv4_addresses()
     {
         byte[] mapped = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff, 10, 77, 0, 0];
         Assert.True(GossipAddress.TryFrom(mapped, 0, out GossipAddress network));

@@ -8,8 +8,7 @@ using Consul.Fast.Gossip.Tests.Core.Fakes;
 namespace Consul.Fast.Gossip.Tests.Core;
 
 /// <summary>
-/// Whatever well-formed messages peers send, in whatever order and with whatever numbers, a core does not throw, keeps its
-/// own house in order, and stays bounded.
+/// For any sequence of well-formed messages with any values, the core does not throw, preserves its invariants, and stays bounded.
 /// </summary>
 public sealed class HostileInputTests
 {
@@ -21,7 +20,7 @@ public sealed class HostileInputTests
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Core_takes_anything(int seed)
+    public void Core_survives_arbitrary_messages(int seed)
     {
         NullOutput output = new();
         GossipCoreSettings settings = new(

@@ -5,8 +5,8 @@ using Consul.Fast.Gossip.Tests.Core.Fakes;
 namespace Consul.Fast.Gossip.Tests.Core;
 
 /// <summary>
-/// Scenarios in text files: lines beginning with <c>&gt;</c> are run, and what follows is the trace they must give.
-/// <c>UPDATE_SNAPSHOTS=1</c> in the environment writes the traces anew; review the difference.
+/// Runs scenarios from text files: lines starting with <c>&gt;</c> are commands, each followed by its expected trace. Set
+/// <c>UPDATE_SNAPSHOTS=1</c> to regenerate the traces, then review the diff.
 /// </summary>
 public sealed class ScriptTests
 {
@@ -14,7 +14,7 @@ public sealed class ScriptTests
 
     [Theory]
     [MemberData(nameof(Scripts))]
-    public void Scenario_gives_its_trace(string script)
+    public void Scenario_produces_the_expected_trace(string script)
     {
         string path = Path.Combine(Folder(), script);
         string expected = File.ReadAllText(path);

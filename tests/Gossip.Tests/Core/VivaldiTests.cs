@@ -4,14 +4,14 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Gossip.Tests.Core;
 
-/// <summary>The reference run of the specification, digit by digit, and what keeps a coordinate sane.</summary>
+/// <summary>Checks the specification's reference run digit for digit, and the safeguards that keep a coordinate valid.</summary>
 public sealed class VivaldiTests
 {
     private static readonly VivaldiCoordinate A = Make([0.01, 0.02, -0.03, 0.04, 0, 0.001, -0.002, 0.003], 0.7, 0.0002, 0.0005);
     private static readonly VivaldiCoordinate B = Make([-0.02, 0.005, 0.01, 0, 0.03, -0.004, 0.002, 0.001], 0.3, 0.0002, 0.0001);
 
     [Fact]
-    public void Reference_run_is_met()
+    public void Reference_run_is_reproduced()
     {
         VivaldiClient client = new(new SeededRandom(1));
         PeerPlace a = default, b = default;
@@ -24,7 +24,7 @@ public sealed class VivaldiTests
     }
 
     [Fact]
-    public void Measurements_that_cannot_be_are_refused()
+    public void Invalid_measurements_are_rejected()
     {
         VivaldiClient client = new(new SeededRandom(1));
         PeerPlace place = default;
@@ -47,7 +47,7 @@ public sealed class VivaldiTests
     }
 
     [Fact]
-    public void Coordinate_that_became_meaningless_starts_over()
+    public void Invalid_coordinate_is_reset()
     {
         VivaldiClient client = new(new SeededRandom(1));
         PeerPlace place = default;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Members that say themselves when they may be forgotten.</summary>
+/// <summary>Tests the <c>rc_tm</c> tag, with which a member advertises its own reconnect timeout.</summary>
 public sealed class ForgetTagTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public sealed class ForgetTagTests
     [InlineData("0", 0)]
     [InlineData("soon", 0)]
     [InlineData(null, 0)]
-    public void The_policy_takes_the_tag_where_it_makes_sense(string? text, int hours)
+    public void Policy_uses_the_tag_only_if_it_is_a_positive_duration(string? text, int hours)
     {
         List<KeyValuePair<string, string>> tags = [new("role", "node")];
         if (text is not null) tags.Add(new("rc_tm", text));

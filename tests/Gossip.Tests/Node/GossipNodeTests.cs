@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Whole nodes that talk over the sockets of this machine.</summary>
+/// <summary>Tests complete gossip nodes over loopback sockets.</summary>
 public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly NodeBed _bed = new(output);
@@ -29,7 +29,7 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nobody_there_is_reached_by_no_join()
+    public async Task Join_to_a_closed_port_fails()
     {
         GossipNode node = await _bed.StartAsync(NodeBed.Options("a"));
         GossipNode gone = await _bed.StartAsync(NodeBed.Options("b"));
@@ -41,7 +41,7 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Events_reach_everybody_and_queries_are_answered()
+    public async Task Events_reach_all_members_and_queries_get_responses()
     {
         GossipNode[] nodes = await _bed.PoolAsync(3);
         Assert.Null(await NodeBed.InTime(nodes[0].FireEventAsync("deploy", NodeBed.Bytes("v2"), canCoalesce: false), "FireEventAsync"));
@@ -71,7 +71,7 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_closed_node_is_found_failed_and_can_be_forgotten()
+    public async Task A_stopped_node_is_marked_failed_and_can_be_pruned()
     {
         GossipNode[] nodes = await _bed.PoolAsync(3);
         await nodes[2].DisposeAsync();
@@ -118,7 +118,7 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_restarted_node_returns_to_the_pool_of_its_snapshot()
+    public async Task A_restarted_node_rejoins_from_its_snapshot()
     {
         string path = Path.Combine(Path.GetTempPath(), $"gossip-snapshot-{Guid.NewGuid():N}");
         try

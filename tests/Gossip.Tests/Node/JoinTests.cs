@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>What a join says about the addresses that it did not reach, and that it always ends.</summary>
+/// <summary>Tests how a join reports the addresses that failed, and that a join always completes.</summary>
 public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly NodeBed _bed = new(output);
@@ -16,7 +16,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     public Task DisposeAsync() => _bed.StopAsync();
 
     [Fact]
-    public async Task Addresses_are_tried_one_after_the_other_and_the_bad_ones_named()
+    public async Task Addresses_are_tried_in_order_and_failures_are_reported()
     {
         GossipNode node = await _bed.StartAsync(NodeBed.Options("a")), other = await _bed.StartAsync(NodeBed.Options("b"));
         IPEndPoint nobody = new(IPAddress.Loopback, 1);
@@ -27,7 +27,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_with_keys_is_not_joined_without()
+    public async Task Encrypted_and_unencrypted_nodes_cannot_join()
     {
         GossipNode plain = await _bed.StartAsync(NodeBed.Options("a"));
         GossipNode secret = await _bed.StartAsync(NodeBed.Options("b", new Keyring(GossipKey.Generate())));
@@ -36,7 +36,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_refusal_of_our_own_is_told_in_its_words()
+    public async Task Local_merge_rejection_is_reported_with_its_reason()
     {
         GossipNode strict = await _bed.StartAsync(NodeBed.Options("a") with { Admission = new OnlyMyself() });
         GossipNode other = await _bed.StartAsync(NodeBed.Options("b"));
@@ -45,7 +45,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_that_says_nothing_is_given_up()
+    public async Task An_unresponsive_peer_times_out()
     {
         using Listener mute = new();
         GossipNodeOptions options = NodeBed.Options("a");
@@ -59,7 +59,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_peer_that_hangs_up_is_named_so()
+    public async Task A_peer_that_hangs_up_is_reported_as_EOF()
     {
         using Listener mute = new();
         GossipNode node = await _bed.StartAsync(NodeBed.Options("a"));
@@ -69,7 +69,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Whoever_waits_is_cancelled_when_the_node_stops()
+    public async Task Pending_operations_are_cancelled_when_the_node_stops()
     {
         using Listener mute = new();
         GossipNode node = await _bed.StartAsync(NodeBed.Options("a"));
@@ -84,7 +84,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task After_a_departure_nobody_is_joined()
+    public async Task Join_fails_after_leave()
     {
         GossipNode node = await _bed.StartAsync(NodeBed.Options("a")), other = await _bed.StartAsync(NodeBed.Options("b"));
         Assert.True(await NodeBed.InTime(node.LeaveAsync(), "leave"));
@@ -99,7 +99,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
         return Assert.Single(report.Failures).Reason;
     }
 
-    /// <summary>Takes connections and says nothing.</summary>
+    /// <summary>A listener that accepts a connection and never responds.</summary>
     private sealed class Listener : IDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -115,7 +115,7 @@ public sealed class JoinTests(ITestOutputHelper output) : IAsyncLifetime
 
         public Task<Socket> ConnectedAsync() => NodeBed.InTime(_accepted, "connection");
 
-        /// <summary>Reads what comes and closes in order.</summary>
+        /// <summary>Reads the request, then closes the connection gracefully.</summary>
         public async Task HangUpAsync()
         {
             using Socket socket = await ConnectedAsync();

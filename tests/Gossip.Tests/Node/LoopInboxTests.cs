@@ -2,13 +2,13 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Work for the loop: run or cancelled, and faults go to whoever waits.</summary>
+/// <summary>Work queued for the gossip loop is either run or cancelled, and exceptions propagate to the caller.</summary>
 public sealed class LoopInboxTests
 {
     private int _wakes;
 
     [Fact]
-    public async Task Results_and_faults_reach_the_caller()
+    public async Task Results_and_exceptions_reach_the_caller()
     {
         LoopInbox inbox = new(() => _wakes++);
         LoopCall<int> good = new(static () => 7), bad = new(static () => throw new InvalidDataException("ours"));
@@ -21,7 +21,7 @@ public sealed class LoopInboxTests
     }
 
     [Fact]
-    public void What_comes_before_or_after_the_end_is_cancelled()
+    public void Work_queued_before_or_after_close_is_cancelled()
     {
         LoopInbox inbox = new(static () => { });
         LoopCall<int> before = new(static () => 1), after = new(static () => 2);
@@ -32,7 +32,7 @@ public sealed class LoopInboxTests
     }
 
     [Fact]
-    public void A_loop_that_stands_still_is_not_buried()
+    public void Inbox_of_a_stalled_loop_is_bounded()
     {
         LoopInbox inbox = new(static () => { });
         LoopCall<int> call = new(static () => 1);

@@ -4,13 +4,13 @@ using Consul.Fast.Gossip.Wire.Packets;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>The order of news, and what happens when there is too much of it.</summary>
+/// <summary>Tests the priority order of queued gossip messages, and queue overflow.</summary>
 public sealed class MessageBacklogTests
 {
     private readonly MessageBacklog _backlog = new();
 
     [Fact]
-    public void Who_is_alive_comes_first()
+    public void Alive_messages_come_first()
     {
         Add(MessageType.Suspect, 1);
         Add(MessageType.Alive, 2);
@@ -33,7 +33,7 @@ public sealed class MessageBacklogTests
     }
 
     [Fact]
-    public void All_bytes_together_are_bounded()
+    public void Total_bytes_are_bounded()
     {
         byte[] large = new byte[60_000];
         for (int i = 0; i < 100; i++) _backlog.Add(new PacketMessage(MessageType.User, large), default);

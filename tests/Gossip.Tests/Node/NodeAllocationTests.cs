@@ -11,7 +11,7 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Gossip.Tests.Node;
 
 /// <summary>
-/// Three nodes over real sockets: they probe each other all the time while a client has them answer, relay and hear old news.
+/// Measures allocations while three nodes probe each other over real sockets and a client sends pings, indirect pings and stale updates.
 /// </summary>
 [Collection(nameof(NodeAllocationTests))]
 [CollectionDefinition(nameof(NodeAllocationTests), DisableParallelization = true)]
@@ -21,7 +21,9 @@ public sealed class NodeAllocationTests(ITestOutputHelper output) : IAsyncLifeti
     private const int Rounds = 20_000;
     private const int PacketsMin = 100_000;
 
-    /// <summary>Less than a byte for each packet, in the best of some runs: the run time itself allocates now and then.</summary>
+    /// <summary>
+    /// Allows less than one byte per packet in the best of several runs, because the runtime itself allocates occasionally.
+    /// </summary>
     private const long NoiseMax = PacketsMin / 10;
 
     private readonly NodeBed _bed = new(output);
@@ -38,7 +40,7 @@ public sealed class NodeAllocationTests(ITestOutputHelper output) : IAsyncLifeti
         GossipKey key = GossipKey.Generate();
         GossipNode[] nodes = await _bed.PoolAsync(3, encrypted ? () => new Keyring(key) : null, static options => options with
         {
-            // Probes wait long enough for a loaded machine: accusations are news, and news is kept.
+            // Use a probe timeout that suits a loaded machine: a suspicion is a new update, and storing it allocates.
             Swim = options.Swim with { ProbeInterval = TimeSpan.FromMilliseconds(100), ProbeTimeout = TimeSpan.FromMilliseconds(100) },
         });
         WireSettings wire = new() { Keyring = encrypted ? new Keyring(key) : null };
@@ -64,11 +66,11 @@ public sealed class NodeAllocationTests(ITestOutputHelper output) : IAsyncLifeti
         Assert.True(least <= NoiseMax, $"{least} bytes");
     }
 
-    /// <summary>Packets that came in at the nodes, and packets they sent to the client.</summary>
+    /// <summary>Returns the total number of packets that the nodes have received and sent.</summary>
     private static long PacketsOf(GossipNode[] nodes) =>
         nodes.Sum(static node => node.PacketCounts.Received) + nodes.Sum(static node => node.PacketsSent);
 
-    /// <summary>A ping, a request to ping another node, and news that the node knows.</summary>
+    /// <summary>Encodes a packet with a ping, an indirect ping, and updates that the node already has.</summary>
     private static byte[] Encode(PacketWriter writer, IPEndPoint own, GossipNode other)
     {
         GossipAddress from = AddressForms.From(own), target = AddressForms.From(other.Advertised);

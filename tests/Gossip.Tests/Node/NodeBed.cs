@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Real nodes on loopback with fast timing; its end stops them all.</summary>
+/// <summary>A fixture that runs real nodes on loopback with fast timing, and stops them all at the end.</summary>
 internal sealed class NodeBed(ITestOutputHelper output)
 {
     private readonly TestLog _log = new(output);
@@ -21,7 +21,7 @@ internal sealed class NodeBed(ITestOutputHelper output)
         Name = name,
         Bind = new IPEndPoint(IPAddress.Loopback, 0),
         Tags = [new("role", "test"), new("zone", name)],
-        // Of the local profile, which sends news only twice, some would arrive with the next exchange of states only.
+        // The local profile transmits an update only twice, so some updates would arrive only with the next push/pull.
         Swim = SwimOptions.ConsulLan.ForDevelopment(),
         Serf = SerfOptions.Default with { LeavePropagateDelay = TimeSpan.FromMilliseconds(200) },
         Keyring = keyring,
@@ -56,7 +56,7 @@ internal sealed class NodeBed(ITestOutputHelper output)
     public static Task<JoinReport> JoinAsync(GossipNode node, GossipNode other) =>
         InTime(node.JoinAsync([new JoinAddress(other.Advertised)]), "join");
 
-    /// <summary>The result of a task that has to end.</summary>
+    /// <summary>Awaits a task, and fails the test if it does not complete in time.</summary>
     public static async Task<T> InTime<T>(Task<T> task, string what)
     {
         await Task.WhenAny(task, Task.Delay(s_limit));
@@ -77,12 +77,12 @@ internal sealed class NodeBed(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Waits until a node has logged a line that begins and ends like this; between them stands an address.</summary>
+    /// <summary>Waits until a node has logged a line with the given prefix and suffix, which surround a variable address.</summary>
     public Task LoggedAsync(string start, string end = "") => TrueAsync(
         () => _log.Lines.Any(line => line.StartsWith(start, StringComparison.Ordinal) && line.TrimEnd().EndsWith(end, StringComparison.Ordinal)),
         $"logged: {start}");
 
-    /// <summary>Reads events until one of the type fits.</summary>
+    /// <summary>Reads events until one of the given type matches the predicate.</summary>
     public static async Task<T> EventAsync<T>(GossipNode node, Func<T, bool> fits)
         where T : PoolEvent
     {

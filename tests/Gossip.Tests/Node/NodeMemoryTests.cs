@@ -8,22 +8,22 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>What a large pool costs a node: the table of its core and the members that readers see.</summary>
+/// <summary>Measures a node's memory use in a large pool: the core's member table and the member list exposed to readers.</summary>
 [Collection(nameof(NodeAllocationTests))]
 public sealed class NodeMemoryTests
 {
     private const int Members = 10_000;
     private const long BytesMax = 15_000_000;
 
-    /// <summary>Those of the socket, and what the pools keep of the exchange, which depends on how its bytes arrive.</summary>
+    /// <summary>The allowance for socket buffers and for pooled push/pull buffers, whose size depends on how the bytes arrive.</summary>
     private const long BuffersMax = 5_000_000;
 
     [Fact]
     public Task Ten_thousand_members_fit_into_fifteen_megabytes() => OwnProcess.RunAsync(static async () =>
     {
-        // A node takes its buffers at some time after its start, so they are measured with the members.
+        // A node allocates its buffers some time after startup, so they are measured together with the members.
         long before = OwnProcess.Held();
-        // What a log keeps is not the node's.
+        // Use a null logger, so that retained log lines are not counted.
         await using GossipNode node = await GossipNode.StartAsync(NodeBed.Options("a") with { EventsMax = 16 }, NullLogger.Instance);
         await SendStateAsync(node);
         await NodeBed.TrueAsync(() => node.Members.Count == Members + 1, "all members");
@@ -32,7 +32,7 @@ public sealed class NodeMemoryTests
         Assert.True(used < BytesMax + BuffersMax, $"{used} bytes");
     });
 
-    /// <summary>Exchanges states as a node of the pool does.</summary>
+    /// <summary>Performs a push/pull with the node, as a pool member would.</summary>
     private static async Task SendStateAsync(GossipNode node)
     {
         WireSettings wire = new();
@@ -46,7 +46,7 @@ public sealed class NodeMemoryTests
         using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
         while (await client.GetStream().ReadAsync(reply, limit.Token) > 0)
         {
-            // The node closes after its state.
+            // The node closes the connection after sending its state.
         }
     }
 

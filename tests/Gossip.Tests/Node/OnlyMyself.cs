@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Node a wants to be alone.</summary>
+/// <summary>An admission policy that rejects every member except node a.</summary>
 internal sealed class OnlyMyself : IPoolAdmission
 {
     public bool Admits(Member candidate) => candidate.Name == "a";

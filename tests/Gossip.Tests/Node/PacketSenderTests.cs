@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>The order in which packets leave, and what is known of pings that do not.</summary>
+/// <summary>Tests the order in which packets are sent, and the reporting of pings that could not be sent.</summary>
 public sealed class PacketSenderTests : IDisposable
 {
     private static readonly PeerAddress s_peer = PeerAddress.From(new IPEndPoint(IPAddress.Loopback, 9));
@@ -20,7 +20,7 @@ public sealed class PacketSenderTests : IDisposable
     public void Dispose() => _sender.Dispose();
 
     [Fact]
-    public void Answers_refutations_and_probes_leave_before_the_rest()
+    public void Acks_refutations_and_probes_are_sent_first()
     {
         Add(Urgency.Gossip, 1);
         Add(Urgency.Answer, 2);
@@ -31,7 +31,7 @@ public sealed class PacketSenderTests : IDisposable
     }
 
     [Fact]
-    public void While_the_system_takes_none_a_bounded_number_waits_and_urgent_ones_overtake()
+    public void While_the_socket_blocks_the_queue_is_bounded_and_urgent_packets_go_first()
     {
         _endpoint.Gate = new TaskCompletionSource();
         Add(Urgency.Gossip, 1);
@@ -49,7 +49,7 @@ public sealed class PacketSenderTests : IDisposable
     }
 
     [Fact]
-    public void Pings_that_the_system_refuses_are_told()
+    public void Pings_that_fail_to_send_are_reported()
     {
         using IDatagramEndpoint real = DatagramEndpoint.Bind(
             new DatagramOptions { LocalEndPoint = new IPEndPoint(IPAddress.Loopback, 0) }, NullLogger.Instance);
@@ -69,7 +69,7 @@ public sealed class PacketSenderTests : IDisposable
 
     private void Add(Urgency urgency, byte mark, uint ping = 0) => _sender.Add(urgency, s_peer, [mark], ping);
 
-    /// <summary>A network in memory.</summary>
+    /// <summary>An in-memory datagram endpoint.</summary>
     private sealed class Endpoint : IDatagramEndpoint
     {
         public List<byte> Sent { get; } = [];

@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>What goes wrong with a newcomer is told where operators look: at the members, in Consul's words.</summary>
+/// <summary>Existing members log a new node's join problems with Consul's messages, because operators look there.</summary>
 public sealed class SignalTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly NodeBed _bed = new(output);
@@ -33,7 +33,7 @@ public sealed class SignalTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Second_node_of_a_name_is_reported_with_both_addresses()
+    public async Task Name_conflict_is_reported_with_both_addresses()
     {
         GossipNode[] pool = await _bed.PoolAsync(2);
         GossipNode second = await _bed.StartAsync(NodeBed.Options("b") with { Tags = [new("role", "other")] });
@@ -46,7 +46,7 @@ public sealed class SignalTests(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refused_merge_is_reported_with_the_address_it_came_from()
+    public async Task Rejected_merge_is_reported_with_its_source_address()
     {
         GossipNode member = await _bed.StartAsync(NodeBed.Options("a") with { Admission = new OnlyMyself() });
         GossipNode newcomer = await _bed.StartAsync(NodeBed.Options("b"));

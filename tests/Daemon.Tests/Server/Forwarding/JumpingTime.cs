@@ -1,16 +1,16 @@
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>A clock that jumps to the end of every pause, so that seconds of waiting take none.</summary>
+/// <summary>A fake clock that skips to the end of every delay, so that backoffs take no real time.</summary>
 internal sealed class JumpingTime : TimeProvider
 {
     private long _ticks;
 
-    /// <summary>Pauses so far.</summary>
+    /// <summary>The number of delays so far.</summary>
     public int Pauses { get; private set; }
 
     public TimeSpan Elapsed => new(Volatile.Read(ref _ticks));
 
-    /// <summary>Runs at the beginning of a pause, given its number from 1.</summary>
+    /// <summary>Called at the start of each delay with its 1-based number.</summary>
     public Action<int>? OnPause { get; set; }
 
     public override long TimestampFrequency => TimeSpan.TicksPerSecond;

@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>When a call that cannot run here goes to the leader, is held, is made again, and is given up.</summary>
+/// <summary>Tests when an RPC that cannot run locally is forwarded to the leader, waits for a leader, is retried, or fails.</summary>
 public sealed class LeaderCallerTests : IAsyncLifetime
 {
     private static readonly TimeSpan Hold = TimeSpan.FromSeconds(7);
@@ -27,16 +27,16 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Without_a_leader_a_call_is_held_and_then_refused(bool write)
+    public async Task Without_a_leader_an_RPC_waits_and_then_fails(bool write)
     {
         Assert.Equal("No cluster leader", await CallAsync(write));
         Assert.InRange(_time.Elapsed, Hold, Hold + (Hold / 16));
-        // Pauses are random: thirty-two on average.
+        // Backoffs are jittered; there are 32 on average.
         Assert.InRange(_time.Pauses, 17, 100);
     }
 
     [Fact]
-    public async Task Leader_that_the_pool_does_not_know_is_waited_for_under_its_own_error()
+    public async Task Leader_missing_from_the_gossip_pool_times_out_with_a_lookup_error()
     {
         _server.Raft.KnownLeader = "127.0.0.9:8300";
         Assert.Equal("Raft leader not found in server lookup mapping", await CallAsync(write: true));
@@ -44,7 +44,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Held_call_goes_to_the_leader_that_appears()
+    public async Task Waiting_RPC_is_forwarded_to_the_new_leader()
     {
         var kvs = new ScriptedKvs(static _ => Task.FromResult<string?>(null));
         await using TestPort port = Leader(kvs);
@@ -63,7 +63,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Held_call_runs_here_once_this_server_leads(bool write)
+    public async Task Waiting_RPC_runs_locally_once_this_server_is_leader(bool write)
     {
         _time.OnPause = pause => _server.Raft.Role = pause == 2 ? RaftRole.Leader : _server.Raft.Role;
         Assert.Null(await CallAsync(write));
@@ -71,7 +71,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task New_leader_lets_reads_wait_until_it_has_applied_what_came_before_and_writes_not()
+    public async Task New_leader_delays_reads_but_not_writes_until_earlier_entries_are_applied()
     {
         _server.Raft.Role = RaftRole.Leader;
         _server.ConsistentReadReady = false;
@@ -86,7 +86,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Server_that_leaves_refuses_at_once_even_as_the_leader()
+    public async Task Leaving_server_rejects_RPCs_immediately_even_as_leader()
     {
         _server.IsLeaving = true;
         Assert.Equal("No cluster leader", await CallAsync(write: true));
@@ -98,7 +98,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Held_calls_end_when_the_server_begins_to_leave()
+    public async Task Waiting_RPCs_fail_when_the_server_starts_leaving()
     {
         _time.OnPause = pause => _server.IsLeaving = pause == 2;
         Assert.Equal("No cluster leader", await CallAsync(write: true));
@@ -106,7 +106,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Held_calls_end_with_the_server()
+    public async Task Waiting_RPCs_fail_on_shutdown()
     {
         await _server.StopHoldingAsync();
         Assert.Equal("No cluster leader", await CallAsync(write: true));
@@ -114,7 +114,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Held_read_ends_with_its_caller()
+    public async Task Waiting_read_ends_when_the_caller_cancels()
     {
         using var gone = new CancellationTokenSource();
         _time.OnPause = pause => { if (pause == 2) gone.Cancel(); };
@@ -134,7 +134,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     [InlineData("leadership lost while committing log", false, false)]
     [InlineData("Raft leader not found in server lookup mapping", false, false)]
     [InlineData("Permission denied", false, false)]
-    public async Task Calls_are_made_again_when_that_is_safe(string error, bool readAgain, bool writeAgain)
+    public async Task RPCs_are_retried_when_that_is_safe(string error, bool readAgain, bool writeAgain)
     {
         var kvs = new ScriptedKvs(call => Task.FromResult(call % 2 == 1 ? error : null));
         await using TestPort port = Leader(kvs);
@@ -146,18 +146,18 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Repeated_call_ends_with_the_last_error_when_the_time_is_over()
+    public async Task Retried_RPC_returns_the_last_error_on_timeout()
     {
         var kvs = new ScriptedKvs(static _ => Task.FromResult<string?>("No cluster leader"));
         await using TestPort port = Leader(kvs);
         Assert.Equal("rpc error making call: No cluster leader", await CallAsync(write: true));
-        // A pause too short for a timer is none.
+        // A backoff shorter than the timer resolution is not counted.
         Assert.InRange(kvs.Calls, _time.Pauses + 1, _time.Pauses + 5);
         Assert.True(_time.Elapsed >= Hold);
     }
 
     [Fact]
-    public async Task Read_is_made_again_at_the_next_leader_when_one_dies_with_it_and_a_write_is_not()
+    public async Task In_flight_read_is_retried_on_the_next_leader_but_a_write_is_not()
     {
         var reached = new TaskCompletionSource();
         var never = new TaskCompletionSource<string?>();
@@ -185,7 +185,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Call_that_never_left_is_made_again(bool write)
+    public async Task Unsent_RPC_is_retried(bool write)
     {
         IPEndPoint dead;
         await using (var port = TestPort.Open(_server.Local)) dead = port.Address;
@@ -202,7 +202,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Server_never_calls_itself()
+    public async Task Server_never_forwards_to_itself()
     {
         var kvs = new ScriptedKvs(static _ => Task.FromResult<string?>(null));
         await using var port = TestPort.Open(kvs.Methods);
@@ -212,7 +212,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deposed_leader_sends_the_call_on()
+    public async Task Deposed_leader_forwards_the_RPC()
     {
         await using TestServer newer = await TestServer.StartAsync();
         await using var leader = TestPort.Open(newer);
@@ -231,7 +231,7 @@ public sealed class LeaderCallerTests : IAsyncLifetime
 
     private static byte[] Key => [1];
 
-    /// <summary>Starts a leader and lets the server know it.</summary>
+    /// <summary>Starts a leader and registers it with the server under test.</summary>
     private TestPort Leader(ScriptedKvs kvs)
     {
         var port = TestPort.Open(kvs.Methods);

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>Which calls a server without a leader answers itself, and which it would send to one.</summary>
+/// <summary>Tests which RPCs a server without a leader handles locally and which it must forward to the leader.</summary>
 public sealed class RouteTests : IAsyncLifetime
 {
     private const string NoLeader = "No cluster leader";
@@ -26,7 +26,7 @@ public sealed class RouteTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task Reads_go_to_the_leader_unless_a_stale_answer_will_do()
+    public async Task Reads_go_to_the_leader_unless_stale_is_allowed()
     {
         RpcServices s = _server.PortServices;
         await Reads(new DcSpecificRequest(), CatalogMethods.ListNodes);
@@ -69,7 +69,7 @@ public sealed class RouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Session_is_renewed_by_the_leader_however_stale_an_answer_may_be()
+    public async Task Session_renewal_goes_to_the_leader_even_if_stale_is_allowed()
     {
         var request = new SessionSpecificRequest { SessionId = FakeConsensus.ServerId, AllowStale = true };
         Assert.Equal(NoLeader, (await _server.PortServices.CallAsync(SessionMethods.Renew, request)).Error);
@@ -78,7 +78,7 @@ public sealed class RouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_server_tells_of_itself_it_tells_itself()
+    public async Task RPCs_about_the_server_itself_are_handled_locally()
     {
         RpcServices s = _server.PortServices;
         Assert.Null((await s.CallAsync(StatusMethods.Ping, default)).Error);
@@ -94,7 +94,7 @@ public sealed class RouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Server_that_was_never_up_to_date_answers_nothing_stale()
+    public async Task Server_that_never_caught_up_serves_no_stale_reads()
     {
         await using TestServer fresh = await TestServer.StartAsync(options: new() { RpcHoldTimeout = TimeSpan.Zero });
         fresh.Raft.Role = RaftRole.Follower;
@@ -108,14 +108,14 @@ public sealed class RouteTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Tags_that_a_read_does_not_know_are_refused_before_a_leader_is_asked()
+    public async Task Unsupported_tag_filter_is_rejected_before_forwarding()
     {
         var request = new ServiceSpecificRequest { ServiceName = "a", TagFilter = true };
         Assert.Equal("Tag filtering is not supported", (await _server.PortServices.CallAsync(HealthMethods.ServiceChecks, request)).Error);
     }
 
     [Fact]
-    public async Task Own_calls_are_counted_and_bounded_and_those_of_others_are_not()
+    public async Task Only_local_RPCs_are_counted_and_rate_limited()
     {
         _server.Raft.Role = RaftRole.Leader;
         _server.OwnLimit.Reload(0, 2);

@@ -6,8 +6,8 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>A store whose calls end as a test says: in an error text, or well with null.</summary>
-/// <param name="answer">Given the number of the call, from 1.</param>
+/// <summary>A fake KV endpoint whose RPC results are scripted by the test.</summary>
+/// <param name="answer">Maps the 1-based RPC number to an error message, or to null for success.</param>
 internal sealed class ScriptedKvs(Func<int, Task<string?>> answer)
 {
     private int _calls;

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>Services on a port of loopback, as a server offers them.</summary>
+/// <summary>Serves RPC endpoints on a loopback port, like a server's RPC port.</summary>
 internal sealed class TestPort : IProtocolHandlers, IAsyncDisposable
 {
     private readonly TimerWheel _timers = new();
@@ -27,10 +27,10 @@ internal sealed class TestPort : IProtocolHandlers, IAsyncDisposable
 
     public IPEndPoint Address => _acceptor.LocalEndPoint;
 
-    /// <summary>Calls that run now.</summary>
+    /// <summary>The number of RPCs in flight.</summary>
     public int InFlight => _server.InFlight;
 
-    /// <summary>All that a server offers.</summary>
+    /// <summary>Opens a port that serves all of the server's RPC endpoints.</summary>
     public static TestPort Open(TestServer server) => new(server.Local.OnWire(server.PortServices), server.PortServices.Snapshots);
 
     public static TestPort Open(MethodTable methods) => new(methods.AsRegistry(), snapshots: null!);

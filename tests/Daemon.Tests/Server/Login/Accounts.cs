@@ -4,10 +4,10 @@ using Consul.Fast.Daemon.Http.Routing;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;
 
-/// <summary>The parts of the API of Kubernetes that tell whose token it is.</summary>
+/// <summary>A mock of the Kubernetes TokenReview and ServiceAccount APIs.</summary>
 internal sealed class Accounts
 {
-    /// <summary>By which token the API was asked, each time.</summary>
+    /// <summary>The Authorization header of each request received.</summary>
     public List<string> Seen { get; } = [];
 
     public void Map(RouteTable routes)
@@ -16,7 +16,7 @@ internal sealed class Accounts
         routes.Add("/api/v1/namespaces/", "GET", AccountAsync);
     }
 
-    /// <summary>Says what the claims of the reviewed token want it to say.</summary>
+    /// <summary>Responds with the review status that the reviewed token's claims specify.</summary>
     private async ValueTask ReviewAsync(HttpExchange exchange)
     {
         Seen.Add(exchange.RequestHeaders.Authorization!);

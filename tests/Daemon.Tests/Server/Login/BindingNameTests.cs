@@ -33,7 +33,7 @@ public sealed class BindingNameTests
     [InlineData("${}", "parse error at 1:3: expected expression but found \"}\"")]
     [InlineData("a\n${ item", "parse error at 2:8: expected \"}\" but found end of string")]
     [InlineData("${item + 1}", "parse error at 1:8: expected \"}\" but found \"+\"")]
-    public void Faults_name_their_place(string template, string error)
+    public void Errors_include_the_position(string template, string error)
     {
         Assert.Null(BindingName.Compute(template, s_variables, out string fault));
         Assert.Equal(error, fault);
@@ -47,7 +47,7 @@ public sealed class BindingNameTests
     [InlineData("role", "Web-", true)]
     [InlineData("role", "a b", false)]
     [InlineData("zz", "web", false)]
-    public void Names_must_fit_their_type(string type, string name, bool isValid) => Assert.Equal(isValid, BindingName.IsValid(type, name));
+    public void Names_must_be_valid_for_their_bind_type(string type, string name, bool isValid) => Assert.Equal(isValid, BindingName.IsValid(type, name));
 
     [Fact]
     public void Expansion_is_bounded()

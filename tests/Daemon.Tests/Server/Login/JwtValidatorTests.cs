@@ -13,7 +13,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;
 
-/// <summary>Everything that an auth method of type <c>jwt</c> says no to, and in which words.</summary>
+/// <summary>Tests what a <c>jwt</c> auth method rejects, and with which error messages.</summary>
 public sealed class JwtValidatorTests : IAsyncLifetime
 {
     private const string Mappings =
@@ -51,12 +51,12 @@ public sealed class JwtValidatorTests : IAsyncLifetime
     [InlineData("""{"Foo":1,"Bar":2}""", "error decoding config: 1 error(s) decoding:\n\n* '' has invalid keys: Bar, Foo")]
     [InlineData("""{"BoundIssuer":{"a":1}}""", "error decoding config: 1 error(s) decoding:\n\n* 'BoundIssuer' expected type 'string', got unconvertible type 'map[string]interface {}'")]
     [InlineData("""{"ClockSkewLeeway":"x"}""", "error decoding config: 1 error(s) decoding:\n\n* cannot parse 'ClockSkewLeeway' as a duration: \"x\"")]
-    public async Task Settings_are_refused(string config, string error) => Assert.Equal(Fill(error), (await CreateAsync(config)).Error);
+    public async Task Invalid_settings_are_rejected(string config, string error) => Assert.Equal(Fill(error), (await CreateAsync(config)).Error);
 
     [Fact]
-    public async Task An_address_where_nobody_listens_is_named()
+    public async Task Connection_refused_error_names_the_address()
     {
-        // Bound, so that the port is ours, but not listening.
+        // Bind the socket to reserve the port, but do not listen.
         using var nobody = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         Assert.Equal(
@@ -65,9 +65,9 @@ public sealed class JwtValidatorTests : IAsyncLifetime
             (await CreateAsync($$"""{"JWKSURL":"http://{{nobody.LocalEndPoint}}/keys"}""")).Error);
     }
 
-    /// <summary>Names of settings in any case, single values for lists.</summary>
+    /// <summary>Setting names are case-insensitive, and a single value is accepted for a list.</summary>
     [Fact]
-    public async Task Settings_are_taken_as_people_write_them()
+    public async Task Settings_are_decoded_leniently()
     {
         ILoginValidator method = await MethodAsync("""{"jwtvalidationpubkeys":"KEY","BOUNDAUDIENCES":"a","ClockSkewLeeway":"5s"}""");
         Assert.Null((await method.CheckAsync(Sign("""{"aud":"a","exp":<-4>}"""))).Error);
@@ -91,7 +91,7 @@ public sealed class JwtValidatorTests : IAsyncLifetime
     [InlineData("""{"iss":"i","aud":"a","exp":<9>,"name":["a"]}""", "error converting claim 'name' to string from unknown type []interface {}")]
     [InlineData("""{"iss":"i","aud":"a","exp":<9>,"groups":[{"a":1,"b":["x",2.5,null]}]}""", "value map[a:1 b:[x 2.5 <nil>]] in \"groups\" list claim could not be parsed as string")]
     [InlineData("""{"iss":"i","aud":"a","exp":<9>,"groups":{"a":1}}""", "\"groups\" list claim could not be converted to string list")]
-    public async Task Tokens_are_refused(string claims, string error)
+    public async Task Invalid_tokens_are_rejected(string claims, string error)
     {
         ILoginValidator method = await MethodAsync($$"""{"JWTValidationPubKeys":["KEY"],"BoundIssuer":"i","BoundAudiences":["a"],{{Mappings}}}""");
         Assert.Equal(error, (await method.CheckAsync(Sign(claims))).Error);
@@ -101,7 +101,7 @@ public sealed class JwtValidatorTests : IAsyncLifetime
     [InlineData("", "missing jwt")]
     [InlineData("xyz", "error parsing token: square/go-jose: compact JWS format must have three parts")]
     [InlineData("e30.e30.AAAA", "no known key successfully validated the token signature")]
-    public async Task Other_texts_are_refused(string token, string error) =>
+    public async Task Malformed_tokens_are_rejected(string token, string error) =>
         Assert.Equal(error, (await (await MethodAsync("""{"JWTValidationPubKeys":["KEY"]}""")).CheckAsync(token)).Error);
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class JwtValidatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Discovered_issuers_sign_with_the_expected_algorithm()
+    public async Task Discovered_issuers_must_use_a_supported_algorithm()
     {
         string claims = Times($$"""{"iss":"{{_provider.Url}}","exp":<9>}""");
         string token = Provider.Sign("PS256", claims, data => _provider.Key.SignData(data, HashAlgorithmName.SHA256, RSASignaturePadding.Pss));
@@ -257,7 +257,7 @@ public sealed class JwtValidatorTests : IAsyncLifetime
     private string Fill(string text) => text.Replace("@URL", _provider.Url, StringComparison.Ordinal)
         .Replace("\"KEY\"", JsonSerializer.Serialize(_provider.PublicKey), StringComparison.Ordinal);
 
-    /// <summary>Seconds from now stand in angle brackets.</summary>
+    /// <summary>Replaces each offset in angle brackets (seconds from now) with a Unix timestamp.</summary>
     private string Times(string claims)
     {
         for (int at; (at = claims.IndexOf('<', StringComparison.Ordinal)) >= 0;)

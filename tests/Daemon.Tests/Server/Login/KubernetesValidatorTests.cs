@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;
 
-/// <summary>Auth methods of type <c>kubernetes</c>, against a server that answers as its API does.</summary>
+/// <summary>Tests <c>kubernetes</c> auth methods against a mock Kubernetes API server.</summary>
 public sealed class KubernetesValidatorTests : IAsyncLifetime
 {
     private readonly string _authority = Certificate();
@@ -22,7 +22,7 @@ public sealed class KubernetesValidatorTests : IAsyncLifetime
     [InlineData("h", "x", "JWT", "error parsing kubernetes ca cert: data does not contain any valid RSA or ECDSA certificates")]
     [InlineData("h", "CA", "", "Config.ServiceAccountJWT is required")]
     [InlineData("h", "CA", "x", "Config.ServiceAccountJWT is not a valid JWT: square/go-jose: compact JWS format must have three parts")]
-    public async Task Settings_are_refused(string host, string authority, string token, string error) => Assert.Equal(
+    public async Task Invalid_settings_are_rejected(string host, string authority, string token, string error) => Assert.Equal(
         error, (await CreateAsync(host, authority == "CA" ? _authority : authority, token == "JWT" ? _api.Sign("{}") : token)).Error);
 
     [Theory]
@@ -31,17 +31,17 @@ public sealed class KubernetesValidatorTests : IAsyncLifetime
     [InlineData("""{"sub":"joe"}""", "lookup failed: unexpected username format")]
     [InlineData("""{"sub":"system:node:a:b"}""", "lookup failed: username returned is not a service account")]
     [InlineData("""{"sub":"system:serviceaccount:default:gone"}""", "annotation lookup failed: serviceaccounts \"gone\" not found")]
-    public async Task Tokens_are_refused(string claims, string error) =>
+    public async Task Invalid_tokens_are_rejected(string claims, string error) =>
         Assert.Equal(error, (await (await MethodAsync()).CheckAsync(_api.Sign(claims))).Error);
 
     [Fact]
-    public async Task Other_texts_are_refused() => Assert.Equal(
+    public async Task Malformed_tokens_are_rejected() => Assert.Equal(
         "failed to parse and validate JWT: square/go-jose: compact JWS format must have three parts", (await (await MethodAsync()).CheckAsync("x")).Error);
 
     [Theory]
     [InlineData("web", "web")]
     [InlineData("ann", "renamed")]
-    public async Task Accounts_are_named_by_the_server(string account, string name)
+    public async Task Service_account_name_comes_from_the_API_server(string account, string name)
     {
         RpcResult<LoginIdentity> identity = await (await MethodAsync()).CheckAsync(_api.Sign($$"""{"sub":"system:serviceaccount:default:{{account}}"}"""));
         Assert.Null(identity.Error);

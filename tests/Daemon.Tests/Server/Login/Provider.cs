@@ -7,10 +7,10 @@ using Consul.Fast.Daemon.Tests.Http;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;
 
-/// <summary>An identity provider on a free loopback port: it signs tokens, and publishes its keys and what it is.</summary>
+/// <summary>A mock identity provider on a free loopback port. It signs tokens and serves its JWKS and OIDC discovery document.</summary>
 internal sealed class Provider : IAsyncDisposable
 {
-    /// <summary>Making a key takes longer than most tests.</summary>
+    /// <summary>Shared, because generating a key takes longer than most tests.</summary>
     private static readonly RSAParameters s_key = RSA.Create(2048).ExportParameters(includePrivateParameters: true);
 
     private HttpTestServer _server = null!;
@@ -21,7 +21,7 @@ internal sealed class Provider : IAsyncDisposable
 
     public string PublicKey => Key.ExportSubjectPublicKeyInfoPem() + "\n";
 
-    /// <summary>How often the keys were fetched.</summary>
+    /// <summary>The number of JWKS requests received.</summary>
     public int KeyRequests { get; private set; }
 
     public string CacheControl { get; set; } = "";
@@ -33,7 +33,7 @@ internal sealed class Provider : IAsyncDisposable
     /// <summary>The only path that serves the keys: <c>/keys</c> or <c>/moved</c>; any other imitates an outage.</summary>
     public string KeysPath { get; set; } = "/keys";
 
-    /// <param name="map">More routes.</param>
+    /// <param name="map">Adds extra routes.</param>
     public static async Task<Provider> StartAsync(Action<RouteTable>? map = null)
     {
         var provider = new Provider();

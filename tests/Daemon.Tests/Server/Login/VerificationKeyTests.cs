@@ -37,7 +37,7 @@ public sealed class VerificationKeyTests
             Assert.False(key.Verifies(Parse(Provider.Sign(other, Claims, data => ecdsa.SignData(data, new HashAlgorithmName("SHA" + other[2..]))))));
     }
 
-    /// <summary>The example of RFC 8037.</summary>
+    /// <summary>Uses the example from RFC 8037.</summary>
     [Fact]
     public void Ed25519_keys_verify()
     {
@@ -52,12 +52,14 @@ public sealed class VerificationKeyTests
         Assert.True(PemKeys.Read(PemEncoding.WriteString("PUBLIC KEY", info))!.Verifies(Parse(Token)));
     }
 
-    /// <summary>Whoever knows a public key must not be able to use it as a shared secret, nor to leave the signature out.</summary>
+    /// <summary>
+    /// Knowing the public key must not allow forging a token, either by using it as an HMAC secret or by omitting the signature.
+    /// </summary>
     [Theory]
     [InlineData("HS256")]
     [InlineData("none")]
     [InlineData("")]
-    public void Public_keys_are_no_secrets(string algorithm)
+    public void HMAC_and_unsigned_tokens_are_rejected(string algorithm)
     {
         using var rsa = RSA.Create(2048);
         string pem = rsa.ExportSubjectPublicKeyInfoPem();
@@ -70,7 +72,7 @@ public sealed class VerificationKeyTests
     [InlineData("x")]
     [InlineData("-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----")]
     [InlineData("-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----")]
-    public void Other_texts_hold_no_key(string text) => Assert.Null(PemKeys.Read(text));
+    public void Invalid_PEM_yields_no_key(string text) => Assert.Null(PemKeys.Read(text));
 
     [Theory]
     [InlineData("", "square/go-jose: compact JWS format must have three parts")]
@@ -79,15 +81,15 @@ public sealed class VerificationKeyTests
     [InlineData("e30.e30.a", "illegal base64 data at input byte 0")]
     [InlineData("W10.e30.e30", "json: cannot unmarshal array into Go value of type jose.rawHeader")]
     [InlineData("eA.e30.e30", "invalid character 'x' looking for beginning of value")]
-    public void Malformed_tokens_are_refused(string text, string error)
+    public void Malformed_tokens_are_rejected(string text, string error)
     {
         Assert.Null(SignedToken.Parse(text, out string fault));
         Assert.Equal(error, fault);
     }
 
-    /// <summary>Whatever comes over the network ends in a text and never in an exception.</summary>
+    /// <summary>Malformed input from the network must produce an error message, never an exception.</summary>
     [Fact]
-    public void Damaged_tokens_never_throw()
+    public void Corrupt_tokens_never_throw()
     {
         using var rsa = RSA.Create(2048);
         VerificationKey key = PemKeys.Read(rsa.ExportSubjectPublicKeyInfoPem())!;
@@ -101,14 +103,14 @@ public sealed class VerificationKeyTests
             string text = new(damaged.AsSpan(0, random.Next(damaged.Length + 1)));
             if (text == token || SignedToken.Parse(text, out _) is not { } parsed) continue;
             _ = TokenClaims.Read(parsed.Payload, out _);
-            // Bits that the last letter of a part has too many do not count.
+            // The unused trailing bits of a part's last Base64 character are ignored.
             if (key.Verifies(parsed)) Assert.Equal(Parse(token).Signed, parsed.Signed);
         }
     }
 
     private static SignedToken Parse(string token) => SignedToken.Parse(token, out string error) ?? throw new FormatException(error);
 
-    /// <summary>Another payload under the same signature.</summary>
+    /// <summary>Returns the token with a different payload and the original signature.</summary>
     private static string Changed(string token)
     {
         string[] parts = token.Split('.');

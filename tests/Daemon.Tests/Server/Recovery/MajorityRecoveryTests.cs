@@ -3,11 +3,11 @@ using Consul.Fast.Daemon.Server.Recovery;
 
 namespace Consul.Fast.Daemon.Tests.Server.Recovery;
 
-/// <summary>When servers may be given up, and who goes on.</summary>
+/// <summary>Tests when quorum recovery may abandon servers, and which server's log it uses.</summary>
 public sealed class MajorityRecoveryTests
 {
     [Fact]
-    public void All_that_are_lost_can_be_given_up_and_no_other()
+    public void Exactly_the_lost_servers_must_be_abandoned()
     {
         ServerCondition[] members = [Present("a"), Lost("b"), Lost("c")];
         Assert.Null(MajorityRecovery.Refusal(members, ["c", "b"]));
@@ -16,7 +16,7 @@ public sealed class MajorityRecoveryTests
     }
 
     [Fact]
-    public void Whoever_could_still_vote_is_not_given_up()
+    public void Server_that_could_still_vote_is_not_abandoned()
     {
         ServerCondition led = Present("a") with { Report = new ServerReport { Leader = "10.0.0.2:8300" } };
         Assert.Equal("nothing is to be recovered: a knows a leader at 10.0.0.2:8300", MajorityRecovery.Refusal([led, Lost("b"), Lost("c")], ["b", "c"]));
@@ -29,14 +29,14 @@ public sealed class MajorityRecoveryTests
     }
 
     [Fact]
-    public void Interrupted_recovery_can_be_repeated()
+    public void Interrupted_recovery_can_be_retried()
     {
         ServerCondition fenced = Present("b") with { Report = new ServerReport { GivenUp = true } };
         Assert.Null(MajorityRecovery.Refusal([Present("a"), fenced, Lost("c")], ["c"]));
     }
 
     [Fact]
-    public void The_newest_log_goes_on()
+    public void The_most_up_to_date_log_is_chosen()
     {
         ServerCondition[] members = [Present("a", term: 3, index: 90), Present("b", term: 4, index: 80), Present("c", term: 4, index: 81), Lost("d")];
         Assert.Equal("c", MajorityRecovery.Newest(members).Id);

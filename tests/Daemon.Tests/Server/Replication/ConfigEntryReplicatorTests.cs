@@ -20,7 +20,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     private TestPort _primary = null!;
     private string? _listError;
 
-    /// <summary>An entry that the primary has but leaves out of its list.</summary>
+    /// <summary>An entry that exists in the primary datacenter but is omitted from its list reply.</summary>
     private IConfigEntry? _unlisted;
 
     public async Task InitializeAsync()
@@ -41,10 +41,10 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Entries_become_those_of_the_primary()
+    public async Task Entries_converge_with_the_primary()
     {
         await StoreAsync(s_ownOnly);
-        // The primary lists by kind and name: routers before the defaults that they need.
+        // The primary lists entries by kind and name, so routers can precede the defaults they depend on.
         _there.AddRange([s_router, s_defaults]);
         Assert.Null(await ReplicateAsync());
         Assert.Equal(["service-defaults/web", "service-router/web"], Names());
@@ -59,7 +59,7 @@ public sealed class ConfigEntryReplicatorTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_is_refused_keeps_nothing_else_away_and_is_said()
+    public async Task Rejected_entry_is_reported_and_does_not_block_others()
     {
         _there.AddRange([s_router, s_ownOnly]);
         Assert.StartsWith("Failed to apply config entry upsert: ", (await ReplicateAsync())?.Message, StringComparison.Ordinal);

@@ -14,7 +14,7 @@ public sealed class ListComparisonTests
         Assert.Equal(["b", "c", "new"], comparison.Changed);
     }
 
-    /// <summary>Whatever the lists are, applying the comparison makes them the same, and a second one finds nothing.</summary>
+    /// <summary>For any two lists, applying the diff makes them equal, and a second diff is empty.</summary>
     [Fact]
     public void Applying_a_comparison_makes_lists_the_same()
     {

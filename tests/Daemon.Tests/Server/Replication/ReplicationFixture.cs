@@ -66,7 +66,7 @@ internal sealed class ReplicationFixture : IAsyncDisposable
 
     public Task RestoreAsync(byte[] snapshot) => SendAsync(HttpMethod.Put, "/v1/snapshot", snapshot);
 
-    /// <summary>Runs one round that does not wait for a change.</summary>
+    /// <summary>Runs one replication round without blocking for a change.</summary>
     public ValueTask<ReplicationError?> ReplicateAsync(IReplicator replicator)
     {
         Reader.SkipNextWait();

@@ -108,7 +108,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Federation_states_stay()
+    public async Task Federation_states_are_not_deleted()
     {
         var upsert = new FederationStateRequest { Op = FederationStateRequest.Upsert, State = new FederationState { Datacenter = "dc3" } };
         Assert.Null(ProposalError.Of(await _fixture.Primary.Commands.ProposeAsync(upsert, CommandCodec.Encode)));

@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Core.Options;
 
 namespace Consul.Fast.Gossip.Tests.Core.Fakes;
 
-/// <summary>Admits everybody; tags that begin with <c>id</c> tell nodes of one name apart.</summary>
+/// <summary>Admits every node. Tags that begin with <c>id</c> distinguish nodes with the same name.</summary>
 internal sealed class IdentityPolicy : IPoolPolicy
 {
     public bool Admits(in Alive candidate) => true;

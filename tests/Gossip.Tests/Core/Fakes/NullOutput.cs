@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Core.Serf;
 
 namespace Consul.Fast.Gossip.Tests.Core.Fakes;
 
-/// <summary>Counts packets, remembers the last ping, and keeps nothing else.</summary>
+/// <summary>Counts packets and records the last ping; discards everything else.</summary>
 internal sealed class NullOutput : IGossipOutput
 {
     public int Packets { get; private set; }

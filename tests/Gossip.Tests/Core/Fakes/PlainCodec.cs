@@ -6,8 +6,8 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Gossip.Tests.Core.Fakes;
 
 /// <summary>
-/// A codec for pools that only talk to themselves: fields one after the other, lengths before bytes. Its sizes of membership
-/// messages are those of the real encoding, so that packets fill as they would.
+/// A test-only codec with sequential fields and length-prefixed bytes. It reports the real encoded sizes of membership messages, so that
+/// packets fill up realistically.
 /// </summary>
 internal sealed class PlainCodec : IGossipCodec
 {
@@ -163,7 +163,7 @@ internal sealed class PlainCodec : IGossipCodec
         return true;
     }
 
-    /// <summary>Metadata here is text: <c>role=web,dc=1</c>.</summary>
+    /// <summary>Finds a tag in this codec's plain-text metadata, such as <c>role=web,dc=1</c>.</summary>
     public bool TryFindTag(ReadOnlyMemory<byte> meta, ReadOnlySpan<byte> tag, out ReadOnlyMemory<byte> value)
     {
         int at = 0;
@@ -199,7 +199,7 @@ internal sealed class PlainCodec : IGossipCodec
     private static int Accusation(uint incarnation, ReadOnlyMemory<byte> node, ReadOnlyMemory<byte> from) =>
         2 + Field("From", Text(from)) + Field("Incarnation", Number(incarnation)) + Field("Node", Text(node));
 
-    /// <summary>Writes the form that <see cref="Reader"/> reads.</summary>
+    /// <summary>Writes the format that <see cref="Reader"/> reads.</summary>
     internal readonly struct Writer
     {
         private readonly IBufferWriter<byte> _output;

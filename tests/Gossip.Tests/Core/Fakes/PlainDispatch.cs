@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Tests.Core.Fakes;
 
-/// <summary>Hands Serf messages in <see cref="PlainCodec"/>'s form to the input of their type.</summary>
+/// <summary>Decodes Serf messages in <see cref="PlainCodec"/> format and dispatches them to the core by type.</summary>
 internal static class PlainDispatch
 {
     public static void Deliver(GossipCore core, TimeSpan now, ReadOnlyMemory<byte> message)

@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Tests.Core.Fakes;
 
-/// <summary>Encoded messages, each in an array of its own.</summary>
+/// <summary>Encodes each message into a new array.</summary>
 internal sealed class PlainMessages
 {
     private readonly ArrayBufferWriter<byte> _writer = new();

@@ -9,8 +9,8 @@ using Consul.Fast.Gossip.Core.Serf;
 namespace Consul.Fast.Gossip.Tests.Core.Fakes;
 
 /// <summary>
-/// Runs the lines of a script against one core, node a, and gives the trace of what it wanted done. Other nodes are single
-/// letters at addresses of their own; words of a line are separated by blanks, settings look like <c>key=value</c>.
+/// Runs script lines against one gossip core, node a, and returns the trace of its output. Other nodes are named by single letters, each
+/// with its own address. Words are separated by spaces, and options have the form <c>key=value</c>.
 /// </summary>
 internal sealed class ScriptBed
 {
@@ -65,7 +65,7 @@ internal sealed class ScriptBed
             _ => SwimOptions.Lan,
         };
         SerfOptions serf = line.Get("profile", "lan") == "lan" ? SerfOptions.Default : SerfOptions.Consul;
-        // Scripts look at one thing at a time; periodic work is switched on where it is looked at.
+        // Each script tests one thing, so periodic tasks are enabled only on request.
         swim = swim with
         {
             ProbeInterval = line.Has("probe") ? swim.ProbeInterval : TimeSpan.FromHours(1),
@@ -177,7 +177,9 @@ internal sealed class ScriptBed
             byte.Parse(line.Get("relay", "0")), TimeSpan.FromSeconds(5), Bytes(line.Word(2)), payload);
     }
 
-    /// <summary>Words: <c>node:state:incarnation</c> each; options ltimes, left, clocks, events.</summary>
+    /// <summary>
+    /// Merges a push/pull state. Each argument is <c>node:state:incarnation</c>; the options are ltimes, left, clocks and events.
+    /// </summary>
     private void MergeState(Line line)
     {
         List<PushNodeState> nodes = [];

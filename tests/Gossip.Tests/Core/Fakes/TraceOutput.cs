@@ -6,21 +6,21 @@ using Consul.Fast.Gossip.Core.Serf;
 
 namespace Consul.Fast.Gossip.Tests.Core.Fakes;
 
-/// <summary>Writes down, one line each, what a core wants done.</summary>
+/// <summary>Records each output action of a gossip core as one line of text.</summary>
 internal sealed class TraceOutput : IGossipOutput
 {
     private readonly StringBuilder _packet = new();
 
     public List<string> Lines { get; } = [];
 
-    /// <summary>Stamp of the lines.</summary>
+    /// <summary>The timestamp for new lines.</summary>
     public TimeSpan Now { get; set; }
 
     public List<StreamRequest> Streams { get; } = [];
 
     public List<QueryId> Queries { get; } = [];
 
-    /// <summary>Number of the query that was last sent on.</summary>
+    /// <summary>The ID of the most recently sent query.</summary>
     public uint SentQueryId { get; private set; }
 
     public static string Text(ReadOnlyMemory<byte> bytes) => bytes.Length == 0 ? "-" : Encoding.UTF8.GetString(bytes.Span);
@@ -107,7 +107,7 @@ internal sealed class TraceOutput : IGossipOutput
 
     public void NameConflictLost() => Line("name-conflict-lost");
 
-    /// <summary>The addresses of scripts are those of nodes a, b, c...; others are written out.</summary>
+    /// <summary>Formats an address as its script node name (a, b, c, ...), or in full if it has none.</summary>
     private static string Place(GossipAddress address)
     {
         string text = address.ToString();
