@@ -3,12 +3,14 @@ using static Consul.Fast.Architecture.Tests.BlockingCalls;
 namespace Consul.Fast.Architecture.Tests;
 
 /// <summary>
-/// Few threads serve HTTP, Raft and gossip together, so one that waits for the world outside keeps all of them waiting. Whoever has
-/// to block does it on a thread of its own, or where nothing else runs, and stands here with the reason.
+/// HTTP, Raft and gossip share a few threads, so one blocking call stalls all of them. Code that must block runs on a dedicated thread, or
+/// when nothing else is running, and is listed here with the reason.
 /// </summary>
 public sealed class BlockingCallTests
 {
-    /// <summary>A folder, a file, or <c>path::Member</c>, with the reason. Nothing is added here that could do without blocking.</summary>
+    /// <summary>
+    /// Allowed folders, files or <c>path::Member</c> entries, with the reason. Do not add code that could avoid blocking.
+    /// </summary>
     private static readonly Dictionary<(string Place, string Kind), string> s_allowed = new()
     {
         [("src/Net/Names/SystemNames.cs", Names)] = "runs on the threads of the resolver",
@@ -121,7 +123,7 @@ public sealed class BlockingCallTests
     [InlineData("await new SemaphoreSlim(0).WaitAsync();")]
     [InlineData("string a = string.Join(',', \"x\") + Dns.GetHostName() + Path.GetFileName(\"x\");")]
     [InlineData("await new Socket(default, default).ConnectAsync(\"x\", 1);")]
-    public void Others_pass(string statement) => Assert.Empty(Calls(statement));
+    public void Non_blocking_calls_pass(string statement) => Assert.Empty(Calls(statement));
 
     private static BlockingCall[] Calls(string statement) => [.. In([SourceFile.Of("src/Net/X.cs", $$"""
         using System.Diagnostics;
@@ -131,7 +133,7 @@ public sealed class BlockingCallTests
         class C { async Task M() { {{statement}} } }
         """)])];
 
-    /// <summary>The exception that a call falls under, or its own place.</summary>
+    /// <summary>Returns the allowlist entry that covers the call, or else the call's own location.</summary>
     private static string KeyOf(BlockingCall call) => Text(s_allowed.Keys
         .Where(allowed => allowed.Kind == call.Kind && call.Place.StartsWith(allowed.Place, StringComparison.Ordinal))
         .FirstOrDefault((call.Place, call.Kind)));

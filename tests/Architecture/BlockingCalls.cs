@@ -4,11 +4,11 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>One call that holds its thread until something outside happens.</summary>
-/// <param name="Place"><c>path::Type.Member</c> around the call.</param>
+/// <summary>A call that blocks its thread until an external event occurs.</summary>
+/// <param name="Place">The <c>path::Type.Member</c> that contains the call.</param>
 internal sealed record BlockingCall(string Place, string Kind, string What);
 
-/// <summary>Finds blocking calls of the framework, among them those that only look asynchronous.</summary>
+/// <summary>Finds blocking framework calls, including those that only appear to be asynchronous.</summary>
 internal static class BlockingCalls
 {
     public const string Names = "names";
@@ -21,10 +21,12 @@ internal static class BlockingCalls
     private const string Disk = "a thread that may wait for the disk";
     private const string Signal = "a TaskCompletionSource";
 
-    /// <summary>By type: the kind, what to use instead, and the members; a star stands for all, a minus takes one out.</summary>
+    /// <summary>
+    /// Per type: the kind, the recommended alternative, and the blocking members. "*" matches all members; a "-" prefix excludes one.
+    /// </summary>
     private static readonly Dictionary<string, (string Kind, string Instead, string[] Members)> s_types = new()
     {
-        // Its asynchronous members block a thread of the pool just as well.
+        // The async members of Dns also block a thread pool thread.
         ["Dns"] = (Names, "NameResolver", ["*", "-GetHostName"]),
         ["Task"] = (Waits, "await", ["Wait", "WaitAll", "WaitAny", "Result"]),
         ["ValueTask"] = (Waits, "await", ["Result"]),
@@ -47,7 +49,7 @@ internal static class BlockingCalls
         ["UdpClient"] = (Sockets, "the asynchronous call", ["Send", "Receive"]),
         ["HttpMessageInvoker"] = (Sockets, "SendAsync", ["Send"]),
         ["Process"] = (Processes, "ChildProcess", ["Start", "WaitForExit"]),
-        // Fetches what certificates point to unless its policy forbids that.
+        // Downloads from the URLs in certificates unless the chain policy forbids it.
         ["X509Chain"] = (Chains, "a TLS stream with ChainPolicies", ["Build"]),
         ["File"] = (Files, Disk, ["*"]),
         ["TextFile"] = (Files, Disk, ["*"]),
@@ -61,7 +63,7 @@ internal static class BlockingCalls
     private static readonly HashSet<string> s_members =
         [.. s_types.Values.SelectMany(static type => type.Members).Where(static member => char.IsLetter(member[0]))];
 
-    /// <summary>Types that count as a whole, or when one is made.</summary>
+    /// <summary>Types whose members all block, or whose constructor blocks.</summary>
     private static readonly HashSet<string> s_names =
         [.. s_types.Where(static type => type.Value.Members[0] is "*" or ".ctor").Select(static type => type.Key)];
 
@@ -81,7 +83,7 @@ internal static class BlockingCalls
            select MetadataReference.CreateFromFile(path),
     ]);
 
-    /// <summary>All calls of these files, which are understood together.</summary>
+    /// <summary>Returns all blocking calls in the files, which are analyzed as one compilation.</summary>
     public static IEnumerable<BlockingCall> In(IReadOnlyCollection<SourceFile> files)
     {
         var compilation = CSharpCompilation.Create(
@@ -118,14 +120,14 @@ internal static class BlockingCalls
         return null;
     }
 
-    /// <summary>Asking what a name means is slow, so only those are asked for that can be one of ours.</summary>
+    /// <summary>Syntactic prefilter: symbol resolution is slow, so only names that could match a rule are resolved.</summary>
     private static bool MayBlock(SyntaxNode node) => node switch
     {
         MemberAccessExpressionSyntax { Expression: PredefinedTypeSyntax } => false,
         MemberAccessExpressionSyntax access => s_members.Contains(LastOf(access)) || s_names.Contains(LastOf(access.Expression)),
         MemberBindingExpressionSyntax binding => s_members.Contains(binding.Name.Identifier.Text),
         ObjectCreationExpressionSyntax made => s_names.Contains(LastOf(made.Type)),
-        // The type stands elsewhere.
+        // Target-typed new: the syntax does not name the type.
         ImplicitObjectCreationExpressionSyntax => true,
         _ => false,
     };

@@ -18,7 +18,7 @@ public sealed class BuildSettingTests
     [InlineData("Directory.Build.props", "Nullable", "enable")]
     [InlineData("Directory.Build.props", "TreatWarningsAsErrors", "true")]
     [InlineData("Directory.Build.props", "EnforceCodeStyleInBuild", "true")]
-    public void A_setting_stands(string path, string property, string value) =>
+    public void A_build_setting_has_the_required_value(string path, string property, string value) =>
         Assert.Equal([value], XDocument.Parse(Repository.Read(path)).Descendants(property).Select(element => element.Value));
 
     [Fact]

@@ -4,12 +4,12 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Consul.Fast.Architecture.Tests;
 
 /// <summary>
-/// Structures are declared once, with attributes, and the generator writes what turns them into msgpack and JSON
-/// (<c>docs/adding-an-endpoint.md</c>). What is still written by hand stands here with the reason, and the lists can only shrink.
+/// Structures are declared once, with attributes, and the generator emits their msgpack and JSON codecs
+/// (<c>docs/adding-an-endpoint.md</c>). Hand-written codecs are listed here with the reason, and the lists may only shrink.
 /// </summary>
 public sealed class CodecTests
 {
-    /// <summary>Fewer fields are no structure that is worth a declaration.</summary>
+    /// <summary>Up to this many hand-written fields do not justify a declared structure.</summary>
     private const int FieldsMax = 3;
 
     private static readonly string[] s_projects = ["Storage", "Daemon"];
@@ -67,14 +67,14 @@ public sealed class CodecTests
     };
 
     [Fact]
-    public void Codecs_of_msgpack_are_generated() => Offences.OnlyKnown(
+    public void Msgpack_codecs_are_generated() => Offences.OnlyKnown(
         from file in Sources()
         where Calls(file).Any(static call => s_mapCalls.Contains(NameOf(call)))
         select (file.Path, $"{file.Path}: has a msgpack codec written by hand; declare a record with [ConsulStruct] instead"),
         s_msgPack.Keys.ToHashSet());
 
     [Fact]
-    public void Structures_in_json_are_generated() => Offences.OnlyKnown(
+    public void Json_writers_are_generated() => Offences.OnlyKnown(
         from file in Sources()
         let fields = FieldsIn(file)
         where fields > FieldsMax
@@ -94,7 +94,7 @@ public sealed class CodecTests
     private static IEnumerable<SourceFile> Sources() => Repository.Sources.Where(static file =>
         s_projects.Contains(file.Project) && !file.Path.StartsWith("src/Storage/Generator/", StringComparison.Ordinal));
 
-    /// <summary>How many times a field is written with its name.</summary>
+    /// <summary>Counts the calls that write a field with a literal name.</summary>
     private static int FieldsIn(SourceFile file) => Calls(file).Count(static call => s_fieldCalls.Contains(NameOf(call))
         && call.ArgumentList.Arguments is [{ Expression: LiteralExpressionSyntax name }, ..]
         && name.Kind() is SyntaxKind.StringLiteralExpression or SyntaxKind.Utf8StringLiteralExpression);

@@ -5,8 +5,8 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Consul.Fast.Architecture.Tests;
 
 /// <summary>
-/// Protocol cores take messages and the time, and give outputs. What reads a clock, a file, a socket, a thread or chance
-/// cannot be simulated, so it has no place in a <c>Core</c> folder, in the autopilot's decisions, nor in the codec of DNS.
+/// Protocol cores take messages and the current time, and return outputs. Code that uses a clock, file, socket, thread or randomness cannot
+/// be simulated, so it is banned from <c>Core</c> folders, the autopilot rules and the DNS codec.
 /// </summary>
 public sealed class CorePurityTests
 {
@@ -15,7 +15,7 @@ public sealed class CorePurityTests
     private static readonly string[] s_namespaces =
         ["System.IO", "System.Net", "System.Threading", "System.Diagnostics", "Microsoft.Extensions", "Microsoft.AspNetCore", "FASTER"];
 
-    /// <summary>Each with what to use instead.</summary>
+    /// <summary>Banned names, each with its recommended alternative.</summary>
     private static readonly Dictionary<string, string> s_names = new()
     {
         ["File"] = "an output that the node carries out",
@@ -41,7 +41,7 @@ public sealed class CorePurityTests
         ["Process"] = "an output",
     };
 
-    /// <summary>Types that are only data, with members that read the world.</summary>
+    /// <summary>Nondeterministic members of otherwise plain data types.</summary>
     private static readonly string[] s_members =
         ["DateTime.Now", "DateTime.UtcNow", "DateTime.Today", "DateTimeOffset.Now", "DateTimeOffset.UtcNow", "Guid.NewGuid", "Guid.CreateVersion7"];
 
@@ -90,7 +90,7 @@ public sealed class CorePurityTests
 
     private static string? BannedName(string name) => s_names.TryGetValue(name, out string? instead) ? $"{name} in a core: use {instead}" : null;
 
-    /// <summary>False for a member of something else, which may be called as it likes.</summary>
+    /// <summary>Returns false if the name refers to a member of another type or object; members may have any name.</summary>
     private static bool StandsAlone(SimpleNameSyntax name) =>
         !(name.Parent is MemberAccessExpressionSyntax access && access.Name == name)
         && name.Parent is not (MemberBindingExpressionSyntax or NameColonSyntax)

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>Documents that lead somewhere: relative links name files of the repository and headings of them.</summary>
+/// <summary>Relative links in the documentation point to files and headings that exist in the repository.</summary>
 public sealed partial class DocumentTests
 {
     [Fact]

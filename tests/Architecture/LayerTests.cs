@@ -2,32 +2,32 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>The layers of the daemon stand in an order, and each knows only those before it.</summary>
+/// <summary>The daemon's layers are ordered, and each may depend only on lower layers.</summary>
 public sealed class LayerTests
 {
     private const string Daemon = "src/Daemon/";
     private const string Namespace = "Consul.Fast.Daemon.";
 
-    /// <summary>From the ground up; <c>Host</c> wires all of them.</summary>
+    /// <summary>Lowest layer first; <c>Host</c> wires them all together.</summary>
     private static readonly string[] s_layers =
     [
         "Files", "Text", "Filter", "Config", "Telemetry", "Acl", "Mesh", "Rpc", "Streaming", "Json", "Pools", "Outbound", "Checks",
         "Client", "Cache", "Datacenters", "Server", "Agent", "Dns", "Http", "Cli", "Watch", "Host",
     ];
 
-    /// <summary>Files that use a later layer. The list can only shrink.</summary>
+    /// <summary>Files that depend on a higher layer. The list may only shrink.</summary>
     private static readonly HashSet<string> s_exceptions = [];
 
     [Fact]
-    public void Every_layer_has_its_place() => Assert.Equal(
+    public void Every_layer_is_listed() => Assert.Equal(
         s_layers.Order(StringComparer.Ordinal),
         Repository.Sources.Select(LayerOf).OfType<string>().Distinct().Order(StringComparer.Ordinal));
 
     [Fact]
-    public void Layers_know_only_those_before_them() => Offences.OnlyKnown(Repository.Sources.SelectMany(LaterLayers), s_exceptions);
+    public void Layers_depend_only_on_lower_layers() => Offences.OnlyKnown(Repository.Sources.SelectMany(LaterLayers), s_exceptions);
 
     [Fact]
-    public void A_later_layer_is_found()
+    public void An_upward_dependency_is_found()
     {
         SourceFile file = SourceFile.Of("src/Daemon/Text/X.cs", "using Consul.Fast.Daemon.Server.Leader;\nnamespace Consul.Fast.Daemon.Text;");
         Assert.Equal("src/Daemon/Text/X.cs: Server", Assert.Single(LaterLayers(file)).Key);

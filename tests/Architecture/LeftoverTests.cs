@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>Nothing unfinished, nothing switched off, nothing that leans on the world outside the repository.</summary>
+/// <summary>Checks for unfinished code, disabled tests and paths outside the repository.</summary>
 public sealed partial class LeftoverTests
 {
     private static readonly string[] s_textFiles = ["*.cs", "*.csproj", "*.props", "*.targets", "*.md", "*.json", "*.sh", "*.py", "run"];
@@ -14,10 +14,10 @@ public sealed partial class LeftoverTests
     public void Nothing_is_left_unimplemented() => Offences.None(Repository.Sources.SelectMany(Unimplemented));
 
     [Fact]
-    public void Comments_promise_nothing() => Offences.None(Repository.Sources.SelectMany(Promises));
+    public void Comments_have_no_todo_markers() => Offences.None(Repository.Sources.SelectMany(Promises));
 
     [Fact]
-    public void No_test_is_switched_off() => Offences.None(
+    public void No_test_is_disabled() => Offences.None(
         from file in Repository.Sources
         from attribute in file.Tree.DescendantNodes().OfType<AttributeArgumentSyntax>()
         where attribute.NameEquals?.Name.Identifier.Text == "Skip"

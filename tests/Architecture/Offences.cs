@@ -1,6 +1,6 @@
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>Assertions over lists of offences.</summary>
+/// <summary>Assertions over lists of rule violations.</summary>
 internal static class Offences
 {
     public static void None(IEnumerable<string> found)
@@ -10,7 +10,7 @@ internal static class Offences
     }
 
     /// <summary>
-    /// Everything found is on the list of exceptions, and every exception is still needed: the list can only shrink.
+    /// Asserts that every violation is on the exception list and that every exception is still needed, so the list can only shrink.
     /// </summary>
     public static void OnlyKnown(IEnumerable<(string Key, string What)> found, IReadOnlySet<string> exceptions)
     {

@@ -15,7 +15,7 @@ public sealed class ReferenceTests
         ["Daemon"] = ["Net", "Gossip", "Consensus", "Storage"],
     };
 
-    /// <summary>Part of the compiler while it builds Storage and Daemon; no part of the program.</summary>
+    /// <summary>The source generator runs in the compiler when Storage and Daemon are built; it is not part of the binary.</summary>
     private const string Generator = "src/Storage/Generator/Consul.Fast.Storage.Generator.csproj";
 
     [Fact]
@@ -46,7 +46,7 @@ public sealed class ReferenceTests
     [Fact]
     public void Namespaces_follow_the_project() => Offences.None(
         from file in Repository.Sources
-        // The compiler looks for that type in its own namespace.
+        // The compiler requires IsExternalInit to be in System.Runtime.CompilerServices.
         where file.Project.Length > 0 && !file.Path.EndsWith("/IsExternalInit.cs", StringComparison.Ordinal)
         from space in file.Tree.DescendantNodes().OfType<BaseNamespaceDeclarationSyntax>()
         where !$"{space.Name}.".StartsWith($"Consul.Fast.{file.Project}.", StringComparison.Ordinal)

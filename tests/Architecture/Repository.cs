@@ -2,7 +2,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>The files of this repository, found from the test's folder upwards.</summary>
+/// <summary>The files of this repository, whose root is found by searching upwards from the test's folder.</summary>
 internal static class Repository
 {
     private static readonly string[] s_skipped = [".git", "bin", "obj", "artifacts", "TestResults", "BenchmarkDotNet.Artifacts"];
@@ -13,7 +13,7 @@ internal static class Repository
     /// <summary>Every C# file, parsed; paths are relative to the root and use slashes.</summary>
     public static IReadOnlyList<SourceFile> Sources => s_sources.Value;
 
-    /// <summary>Relative paths of all files of a kind, without build output.</summary>
+    /// <summary>Returns the relative paths of all files that match the pattern, excluding build output.</summary>
     public static IEnumerable<string> Files(string pattern) => Walk(Root)
         .SelectMany(folder => Directory.EnumerateFiles(folder, pattern))
         .Select(file => Path.GetRelativePath(Root, file).Replace('\\', '/'))

@@ -4,17 +4,17 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>Small files, small methods, lines that fit a screen.</summary>
+/// <summary>Enforces limits on file length, method length and line width.</summary>
 public sealed class SizeTests
 {
     private const int FileLinesMax = 600;
     private const int MethodLinesMax = 70;
     private const int ColumnsMax = 140;
 
-    /// <summary>Paths that may be longer. Nothing is added here without a reason beside it.</summary>
+    /// <summary>Files that are exempt from the length limit. Every entry needs a stated reason.</summary>
     private static readonly HashSet<string> s_longFiles = [];
 
-    /// <summary><c>path::Method</c> that may be longer. Nothing is added here without a reason beside it.</summary>
+    /// <summary>Methods (<c>path::Method</c>) that are exempt from the length limit. Every entry needs a stated reason.</summary>
     private static readonly HashSet<string> s_longMethods = [];
 
     [Fact]
@@ -29,7 +29,7 @@ public sealed class SizeTests
     public void Methods_are_short() => Offences.OnlyKnown(Repository.Sources.SelectMany(LongMethods), s_longMethods);
 
     [Fact]
-    public void Lines_fit() => Offences.None(
+    public void Lines_fit_the_column_limit() => Offences.None(
         from file in Repository.Sources
         from line in file.Text.Split('\n').Select((text, index) => (Text: text, Number: index + 1))
         where file.Project.Length > 0 && line.Text.Length > ColumnsMax && !IsSample(file, line.Text)
@@ -46,7 +46,7 @@ public sealed class SizeTests
     public void An_exception_that_is_not_needed_is_found() =>
         Assert.ThrowsAny<Xunit.Sdk.XunitException>(() => Offences.OnlyKnown([], new HashSet<string> { "src/Gone.cs" }));
 
-    /// <summary>Tests hold recorded answers as literals; breaking those would hide what is compared.</summary>
+    /// <summary>Tests contain recorded responses as literals; wrapping them would obscure what is compared.</summary>
     private static bool IsSample(SourceFile file, string line) =>
         file.Path.StartsWith("tests/", StringComparison.Ordinal) && line.Contains('"', StringComparison.Ordinal);
 
@@ -73,7 +73,7 @@ public sealed class SizeTests
 
     private static int LineOf(SyntaxToken token) => token.GetLocation().GetLineSpan().EndLinePosition.Line;
 
-    /// <summary>Test data in attributes is no code.</summary>
+    /// <summary>Test data in attributes does not count as code.</summary>
     private static SyntaxToken AfterAttributes(SyntaxNode node) =>
         node.ChildNodesAndTokens().First(child => !child.IsKind(SyntaxKind.AttributeList)) is var first && first.IsToken
             ? first.AsToken()

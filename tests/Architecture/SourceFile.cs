@@ -12,6 +12,6 @@ internal sealed record SourceFile(string Path, string Text, CompilationUnitSynta
 
     public static SourceFile Of(string path, string text) => new(path, text, CSharpSyntaxTree.ParseText(text).GetCompilationUnitRoot());
 
-    /// <summary><c>src/Net/X.cs(12): what</c></summary>
+    /// <summary>Formats a finding as <c>src/Net/X.cs(12): what</c>.</summary>
     public string At(SyntaxNode node, string what) => $"{Path}({node.GetLocation().GetLineSpan().StartLinePosition.Line + 1}): {what}";
 }

@@ -2,17 +2,17 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Architecture.Tests;
 
-/// <summary>A type name stands for one thing: whoever searches it finds the right file, and no file needs an alias.</summary>
+/// <summary>Type names are unique across projects, so a search finds the right file and no file needs an alias.</summary>
 public sealed class TypeNameTests
 {
-    /// <summary>Names that several projects may use: each writes its own log messages.</summary>
+    /// <summary>Names that several projects may use: each project defines its own log messages.</summary>
     private static readonly HashSet<string> s_exceptions = ["Log"];
 
     [Fact]
-    public void No_name_stands_for_two_types() => Offences.OnlyKnown(Twice(Repository.Sources), s_exceptions);
+    public void Type_names_are_unique_across_projects() => Offences.OnlyKnown(Twice(Repository.Sources), s_exceptions);
 
     [Fact]
-    public void A_name_of_two_projects_is_found()
+    public void A_name_used_by_two_projects_is_found()
     {
         SourceFile net = SourceFile.Of("src/Net/X.cs", "namespace A; class X { class Inner; } class Y;");
         SourceFile gossip = SourceFile.Of("src/Gossip/X.cs", "namespace B; record struct X; class Z { class Inner; }");

@@ -3,14 +3,14 @@ using System.Text.Json.Nodes;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>Tokens, policies and roles through the page; and the page as those see it who may less.</summary>
+/// <summary>Managing tokens, policies and roles in the web UI, and how the UI behaves for tokens with limited permissions.</summary>
 [Collection(StageCollection.Name)]
 public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixture<GuardedStage>
 {
     private const string Rules = "key_prefix \"app/\" {\n  policy = \"write\"\n}";
 
     [BrowserFact]
-    public async Task Policy_and_token_are_made_changed_and_deleted()
+    public async Task Policy_and_token_are_created_updated_and_deleted()
     {
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
         await tab.Click("Access");
@@ -20,7 +20,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Type("Rules", "key_prefix");
         tab.Expected = "Failed to load resource";
         await tab.Click("Make it");
-        // What the servers say about it stands where it was written.
+        // The server's validation error is shown in the form.
         await tab.Sees("Failed to parse ACL rules: At 1:");
         await tab.Type("Rules", Rules);
         await tab.Click("Make it");
@@ -60,7 +60,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
-    public async Task Change_of_another_is_not_undone_by_saving()
+    public async Task Saving_does_not_silently_overwrite_a_concurrent_change()
     {
         string id = (await guarded.PutAsync("acl/role", """{"Name":"both"}""")).GetProperty("ID").GetString()!;
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
@@ -79,7 +79,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
-    public async Task Giving_up_shows_the_change_of_another_and_undo_does_not_delete_it()
+    public async Task Cancel_shows_a_concurrent_change_and_undo_does_not_delete_it()
     {
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, GuardedStage.Master);
         await tab.Move("dc1/acls/policies/create");
@@ -101,7 +101,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
-    public async Task Change_and_undo_are_shown_without_an_answer_of_the_watch()
+    public async Task Change_and_undo_are_shown_before_the_blocking_query_returns()
     {
         string id = (await guarded.PutAsync("acl/role", """{"Name":"quick","Description":"as it was"}""")).GetProperty("ID").GetString()!;
         using var proxy = new Proxy($"http://{guarded.Agent.HttpAddress}");
@@ -117,7 +117,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
-    public async Task Token_that_ends_while_one_looks_leaves_the_data_marked_as_old()
+    public async Task Deleting_the_token_in_use_marks_the_displayed_data_as_stale()
     {
         JsonElement token = await guarded.PutAsync("acl/token", """{"Policies":[{"Name":"readers"}]}""");
         string secret = token.GetProperty("SecretID").GetString()!;
@@ -126,7 +126,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Keys");
         await tab.Sees("motd");
         (await guarded.Agent.Api.Delete($"/v1/acl/token/{token.GetProperty("AccessorID")}?token={GuardedStage.Master}")).Expect(200);
-        // Ends the request that waits.
+        // Wakes the blocking query.
         await guarded.PutAsync("kv/later", "");
         await tab.Sees("Your token may not read this any more");
         await tab.Click("Sign in with another token");
@@ -136,7 +136,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
-    public async Task Without_a_token_each_screen_says_what_it_takes()
+    public async Task Without_a_token_each_screen_names_the_required_permission()
     {
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "403";
@@ -150,7 +150,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     }
 
     [BrowserFact]
-    public async Task Buttons_are_off_for_who_may_only_read()
+    public async Task Buttons_are_disabled_for_a_read_only_token()
     {
         await using Tab tab = await guarded.SignInAsync(stage.Browser.Tools, guarded.Reader);
         await tab.Click("Access");
@@ -172,7 +172,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
     [BrowserTheory]
     [InlineData("light", 320)]
     [InlineData("dark", 1280)]
-    public async Task Every_screen_can_be_read_and_used(string scheme, int width)
+    public async Task Every_acl_screen_is_accessible(string scheme, int width)
     {
         string master = (await guarded.GetAsync("acl/tokens")).EnumerateArray()
             .First(static token => token.GetProperty("Description").GetString() == "Master Token").GetProperty("AccessorID").GetString()!;
@@ -188,7 +188,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         }
     }
 
-    /// <summary>The secret is on the clipboard, and nowhere else.</summary>
+    /// <summary>Checks that the secret is copied to the clipboard and stored nowhere else.</summary>
     private async Task CopiesAndForgetsAsync(Tab tab)
     {
         await stage.Browser.Tools.SendAsync("Browser.grantPermissions", new()

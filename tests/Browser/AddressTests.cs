@@ -1,10 +1,10 @@
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>Every address that people have bookmarked opens its screen, after a reload and behind a proxy, too.</summary>
+/// <summary>Every URL that users may have bookmarked opens its screen, including after a reload and behind a proxy.</summary>
 [Collection(StageCollection.Name)]
 public sealed class AddressTests(Stage stage)
 {
-    /// <summary>Addresses, and what can be read there.</summary>
+    /// <summary>URLs, each with a text that its screen must show.</summary>
     private static readonly (string Address, string Text)[] s_screens =
     [
         ("", "server-1 leads and is healthy"),
@@ -49,7 +49,7 @@ public sealed class AddressTests(Stage stage)
     [BrowserTheory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Every_address_opens_its_screen(bool hasPrefix)
+    public async Task Every_url_opens_its_screen(bool hasPrefix)
     {
         using Proxy? proxy = hasPrefix ? stage.NewProxy() : null;
         string root = proxy?.Root ?? $"http://{stage.Agent.HttpAddress}";
@@ -63,7 +63,7 @@ public sealed class AddressTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Mistyped_datacenter_leads_back()
+    public async Task Unknown_datacenter_links_to_a_known_one()
     {
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "500";
@@ -74,7 +74,7 @@ public sealed class AddressTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Page_works_below_the_prefix_of_a_proxy()
+    public async Task Ui_works_under_a_proxy_path_prefix()
     {
         using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}");
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
@@ -88,22 +88,22 @@ public sealed class AddressTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Second_visit_asks_for_the_page_alone()
+    public async Task Second_visit_loads_assets_from_the_cache()
     {
         await using Tab tab = await stage.OpenAsync("dc1/nodes");
         await tab.Sees("node-2");
-        // What this screen does not need may still be on its way.
+        // Assets that this screen does not need may still be loading.
         await tab.Ask<int>("Promise.all([...document.querySelectorAll('link')].map(link => fetch(link.href).then(answer => answer.text()))).then(all => all.length)");
         await tab.GoAsync(stage.Root + "dc1/nodes");
         await tab.Sees("node-2");
-        // Answers out of the browser's own memory take no connection.
+        // Responses served from the browser cache have a transfer size of zero.
         string[] asked = await tab.Ask<string[]>(
             "[...performance.getEntriesByType('navigation'), ...performance.getEntriesByType('resource')].filter(each => each.transferSize > 0 && !each.name.includes('/v1/')).map(each => each.name)");
         Assert.Equal([stage.Root + "dc1/nodes"], asked);
     }
 
     [BrowserFact]
-    public async Task Texts_of_others_stay_text()
+    public async Task User_supplied_markup_is_escaped()
     {
         string evil = Uri.EscapeDataString(Stage.Markup);
         await stage.Intend(evil, "evil", $$"""{"Action":"deny","Description":"{{Stage.Markup}}"}""");
@@ -118,7 +118,7 @@ public sealed class AddressTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Keys_lead_everywhere()
+    public async Task Keyboard_shortcuts_navigate_the_ui()
     {
         await using Tab tab = await stage.OpenAsync();
         await tab.Sees("server-1 leads");

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Browser.Tests;
 
 /// <summary>
-/// A test in a real browser. Where there is none it is skipped with the reason, unless <c>CONSUL_FAST_REQUIRE_PEERS=1</c> says that it
-/// has to run; then it runs and fails.
+/// A test that needs a real browser. If none is installed, the test is skipped with a reason, unless <c>CONSUL_FAST_REQUIRE_PEERS=1</c> is
+/// set; then it runs and fails.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class BrowserFactAttribute : FactAttribute
@@ -14,7 +14,7 @@ public sealed class BrowserFactAttribute : FactAttribute
         : "chromium is not installed";
 }
 
-/// <summary>The same for several cases.</summary>
+/// <summary>The theory counterpart of <c>BrowserFactAttribute</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class BrowserTheoryAttribute : TheoryAttribute
 {

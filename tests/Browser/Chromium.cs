@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>A browser without a window, with an empty profile that goes with it.</summary>
+/// <summary>A headless browser with an empty temporary profile.</summary>
 internal sealed class Chromium : IAsyncDisposable
 {
     private const string Program = "chromium";
@@ -28,7 +28,7 @@ internal sealed class Chromium : IAsyncDisposable
         string[] arguments =
         [
             "--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking", "--disable-component-update",
-            // Pages that were left end, and those behind others keep their pace.
+            // Unload pages on navigation, and don't throttle background pages.
             "--disable-back-forward-cache", "--disable-renderer-backgrounding", "--disable-backgrounding-occluded-windows", "--disable-dev-shm-usage",
             "--disable-sync", "--remote-debugging-port=0", $"--user-data-dir={Path.Combine(folder, "profile")}",
             .. Environment.IsPrivilegedProcess ? new[] { "--no-sandbox" } : [], "about:blank",

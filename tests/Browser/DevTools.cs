@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>The DevTools protocol of a browser: requests and events in JSON on one web socket. Thread safe.</summary>
+/// <summary>A DevTools protocol client: JSON requests and events over one WebSocket. Thread safe.</summary>
 internal sealed class DevTools : IAsyncDisposable
 {
     private readonly ClientWebSocket _socket = new();
@@ -23,10 +23,10 @@ internal sealed class DevTools : IAsyncDisposable
         return tools;
     }
 
-    /// <summary>Hands the events of one page to <paramref name="take"/>, by name and parameters.</summary>
+    /// <summary>Passes the name and parameters of each event of one page to <paramref name="take"/>.</summary>
     public void Listen(string session, Action<string, JsonNode> take) => _sessions[session] = take;
 
-    /// <param name="session">The page that is meant; null for the browser itself.</param>
+    /// <param name="session">The target page's session; null for the browser itself.</param>
     public async Task<JsonNode> SendAsync(string method, JsonObject? parameters = null, string? session = null)
     {
         int id = Interlocked.Increment(ref _next);
@@ -74,7 +74,7 @@ internal sealed class DevTools : IAsyncDisposable
         }
         catch (Exception end) when (end is WebSocketException or OperationCanceledException or ObjectDisposedException)
         {
-            // The browser has ended, or the tests have.
+            // The browser exited, or the tests are finished.
         }
 
         foreach (TaskCompletionSource<JsonNode> answer in _pending.Values) answer.TrySetException(new IOException("The browser is gone."));

@@ -4,12 +4,12 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>Changing keys never loses what somebody wrote.</summary>
+/// <summary>Editing keys in the web UI never loses a write.</summary>
 [Collection(StageCollection.Name)]
 public sealed class EditTests(Stage stage)
 {
     [BrowserFact]
-    public async Task Change_is_seen_before_it_is_saved_and_can_be_taken_back()
+    public async Task Change_is_previewed_before_saving_and_can_be_undone()
     {
         await stage.Keys(("edit/one", "a\nb\nc"));
         await using Tab tab = await stage.OpenAsync("dc1/kv/edit/one/edit");
@@ -27,7 +27,7 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Change_of_another_is_shown_and_not_overwritten()
+    public async Task Concurrent_change_is_shown_and_not_overwritten()
     {
         await stage.Keys(("edit/two", "old"));
         await using Tab tab = await stage.OpenAsync("dc1/kv/edit/two/edit");
@@ -40,7 +40,7 @@ public sealed class EditTests(Stage stage)
         Assert.Equal(["−theirs", "+mine"], await tab.Ask<string[]>("[...document.querySelectorAll('.diff del, .diff ins')].map(each => each.innerText.trim())"));
         await tab.Click("Save");
         await tab.Sees("Saved two");
-        // What was saved since is not taken back.
+        // Undo does not overwrite a later write.
         await stage.Keys(("edit/two", "newest"));
         await tab.Click("Undo");
         await tab.Sees("Changed by somebody else meanwhile: not taken back");
@@ -49,7 +49,7 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Draft_stays_when_one_looks_elsewhere_and_knows_what_it_began_as()
+    public async Task Draft_survives_navigation_and_detects_a_concurrent_change()
     {
         await stage.Keys(("edit/three", "old"), ("edit/four", "other"));
         await using Tab tab = await stage.OpenAsync("dc1/kv/edit/three/edit");
@@ -94,7 +94,7 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Names_that_no_address_takes_can_be_read_and_written()
+    public async Task Keys_that_are_not_url_safe_can_be_read_and_written()
     {
         string[] names = ["odd/a//b", "odd/./c", "odd/../d", "odd/%2E", "odd/100 %", "odd/a?b#c", "odd/héé/日本 😀", "odd/edit", "odd/<b>"];
         await using Tab tab = await stage.OpenAsync();
@@ -117,7 +117,7 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Bytes_and_line_ends_are_not_damaged()
+    public async Task Binary_values_and_line_endings_are_preserved()
     {
         (await stage.Agent.Api.Put("/v1/kv/raw/bytes", [0xff, 0x00, 0x41])).Expect(200);
         await stage.Keys(("raw/mixed", "a\r\nb\n"), ("raw/windows", "a\r\nb\r\n"));
@@ -135,7 +135,7 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Many_keys_are_deleted_after_a_question_and_brought_back()
+    public async Task Bulk_delete_needs_confirmation_and_can_be_undone()
     {
         await stage.Keys([.. Enumerable.Range(0, 30).Select(static i => ($"many/{i:00}", $"{i}")), ("many2", "sibling")]);
         await using Tab tab = await stage.OpenAsync("dc1/kv");
@@ -157,7 +157,7 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Answer_that_was_overtaken_does_not_bring_an_old_value_back()
+    public async Task Late_response_does_not_replace_a_newer_value()
     {
         await stage.Keys(("slow/key", "first"));
         using Proxy proxy = stage.NewProxy();
@@ -169,7 +169,7 @@ public sealed class EditTests(Stage stage)
         await held.Task.WaitAsync(Until.Deadline);
         await stage.Keys(("slow/key", "third"));
         await tab.Sees("third");
-        // Values are decoded as they arrive.
+        // Detect the late response by hooking atob: values are decoded as they arrive.
         await tab.Run("{ const decode = atob; atob = text => { window.arrived ||= decode(text) !== 'third'; return decode(text); }; }");
         free.SetResult();
         await tab.Until("window.arrived", "the late answer");
@@ -190,7 +190,7 @@ public sealed class EditTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Removed_instance_is_not_brought_back_over_a_newer_one()
+    public async Task Undoing_a_deregistration_does_not_overwrite_a_newer_instance()
     {
         await stage.Register("zombie", "zombie-1", "node-8", "passing", "old");
         await using Tab tab = await stage.OpenAsync("dc1/services/zombie/instances/node-8/zombie-1");

@@ -3,14 +3,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>An agent with access control: one token may do everything, one may read, and without one nothing can be seen.</summary>
+/// <summary>An agent with ACLs enabled: a master token, a read-only token, and no anonymous access.</summary>
 public sealed class GuardedStage : IAsyncLifetime
 {
     internal const string Master = "11111111-2222-3333-4444-555555555555";
 
     internal Agent Agent { get; private set; } = null!;
 
-    /// <summary>The secret of a token that may read.</summary>
+    /// <summary>The secret ID of a read-only token.</summary>
     internal string Reader { get; private set; } = "";
 
     internal string Root => $"http://{Agent.HttpAddress}/ui/";
@@ -23,7 +23,7 @@ public sealed class GuardedStage : IAsyncLifetime
             NodeName = "server-1",
             Config = $$$"""{"connect":{"enabled":true},"ui_config":{"enabled":true},"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{{Master}}}"} } }""",
         });
-        // The leader writes the token once it leads.
+        // The server creates the master token after it gains leadership.
         await Until.True(async () => (await Agent.Api.Get($"/v1/acl/token/self?token={Master}")).Status == 200, "the token of the configuration");
         await PutAsync("kv/motd", "Hello");
         await PutAsync("acl/policy", """{"Name":"readers","Rules":"acl = \"read\"\nkey_prefix \"\" { policy = \"read\" }"}""");
@@ -40,7 +40,7 @@ public sealed class GuardedStage : IAsyncLifetime
 
     internal async Task<JsonElement> GetAsync(string path) => (await Agent.Api.Get($"/v1/{path}?token={Master}")).Expect(200).Json;
 
-    /// <summary>A tab that has signed in. As long as it is open, others need not.</summary>
+    /// <summary>Opens a tab and signs in. While this tab is open, other tabs share its token.</summary>
     internal async Task<Tab> SignInAsync(DevTools tools, string secret, Proxy? through = null)
     {
         Tab tab = await Tab.OpenAsync(tools);

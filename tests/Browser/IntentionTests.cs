@@ -4,12 +4,12 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>Who may call whom can be seen and changed, and nobody overwrites what another decided.</summary>
+/// <summary>Intentions can be viewed and edited, and concurrent changes are not overwritten.</summary>
 [Collection(StageCollection.Name)]
 public sealed class IntentionTests(Stage stage)
 {
     [BrowserFact]
-    public async Task Intention_is_made_changed_and_taken_back()
+    public async Task Intention_is_created_updated_and_undone()
     {
         await using Tab tab = await stage.OpenAsync("dc1/intentions");
         await tab.Click("New intention");
@@ -38,7 +38,7 @@ public sealed class IntentionTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Decision_of_another_is_shown_and_not_overwritten()
+    public async Task Concurrent_change_is_shown_and_not_overwritten()
     {
         await stage.Intend("one", "two", """{"Action":"allow"}""");
         await using Tab tab = await stage.OpenAsync("dc1/intentions/default:one:default:two");
@@ -47,7 +47,7 @@ public sealed class IntentionTests(Stage stage)
         await stage.Intend("one", "two", """{"Action":"deny"}""");
         await tab.Sees("Somebody changed this intention while you were editing: one may not call two.");
         Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
-        // The draft stays, and knows what it began as.
+        // The draft survives navigation and remembers its base version.
         await tab.Click("Nodes");
         await tab.Move("dc1/intentions/default:one:default:two");
         await tab.Click("Go on with mine");
@@ -58,7 +58,7 @@ public sealed class IntentionTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Refused_call_is_seen_in_the_topology_and_can_be_allowed()
+    public async Task Denied_upstream_is_shown_in_the_topology_and_can_be_allowed()
     {
         await stage.Register("cache", "cache-1", "node-2", "passing", "");
         await stage.Intend("*", "cache", """{"Action":"deny"}""");
@@ -70,7 +70,7 @@ public sealed class IntentionTests(Stage stage)
         await tab.GoAsync(stage.Root + "dc1/services/web/topology");
         await tab.Sees("Calls");
         await tab.SeesNot("refused");
-        // What others decide is seen without a click, by one waiting request.
+        // Changes by other clients appear automatically, through a single blocking query.
         await stage.Intend("web", "cache", """{"Action":"deny"}""");
         await tab.Sees("refused");
         await Until.True(() => tab.Waiting == 1, "one waiting request");
@@ -79,7 +79,7 @@ public sealed class IntentionTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Permissions_are_told_in_words()
+    public async Task L7_permissions_are_described_in_words()
     {
         (await stage.Agent.Api.Put("/v1/config", """{"Kind":"service-defaults","Name":"site","Protocol":"http"}""")).Expect(200);
         await stage.Intend("web", "site", """{"Permissions":[{"Action":"deny","HTTP":{"PathPrefix":"/admin","Methods":["GET","PUT"]}},{"Action":"allow","HTTP":{"Header":[{"Name":"x-test","Present":true}]}}]}""");
@@ -87,7 +87,7 @@ public sealed class IntentionTests(Stage stage)
         await tab.Sees("web may send some requests to site");
         await tab.Sees("Refused GET, PUT /admin…");
         await tab.Sees("Allowed header x-test is there");
-        // What is stored is spelled in another way than what was typed, and is still one's own change.
+        // The server normalizes the input, but the UI still recognizes the stored value as its own change.
         await tab.Click("Edit");
         await tab.Type("rules", """[{"http":{"methods":["get"],"path_exact":"/a","header":[]},"action":"allow"}]""");
         await tab.Click("Save");
@@ -97,7 +97,7 @@ public sealed class IntentionTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Change_that_is_taken_back_between_two_answers_of_the_watch_is_gone()
+    public async Task Change_undone_before_the_blocking_query_returns_disappears()
     {
         await stage.Intend("quick", "undone", """{"Action":"deny"}""");
         using Proxy proxy = stage.NewProxy();
@@ -116,7 +116,7 @@ public sealed class IntentionTests(Stage stage)
     [BrowserTheory]
     [InlineData("mine", "nothing was saved", false)]
     [InlineData("neighbour", "Saved: mine may call", true)]
-    public async Task Change_of_another_between_reading_and_writing_stays(string source, string outcome, bool isSaved)
+    public async Task Concurrent_change_between_read_and_write_is_preserved(string source, string outcome, bool isSaved)
     {
         string destination = "raced-by-" + source;
         await stage.Intend("mine", destination, """{"Action":"deny"}""");
@@ -137,7 +137,7 @@ public sealed class IntentionTests(Stage stage)
     [BrowserTheory]
     [InlineData("entry", "PUT", "config", """{"Kind":"service-intentions","Name":"entry","Meta":{"team":"blue"},"Sources":[{"Name":"noted","Action":"deny"}]}""")]
     [InlineData("by-id", "POST", "connect/intentions", """{"SourceName":"noted","DestinationName":"by-id","Action":"deny","Meta":{"team":"blue"}}""")]
-    public async Task Metadata_outlive_a_change_and_a_deletion_that_is_taken_back(string destination, string method, string path, string body)
+    public async Task Metadata_survives_an_update_and_an_undone_deletion(string destination, string method, string path, string body)
     {
         (await stage.Agent.Api.Send(new HttpMethod(method), "/v1/" + path, Encoding.UTF8.GetBytes(body))).Expect(200);
         await using Tab tab = await stage.OpenAsync($"dc1/intentions/default:noted:default:{destination}");
@@ -156,9 +156,9 @@ public sealed class IntentionTests(Stage stage)
         Assert.Equal("blue", (await Stored("noted", destination)).GetProperty("Meta").GetProperty("team").GetString());
     }
 
-    /// <summary>The primary datacenter, which writes, does not know the indexes of a copy.</summary>
+    /// <summary>Writes go to the primary datacenter, which does not know the indexes of a replicated entry.</summary>
     [BrowserFact]
-    public async Task Intention_is_changed_where_no_index_is_accepted()
+    public async Task Intention_is_updated_when_cas_always_fails()
     {
         await stage.Intend("far", "copied", """{"Action":"deny"}""");
         using Proxy proxy = stage.NewProxy();

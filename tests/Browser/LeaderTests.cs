@@ -2,12 +2,12 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>The page on a cluster that loses its majority.</summary>
+/// <summary>The web UI on a cluster that loses quorum.</summary>
 [Collection(StageCollection.Name)]
 public sealed class LeaderTests(Stage stage)
 {
     [BrowserFact]
-    public async Task Leader_is_lost_and_found_on_three_servers()
+    public async Task Ui_shows_leader_loss_and_recovery_on_three_servers()
     {
         using Agent one = Server("s1"), two = Server("s2", $"-retry-join={one.LanAddress}"), three = Server("s3", $"-retry-join={one.LanAddress}");
         await Task.WhenAll(one.WaitForLeader(), two.WaitForLeader(), three.WaitForLeader());

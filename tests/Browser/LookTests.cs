@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>The page can be read and used by everybody.</summary>
+/// <summary>Accessibility checks for the web UI.</summary>
 [Collection(StageCollection.Name)]
 public sealed class LookTests(Stage stage)
 {
@@ -12,7 +12,7 @@ public sealed class LookTests(Stage stage)
 
     private const string IsDrawn = "document.querySelector('main h1') && !document.querySelector('.loading')";
 
-    /// <summary>Texts with less contrast to what is behind them than WCAG asks for.</summary>
+    /// <summary>A script that finds text whose contrast with its background is below the WCAG minimum.</summary>
     private const string Faint = """
         (() => {
             const pen = new OffscreenCanvas(1, 1).getContext('2d', { willReadFrequently: true });
@@ -33,7 +33,7 @@ public sealed class LookTests(Stage stage)
     [BrowserTheory]
     [InlineData("light")]
     [InlineData("dark")]
-    public async Task Text_stands_out_and_everything_has_a_name(string scheme)
+    public async Task Text_has_enough_contrast_and_controls_have_names(string scheme)
     {
         await using Tab tab = await stage.OpenAsync();
         await tab.Prefer("prefers-color-scheme", scheme);
@@ -44,7 +44,7 @@ public sealed class LookTests(Stage stage)
         }
     }
 
-    /// <summary>What holds for every screen.</summary>
+    /// <summary>Runs the checks that apply to every screen.</summary>
     internal static async Task CheckAsync(Tab tab, string screen)
     {
         await tab.Until(IsDrawn, screen);
@@ -55,7 +55,7 @@ public sealed class LookTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Narrow_screens_and_large_text_need_no_scrolling_sideways()
+    public async Task Narrow_screens_and_large_text_need_no_horizontal_scrolling()
     {
         await using Tab tab = await stage.OpenAsync();
         foreach ((int width, string size) in new[] { (320, "100%"), (640, "200%") })
@@ -72,9 +72,9 @@ public sealed class LookTests(Stage stage)
         }
     }
 
-    /// <summary>Such a browser draws neither backgrounds nor shadows.</summary>
+    /// <summary>In forced colors mode the browser draws neither backgrounds nor shadows.</summary>
     [BrowserFact]
-    public async Task What_is_chosen_stands_out_in_forced_colours()
+    public async Task Selection_is_visible_in_forced_colors_mode()
     {
         await using Tab tab = await stage.OpenAsync("dc1/intentions/default:web:default:db");
         await tab.Prefer("forced-colors", "active");
@@ -83,7 +83,7 @@ public sealed class LookTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Phone_has_the_datacenter_and_all_screens_in_sight()
+    public async Task Phone_layout_shows_the_datacenter_and_all_nav_items()
     {
         await using Tab tab = await stage.OpenAsync("dc1/kv/motd/edit");
         await tab.Resize(320, 700);
@@ -91,7 +91,7 @@ public sealed class LookTests(Stage stage)
         Assert.Empty(await tab.Ask<string[]>("[...document.querySelectorAll('.item')].filter(each => each.getBoundingClientRect().right > 320).map(each => each.innerText)"));
     }
 
-    /// <summary>What can be focused but says nothing to a screen reader.</summary>
+    /// <summary>Returns the focusable elements that have no accessible name.</summary>
     private static async Task<string[]> NamelessAsync(Tab tab)
     {
         JsonNode tree = await tab.Send("Accessibility.getFullAXTree");

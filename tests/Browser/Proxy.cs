@@ -5,9 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>
-/// A proxy before the agent, which takes a prefix away. It can answer in place of the agent.
-/// </summary>
+/// <summary>A reverse proxy in front of the agent that strips a path prefix. It can also return fake responses.</summary>
 internal sealed class Proxy : IDisposable
 {
     public const string Prefix = "/ops/consul";
@@ -24,19 +22,19 @@ internal sealed class Proxy : IDisposable
         _ = TakeAsync();
     }
 
-    /// <summary>Where the page finds what the agent has at its root.</summary>
+    /// <summary>The proxy URL that maps to the agent's root.</summary>
     public string Root { get; }
 
-    /// <summary>Gives the answer to a path of the API, or null to ask the agent.</summary>
+    /// <summary>Returns a fake response for an API request, or null to forward the request to the agent.</summary>
     public Func<HttpListenerRequest, FakeAnswer?> Answer { get; set; } = static _ => null;
 
-    /// <summary>Runs before a request is passed on.</summary>
+    /// <summary>Runs before a request is forwarded.</summary>
     public Func<HttpListenerRequest, Task> Before { get; set; } = static _ => Task.CompletedTask;
 
-    /// <summary>Runs when the agent has answered, before the page hears of it.</summary>
+    /// <summary>Runs after the agent has responded, before the response is sent to the browser.</summary>
     public Func<HttpListenerRequest, Task> After { get; set; } = static _ => Task.CompletedTask;
 
-    /// <summary>From now on, requests that wait for a change hear of none.</summary>
+    /// <summary>Withholds the responses to all further blocking queries.</summary>
     public void HoldWatches() => After = static request => request.QueryString["index"] is null ? Task.CompletedTask : new TaskCompletionSource().Task;
 
     public void Dispose()
@@ -57,7 +55,7 @@ internal sealed class Proxy : IDisposable
             }
             catch (HttpListenerException) when (attempt < 5)
             {
-                // Another process has taken the port since it was free.
+                // Another process bound the port after it was found to be free.
                 listener.Close();
             }
         }
@@ -78,7 +76,7 @@ internal sealed class Proxy : IDisposable
     private async Task PassAsync(HttpListenerContext context)
     {
         HttpListenerRequest request = context.Request;
-        // The listener ends idle connections with an answer of its own, which a request that crosses it would take for the agent's.
+        // HttpListener sends its own response when it closes an idle connection, and a racing request would mistake that for the agent's.
         context.Response.KeepAlive = false;
         try
         {
@@ -128,5 +126,5 @@ internal sealed class Proxy : IDisposable
     }
 }
 
-/// <summary>An answer that no agent gave.</summary>
+/// <summary>A fake response, returned instead of the agent's.</summary>
 internal sealed record FakeAnswer(int Status, string Body, int Index = 0);

@@ -3,10 +3,10 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>One agent with some services and keys, and one browser, for all tests.</summary>
+/// <summary>The shared fixture: one agent with some services and keys, and one browser.</summary>
 public sealed class Stage : IAsyncLifetime
 {
-    /// <summary>Markup where people can put text.</summary>
+    /// <summary>An HTML injection payload for user-supplied text fields.</summary>
     public const string Markup = "<img src=x onerror=alert(1)>";
 
     internal Agent Agent { get; private set; } = null!;
@@ -30,7 +30,7 @@ public sealed class Stage : IAsyncLifetime
         await Sidecar("db", "db-1", "");
         await Gateway("ingress-gateway", "door", """ "Listeners":[{"Port":8080,"Services":[{"Name":"behind-door"}]}] """);
         await Gateway("terminating-gateway", "exit", """ "Services":[{"Name":"behind-exit"}] """);
-        // A new leader takes a moment for both.
+        // A new leader needs a moment before intentions are writable and autopilot reports healthy.
         await Until.True(
             async () => (await Agent.Api.Put("/v1/connect/intentions/exact?source=web&destination=db", """{"Action":"allow","Description":"orders"}""")).Status == 200,
             "intentions that can be written");
@@ -79,7 +79,7 @@ public sealed class Stage : IAsyncLifetime
         (await Agent.Api.Put("/v1/catalog/register", body.ToJsonString())).Expect(200);
     }
 
-    /// <summary>Puts a proxy beside an instance, with the services that it calls.</summary>
+    /// <summary>Registers a sidecar proxy with the given upstreams for a service instance.</summary>
     private async Task Sidecar(string service, string id, string upstreams)
     {
         string body = $$"""
@@ -104,7 +104,7 @@ public sealed class Stage : IAsyncLifetime
     }
 }
 
-/// <summary>They take turns: there is one browser.</summary>
+/// <summary>The tests run sequentially because they share one browser.</summary>
 [CollectionDefinition(Name)]
 public sealed class StageCollection : ICollectionFixture<Stage>
 {

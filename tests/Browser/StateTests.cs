@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>What screens show when there is nothing to show, or nothing new.</summary>
+/// <summary>The empty, error and stale states of the screens.</summary>
 [Collection(StageCollection.Name)]
 public sealed class StateTests(Stage stage)
 {
@@ -56,9 +56,9 @@ public sealed class StateTests(Stage stage)
         await tab.Sees("consul-fast intention create");
     }
 
-    /// <summary>Among a million keys a call ends before it has seen them all.</summary>
+    /// <summary>With a million keys, a search request returns before it has scanned them all.</summary>
     [BrowserFact]
-    public async Task Key_is_found_beyond_what_one_call_searches()
+    public async Task Key_search_continues_across_requests()
     {
         using Proxy proxy = stage.NewProxy();
         proxy.Answer = static request => request.QueryString["contains"] is not null && request.QueryString["after"] is null
@@ -70,7 +70,7 @@ public sealed class StateTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Old_data_stay_marked_until_there_are_new_ones()
+    public async Task Stale_data_stays_marked_until_it_is_refreshed()
     {
         using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}");
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
@@ -80,7 +80,7 @@ public sealed class StateTests(Stage stage)
         foreach ((int status, string body, string text) in new[] { (500, NoLeader, "No leader"), (502, "", "Reconnecting") })
         {
             proxy.Answer = _ => new FakeAnswer(status, body);
-            // Ends the request that waits.
+            // Wakes the blocking query.
             await stage.Keys(("state/now", text));
             await tab.Sees(text);
             await tab.Sees("what you see may be out of date");
@@ -93,7 +93,7 @@ public sealed class StateTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Agent_of_Consul_is_asked_in_its_own_way()
+    public async Task Ui_falls_back_to_the_standard_Consul_api()
     {
         using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}")
         {
@@ -110,7 +110,7 @@ public sealed class StateTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Token_is_sent_to_the_agent_and_kept_nowhere()
+    public async Task Token_is_sent_to_the_agent_and_never_stored()
     {
         const string Secret = "5ecf2c5c-2b0b-4b8c-9a0b-secret";
         var sent = new ConcurrentDictionary<string, string?>();
@@ -144,7 +144,7 @@ public sealed class StateTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task List_of_ten_thousand_holds_the_rows_in_sight_and_keeps_its_place()
+    public async Task Long_list_renders_only_visible_rows_and_keeps_its_scroll_position()
     {
         int first = 0;
         using var proxy = new Proxy($"http://{stage.Agent.HttpAddress}") { Answer = request => Services(request.RawUrl!, first) };
@@ -155,7 +155,7 @@ public sealed class StateTests(Stage stage)
         await tab.Run("document.querySelector('row-list').scrollTop = 5000 * 36");
         await tab.Sees("service-05005");
         double before = await tab.Ask<double>(PlaceOf("service-05005"));
-        // Ten more above: what is in sight does not move.
+        // Insert ten rows above: the visible rows must not move.
         first = -10;
         await tab.Sees("All 10\u2009010");
         Assert.Equal(before, await tab.Ask<double>(PlaceOf("service-05005")));
@@ -164,9 +164,9 @@ public sealed class StateTests(Stage stage)
         await tab.Sees("service-09999");
     }
 
-    /// <summary>A long part of a screen does not push out what leads to the others.</summary>
+    /// <summary>A long tab panel does not squeeze out the tab bar.</summary>
     [BrowserFact]
-    public async Task Parts_of_a_node_with_many_checks_stay_in_sight()
+    public async Task Tabs_of_a_node_with_many_checks_stay_visible()
     {
         for (int i = 0; i < 30; i++) await stage.Register($"many-{i}", $"many-{i}", "node-9", "passing", "fine");
         await using Tab tab = await stage.OpenAsync("dc1/nodes/node-9");
@@ -175,7 +175,7 @@ public sealed class StateTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Large_folder_comes_while_one_scrolls()
+    public async Task Large_folder_loads_on_scroll()
     {
         string[] operations = [.. Enumerable.Range(0, 2500).Select(static i => $$$"""{"KV":{"Verb":"set","Key":"large/{{{i:0000}}}","Value":""}}""")];
         foreach (string[] part in operations.Chunk(64)) (await stage.Agent.Api.Put("/v1/txn", $"[{string.Join(',', part)}]")).Expect(200);
@@ -201,7 +201,7 @@ public sealed class StateTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Tab_out_of_sight_asks_nothing_and_seven_in_sight_all_live()
+    public async Task Hidden_tab_stops_querying_and_seven_visible_tabs_all_update()
     {
         var tabs = new List<Tab>();
         try
@@ -231,7 +231,7 @@ public sealed class StateTests(Stage stage)
     private static string PlaceOf(string name) =>
         $"[...document.querySelectorAll('.row')].find(row => row.innerText.includes('{name}')).getBoundingClientRect().top";
 
-    /// <summary>Ten thousand services, and more when the first number is below zero.</summary>
+    /// <summary>Returns 10,000 services, plus extra ones at the start if <c>first</c> is negative.</summary>
     private static FakeAnswer? Services(string address, int first)
     {
         if (!address.Contains("ui/services", StringComparison.Ordinal)) return null;

@@ -6,10 +6,12 @@ using Deadline = Consul.Fast.Tests.Harness.Until;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>One page as a person uses it. It notes every error that the browser reports, and every address that the page asks for.</summary>
+/// <summary>
+/// Drives one browser tab as a user would. Records every error that the browser reports and every URL that the page requests.
+/// </summary>
 internal sealed class Tab : IAsyncDisposable
 {
-    /// <summary>On a busy machine the page rests up to 10 s after a change, and up to 30 s after a fault.</summary>
+    /// <summary>On a busy machine the web UI backs off for up to 10 s after a change, and up to 30 s after an error.</summary>
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(60);
 
     private readonly ConcurrentQueue<string> _errors = new();
@@ -28,27 +30,27 @@ internal sealed class Tab : IAsyncDisposable
         tools.Listen(session, Note);
     }
 
-    /// <summary>What the browser complained about.</summary>
+    /// <summary>The errors and warnings that the browser reported.</summary>
     public IReadOnlyCollection<string> Errors => _errors;
 
-    /// <summary>Addresses that were asked for since the last <see cref="GoAsync"/>.</summary>
+    /// <summary>The URLs requested since the last <see cref="GoAsync"/>.</summary>
     public IReadOnlyCollection<string> Requests => _requests;
 
-    /// <summary>Requests under way that wait for a change.</summary>
+    /// <summary>The number of blocking queries in flight.</summary>
     public int Waiting => _open.Values.Count(static address => address.Contains("index=", StringComparison.Ordinal));
 
-    /// <summary>Errors with this in them are expected, such as the 409 of a lost compare-and-set.</summary>
+    /// <summary>Errors that contain this text are expected, such as the 409 of a failed check-and-set.</summary>
     public string? Expected { get; set; }
 
     public static async Task<Tab> OpenAsync(DevTools tools)
     {
-        // In a window of its own, since of several tabs only one is in sight.
+        // Use a new window, because only one tab per window is visible.
         var create = new JsonObject { ["url"] = "about:blank", ["newWindow"] = true };
         string target = (string)(await tools.SendAsync("Target.createTarget", create))["targetId"]!;
         JsonNode attached = await tools.SendAsync("Target.attachToTarget", new() { ["targetId"] = target, ["flatten"] = true });
         var tab = new Tab(tools, target, (string)attached["sessionId"]!);
         foreach (string domain in new[] { "Page", "Runtime", "Log", "Network" }) await tab.Send($"{domain}.enable");
-        // Keys and the clipboard work whichever window the browser takes for the first.
+        // Make keyboard input and the clipboard work regardless of which window has focus.
         await tab.Send("Emulation.setFocusEmulationEnabled", new() { ["enabled"] = true });
         await tab.Resize(1280, 800);
         return tab;
@@ -60,15 +62,15 @@ internal sealed class Tab : IAsyncDisposable
         _loaded = false;
         JsonNode went = await Send("Page.navigate", new() { ["url"] = address });
         if (went["errorText"] is { } fault) throw new InvalidOperationException($"{address}: {fault}");
-        // Until then a script could be run by the page that is left.
+        // Until the navigation commits, a script could run in the previous page.
         await Deadline.True(() => _loaded, address, s_patience);
         await Until("document.readyState === 'complete' && !!document.querySelector('main')", address);
     }
 
-    /// <summary>Goes to an address below the page's root without loading it anew, as the history does.</summary>
+    /// <summary>Navigates to a URL under the UI root through the history API, without a reload.</summary>
     public Task Move(string address) => Run($"history.pushState(null, '', {JsonSerializer.Serialize(address)}); dispatchEvent(new Event('popstate'))");
 
-    /// <summary>Picks a value from the menu with this label.</summary>
+    /// <summary>Selects a value in the dropdown with the given label.</summary>
     public Task Choose(string label, string value) => Until(
         $"[...document.querySelectorAll('select[aria-label=\"{label}\"]')].some(menu => (menu.value = '{value}', menu.dispatchEvent(new Event('change'))))", label);
 
@@ -81,7 +83,7 @@ internal sealed class Tab : IAsyncDisposable
 
     public Task Run(string script) => Ask<JsonElement?>($"{script}; null");
 
-    /// <summary>Waits until a script gives true; shows the page when it does not.</summary>
+    /// <summary>Waits until the script returns true. On timeout, the error includes the page text.</summary>
     public Task Until(string script, string what) => Until(() => Ask<bool>($"!!({script})"), what);
 
     private async Task Until(Func<Task<bool>> condition, string what)
@@ -97,15 +99,15 @@ internal sealed class Tab : IAsyncDisposable
         }
     }
 
-    /// <summary>Waits until a text can be read on the page, whatever kind of blanks is in it.</summary>
+    /// <summary>Waits until the page shows the text. Non-breaking spaces match regular spaces.</summary>
     public Task Sees(string text) => Until(IsSeen(text), text);
 
     public Task SeesNot(string text) => Until($"!{IsSeen(text)}", $"the end of {text}");
 
-    /// <summary>Clicks the button, link or other control with this text, where a pointer would hit it.</summary>
+    /// <summary>Clicks the button, link or other control with the given text, using mouse events at its position.</summary>
     public Task Click(string text) => Until(() => TryClick(JsonSerializer.Serialize(text)), $"something called {text} to click on");
 
-    /// <summary>The page may move between aiming and pressing. A click that would hit something else does nothing.</summary>
+    /// <summary>The layout may shift between locating and clicking. A click that would hit another element is suppressed.</summary>
     private async Task<bool> TryClick(string name)
     {
         double[]? place = await Ask<double[]?>($$"""
@@ -141,7 +143,7 @@ internal sealed class Tab : IAsyncDisposable
         return await Ask<bool>("aim.abort(), !!aim.hit");
     }
 
-    /// <summary>Puts the cursor into the field with this label and types, in place of what is there.</summary>
+    /// <summary>Focuses the field with the given label and replaces its content.</summary>
     public async Task Type(string label, string text)
     {
         string name = JsonSerializer.Serialize(label);
@@ -150,7 +152,7 @@ internal sealed class Tab : IAsyncDisposable
         await Send("Input.insertText", new() { ["text"] = text });
     }
 
-    /// <param name="key">As in <c>KeyboardEvent.key</c>; <c>Ctrl+s</c> with the control key.</param>
+    /// <param name="key">A <c>KeyboardEvent.key</c> value, optionally with a prefix as in <c>Ctrl+s</c>.</param>
     public async Task Press(string key)
     {
         bool control = key.StartsWith("Ctrl+", StringComparison.Ordinal);
@@ -171,7 +173,7 @@ internal sealed class Tab : IAsyncDisposable
         ["mobile"] = width < 700,
     });
 
-    /// <param name="feature">Such as <c>prefers-color-scheme</c>.</param>
+    /// <param name="feature">A media feature, such as <c>prefers-color-scheme</c>.</param>
     public Task Prefer(string feature, string value) => Send("Emulation.setEmulatedMedia", new()
     {
         ["features"] = new JsonArray(new JsonObject { ["name"] = feature, ["value"] = value }),
@@ -181,12 +183,12 @@ internal sealed class Tab : IAsyncDisposable
 
     public Task<JsonNode> Send(string method, JsonObject? parameters = null) => _tools.SendAsync(method, parameters, _session);
 
-    /// <summary>Closes the page. Fails the test when anything went wrong in it.</summary>
+    /// <summary>Closes the tab. Fails the test if the browser reported an unexpected error.</summary>
     public async ValueTask DisposeAsync()
     {
         string[] errors = [.. _errors.Where(error => Expected is null || !error.Contains(Expected, StringComparison.Ordinal))];
         await _tools.SendAsync("Target.closeTarget", new() { ["targetId"] = _target });
-        // One that is still closing would hand its token to the next test, and hold a connection.
+        // A tab that is still closing would share its token with the next test and hold a connection.
         await Deadline.True(
             async () => (await _tools.SendAsync("Target.getTargets"))["targetInfos"]!.AsArray().All(each => (string?)each!["targetId"] != _target),
             "the end of the tab");
@@ -208,7 +210,7 @@ internal sealed class Tab : IAsyncDisposable
                 _errors.Enqueue(string.Create(CultureInfo.InvariantCulture, $"{data["entry"]!["text"]} {data["entry"]!["url"]}"));
                 break;
             case "Page.frameNavigated" when (string?)data["frame"]!["url"] != "about:blank":
-                // The requests of a page that was left end without a word.
+                // The previous page's requests are aborted without an event.
                 _open.Clear();
                 _loaded = true;
                 break;

@@ -5,14 +5,14 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Browser.Tests;
 
-/// <summary>Figures of a service's traffic, each time at an agent of its own, from a metrics server that is played.</summary>
+/// <summary>Service traffic metrics in the web UI. Each test has its own agent and a fake metrics server.</summary>
 [Collection(StageCollection.Name)]
 public sealed class TrafficTests(Stage stage)
 {
     private readonly ConcurrentQueue<string> _asked = new();
 
     [BrowserFact]
-    public async Task Figures_of_Prometheus_stand_at_the_service_and_at_those_it_calls()
+    public async Task Prometheus_metrics_are_shown_for_the_service_and_its_upstreams()
     {
         using Proxy prometheus = stage.NewProxy();
         prometheus.Answer = Prometheus;
@@ -36,7 +36,7 @@ public sealed class TrafficTests(Stage stage)
     }
 
     [BrowserFact]
-    public async Task Operators_script_gets_its_options_and_reaches_the_metrics_proxy_alone()
+    public async Task Custom_provider_gets_its_options_and_reaches_only_the_metrics_proxy()
     {
         using Proxy server = stage.NewProxy();
         server.Answer = request =>

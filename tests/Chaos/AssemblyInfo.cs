@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 
-// Labs mostly wait, each in a network of its own: all classes run side by side.
+// Lab tests mostly wait, and each has its own network, so all test classes run in parallel.
 [assembly: CollectionBehavior(MaxParallelThreads = 5)]
 
 [assembly: SupportedOSPlatform("linux")]

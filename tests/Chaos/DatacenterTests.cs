@@ -8,8 +8,8 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Chaos.Tests;
 
 /// <summary>
-/// Three datacenters of two, one and one servers, far from each other. Clients of each work with all of them through any agent, while
-/// agents die and links are cut; and two datacenters keep copies of the first one's keys.
+/// Three datacenters with two, one and one servers, connected by high-latency links. Clients access every datacenter through any agent
+/// while agents are killed and links are cut. Two datacenters replicate keys from the first.
 /// </summary>
 public sealed class DatacenterTests(ITestOutputHelper output)
 {
@@ -42,7 +42,7 @@ public sealed class DatacenterTests(ITestOutputHelper output)
             await copying;
             for (int index = 0; index < loads.Length; index++)
             {
-                // The first one lists the journal, which grows too large for the lab's long links.
+                // Put the local agents first: the first agent lists the journal, which grows too large for the lab's WAN links.
                 IEnumerable<LabServer> agents = wan.Agents.OrderBy(agent => wan.Places[agent.Index] != index);
                 LabHttp[] ways = [.. agents.Select(agent => new LabHttp(agent.Address, s_recoveryMax, wan.Datacenters[index]))];
                 await FinalChecks.EverythingIsThere(ways, loads[index], diary);
@@ -94,7 +94,7 @@ public sealed class DatacenterTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Changes keys of the first datacenter until it is stopped, and then waits until the copies in the others are equal.</summary>
+    /// <summary>Changes keys in the first datacenter until stopped, then waits until the replicas in the other datacenters match.</summary>
     private static async Task CopyAsync(LabWan wan, int seed, CancellationToken stop)
     {
         string source = wan.Datacenters[0];

@@ -3,8 +3,8 @@ using Consul.Fast.Chaos.Tests.Lab;
 namespace Consul.Fast.Chaos.Tests;
 
 /// <summary>
-/// A test in network namespaces, which only the superuser can make. Elsewhere it is skipped with the reason, unless
-/// <c>CONSUL_FAST_REQUIRE_PEERS=1</c> says that it has to run; then it runs and fails.
+/// A test that needs network namespaces, which only root can create. If they are unavailable, the test is skipped with a reason, unless
+/// <c>CONSUL_FAST_REQUIRE_PEERS=1</c> is set; then it runs and fails.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class LabFactAttribute : FactAttribute
@@ -12,7 +12,7 @@ public sealed class LabFactAttribute : FactAttribute
     public LabFactAttribute() => Skip = LabMachine.SkipReason;
 }
 
-/// <summary>The same for several cases.</summary>
+/// <summary>The theory counterpart of <c>LabFactAttribute</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class LabTheoryAttribute : TheoryAttribute
 {

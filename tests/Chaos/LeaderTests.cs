@@ -8,7 +8,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 
-/// <summary>What becomes of the leadership when servers die, come back, or cannot write.</summary>
+/// <summary>Leadership when servers crash, restart or cannot write to disk.</summary>
 public sealed class LeaderTests(ITestOutputHelper output)
 {
     private const int Seed = 20260802;
@@ -70,7 +70,7 @@ public sealed class LeaderTests(ITestOutputHelper output)
     }
 
     [LabFact]
-    public async Task Leader_whose_disk_stalls_hands_over()
+    public async Task Leader_whose_disk_stalls_is_replaced()
     {
         if (LabMachine.TestsReference)
         {
@@ -119,18 +119,18 @@ public sealed class LeaderTests(ITestOutputHelper output)
         });
     }
 
-    /// <summary>Writes more than the space that a log may have set aside, until the server says no or leads no more.</summary>
+    /// <summary>Writes more than the log may have preallocated, until the server rejects a write or loses leadership.</summary>
     private static async Task WriteUntilItGivesUp(LabServer leader, Diary diary)
     {
         const int Bytes = 370_000;
         const int Most = 400;
-        // A log may be compressed: the values must not be.
+        // The log may be compressed, so the values must be incompressible.
         byte[] noise = new byte[Bytes];
         new Random(Seed).NextBytes(noise);
         string value = Convert.ToBase64String(noise);
         for (int write = 0; write < Most; write++)
         {
-            // Each value is new: one that is there already would not reach the log.
+            // Each value is unique, because a write that changes nothing would not reach the log.
             Reply reply = await leader.Http.Put(
                 string.Create(CultureInfo.InvariantCulture, $"/v1/kv/large/{write % 10}"), $"{write} {value}");
             bool leads = await leader.RaftAsync() is { Leads: true };

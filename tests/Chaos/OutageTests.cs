@@ -5,7 +5,9 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 
-/// <summary>What a caller in one datacenter is told while another one, of three servers, suffers each kind of outage.</summary>
+/// <summary>
+/// The responses that a caller in one datacenter gets while a remote three-server datacenter goes through each kind of outage.
+/// </summary>
 public sealed class OutageTests(ITestOutputHelper output)
 {
     private const string Key = "/v1/kv/key?dc=dc2";
@@ -14,7 +16,7 @@ public sealed class OutageTests(ITestOutputHelper output)
     private static readonly TimeSpan s_returnMax = TimeSpan.FromSeconds(90);
 
     [LabFact]
-    public async Task Outages_cost_only_the_answers_of_their_datacenter()
+    public async Task Outages_affect_only_requests_to_their_datacenter()
     {
         var diary = new Diary(output, "outages");
         await diary.Tell(async () =>
@@ -32,7 +34,7 @@ public sealed class OutageTests(ITestOutputHelper output)
         });
     }
 
-    /// <summary>One of them is the server that is asked, and one the leader.</summary>
+    /// <summary>Kills and restarts each server in turn, which covers both the server that handles the RPC and the leader.</summary>
     private static async Task EachDiesAndReturns(LabHttp caller, LabServer[] far, Diary diary)
     {
         foreach (LabServer server in far)
@@ -51,7 +53,9 @@ public sealed class OutageTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>Gossip sees no failure, since the others answer for it. The deadline is shorter than the keep-alive of a connection.</summary>
+    /// <summary>
+    /// Gossip detects no failure, because indirect probes succeed. The deadline is shorter than the connection keep-alive.
+    /// </summary>
     private static async Task EachFallsSilent(LabHttp caller, LabServer[] far, LabWan wan)
     {
         foreach (LabServer server in far)

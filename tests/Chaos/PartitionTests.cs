@@ -6,16 +6,16 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Chaos.Tests;
 
-/// <summary>Servers that no longer hear each other, or hear each other in one direction only.</summary>
+/// <summary>Symmetric and one-way network partitions between servers.</summary>
 public sealed class PartitionTests(ITestOutputHelper output)
 {
     private const int Seed = 20260803;
-    /// <summary>A server that was taken out of the cluster as dead would need most of a minute to come back.</summary>
+    /// <summary>A server removed by dead server cleanup would take most of a minute to rejoin.</summary>
     private const string Settings = "\"autopilot\":{\"cleanup_dead_servers\":false}";
     private const string Consistent = "/v1/kv/none?consistent";
 
     [LabFact]
-    public Task Leader_cut_off_with_its_clients_acknowledges_nothing_that_is_lost() => With(3, "leader-cut-off", async (cluster, load, leader) =>
+    public Task Leader_partitioned_with_its_clients_loses_no_acknowledged_write() => With(3, "leader-cut-off", async (cluster, load, leader) =>
     {
         LabServer[] others = [.. cluster.Servers.Where(server => server != leader)];
         cluster.CutOff([leader]);
@@ -32,7 +32,7 @@ public sealed class PartitionTests(ITestOutputHelper output)
     });
 
     [LabFact]
-    public Task Two_of_five_with_the_leader_are_outvoted() => With(5, "two-of-five", async (cluster, load, leader) =>
+    public Task Leader_in_a_minority_of_two_of_five_is_replaced() => With(5, "two-of-five", async (cluster, load, leader) =>
     {
         LabServer[] minority = [leader, cluster.Servers.First(server => server != leader)];
         cluster.CutOff(minority);
@@ -42,11 +42,11 @@ public sealed class PartitionTests(ITestOutputHelper output)
         cluster.Network.HealAll();
     });
 
-    /// <summary>The follower hears no heartbeats, yet the others know that there is a leader.</summary>
+    /// <summary>The follower receives no heartbeats, but the other servers still know the leader.</summary>
     [LabFact]
-    public Task Follower_that_does_not_hear_the_leader_disturbs_nobody() => With(3, "deaf-follower", async (cluster, load, leader) =>
+    public Task Follower_that_misses_heartbeats_causes_no_election() => With(3, "deaf-follower", async (cluster, load, leader) =>
     {
-        // A real Consul stands for election again and again, and every time the leader has to give up.
+        // In Consul the follower keeps starting elections, and each one forces the leader to step down.
         if (LabMachine.TestsReference) return;
         long term = (await leader.RaftAsync())!.Term;
         LabServer deaf = cluster.Servers.First(server => server != leader);
@@ -58,9 +58,9 @@ public sealed class PartitionTests(ITestOutputHelper output)
         Assert.Equal((true, term), (after.Leads, after.Term));
     });
 
-    /// <summary>It still hears the others, which must not keep it from giving up.</summary>
+    /// <summary>The leader still receives the other servers' messages, which must not prevent it from stepping down.</summary>
     [LabFact]
-    public Task Leader_that_nobody_hears_is_replaced() => With(3, "silent-leader", async (cluster, load, leader) =>
+    public Task Leader_whose_messages_are_dropped_is_replaced() => With(3, "silent-leader", async (cluster, load, leader) =>
     {
         LabServer[] others = [.. cluster.Servers.Where(server => server != leader)];
         foreach (LabServer other in others) cluster.Network.Drop(leader.Index, other.Index);
@@ -86,14 +86,16 @@ public sealed class PartitionTests(ITestOutputHelper output)
         });
     }
 
-    /// <summary>Clients that ask servers without a leader wait long for nothing: the wish is modest.</summary>
+    /// <summary>The default target is low, because clients stall for a long time on servers that have no leader.</summary>
     private static Task Progress(ClientLoad load, int writes = 30)
     {
         int before = load.Records.AnsweredWrites;
         return Until.True(() => load.Records.AnsweredWrites >= before + writes, $"{writes} writes");
     }
 
-    /// <summary>A server that has lost its followers needs a moment to notice, and then keeps who asks waiting for a new leader.</summary>
+    /// <summary>
+    /// A leader that has lost its followers takes a moment to notice, and then holds RPCs while it waits for a new leader.
+    /// </summary>
     private static async Task IsRefused(LabServer server, string path)
     {
         using var patient = new LabHttp(server.Address, TimeSpan.FromSeconds(15));

@@ -8,13 +8,13 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Chaos.Tests;
 
 /// <summary>
-/// Servers under clients and random faults: whatever was acknowledged is true in the end, and nobody ever saw time run backwards.
+/// Servers under client load and random faults: no acknowledged write is lost, and no client sees the state go backwards.
 /// </summary>
 public sealed class RandomFaultTests(ITestOutputHelper output)
 {
     private const int Runs = 2;
 
-    /// <summary>Snapshots are taken all the time, and who was away for long needs one.</summary>
+    /// <summary>Take snapshots constantly, so that a server that was down for long needs a snapshot install.</summary>
     private const string Snapshots = "\"raft_snapshot_threshold\":1000,\"raft_snapshot_interval\":\"2s\",\"raft_trailing_logs\":300";
 
     [LabTheory]

@@ -5,14 +5,14 @@ using Consul.Fast.Tests.Harness.History;
 
 namespace Consul.Fast.Chaos.Tests.Checks;
 
-/// <summary>What must be true when all faults are over.</summary>
+/// <summary>The invariants that must hold after all faults are healed.</summary>
 internal static class FinalChecks
 {
     private const int FinalReader = 99;
     private static readonly TimeSpan s_healing = TimeSpan.FromSeconds(60);
     private static readonly string[] s_crashes = ["Unhandled", "Exception", "panic: ", "   at Consul.Fast", "fatal error", "Process terminated"];
 
-    /// <summary>Heals everything, lets the clients see that all is well, stops them, and checks what they were told.</summary>
+    /// <summary>Heals all faults, waits for the clients to make progress, stops them, and verifies the responses they recorded.</summary>
     public static async Task AllWell(LabCluster cluster, ClientLoad load)
     {
         cluster.HealAll();
@@ -25,7 +25,7 @@ internal static class FinalChecks
         LogsAreClean(cluster.Servers);
     }
 
-    /// <summary>One leads, all the others follow it, and all have applied the same log to the same tables.</summary>
+    /// <summary>Waits until there is one leader, all other servers follow it, and all have the same applied index and state.</summary>
     public static async Task Converged(LabCluster cluster)
     {
         string difference = "";
@@ -44,7 +44,7 @@ internal static class FinalChecks
         foreach (RaftState? state in await States(cluster)) cluster.Diary.Note($"at last: {state}");
     }
 
-    /// <summary>No server ever printed what a crash prints, and all that should run do.</summary>
+    /// <summary>Asserts that no server logged a crash and that every server that should be running is running.</summary>
     public static void LogsAreClean(IReadOnlyList<LabServer> servers)
     {
         foreach (LabServer server in servers)
@@ -64,7 +64,7 @@ internal static class FinalChecks
     private static Task<RaftState?[]> States(LabCluster cluster) =>
         Task.WhenAll(cluster.Servers.Select(static server => server.RaftAsync()));
 
-    /// <summary>The first thing in which servers differ; empty when there is none.</summary>
+    /// <summary>Describes the first difference between the servers, or returns an empty string if there is none.</summary>
     private static async Task<string> Difference(LabCluster cluster)
     {
         RaftState?[] states = await States(cluster);
@@ -84,8 +84,8 @@ internal static class FinalChecks
         return "";
     }
 
-    /// <summary>What clients were told is true, and was at every moment.</summary>
-    /// <param name="servers">Ways to what the clients worked with.</param>
+    /// <summary>Verifies the final state against the clients' records, and checks that their history is linearizable.</summary>
+    /// <param name="servers">HTTP clients for the datacenter that the load ran against.</param>
     public static async Task EverythingIsThere(IReadOnlyList<LabHttp> servers, ClientLoad load, Diary diary)
     {
         LoadRecords records = load.Records;

@@ -6,8 +6,8 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Chaos.Tests.Lab;
 
 /// <summary>
-/// What happened when, and the files that tell more. A test that fails leaves both in a folder that its failure names;
-/// <c>CONSUL_FAST_CHAOS_LOGS</c> names a folder that gets those of every test. Thread safe.
+/// A timestamped event log of one test, plus related files. When the test fails, they are saved to a folder that the failure message names.
+/// If <c>CONSUL_FAST_CHAOS_LOGS</c> names a folder, every test's files are saved there. Thread safe.
 /// </summary>
 internal sealed class Diary
 {
@@ -26,7 +26,7 @@ internal sealed class Diary
         _kept.Add(_file);
     }
 
-    /// <summary>In the names of the networks and folders of this test, and of no other.</summary>
+    /// <summary>A name unique to this test, used in the names of its networks and folders.</summary>
     public string Lab { get; } = LabNetwork.NewName();
 
     public TimeSpan Now => _watch.Elapsed;
@@ -42,7 +42,7 @@ internal sealed class Diary
         }
     }
 
-    /// <summary>The path of a file of this test's, which is saved with the diary.</summary>
+    /// <summary>Returns the path for a new file that is saved with the diary.</summary>
     public string NewFile(string name)
     {
         string file = Path.Combine(Path.GetDirectoryName(_file)!, name);
@@ -50,13 +50,13 @@ internal sealed class Diary
         return file;
     }
 
-    /// <summary>A file to save with the diary.</summary>
+    /// <summary>Registers a file to be saved with the diary.</summary>
     public void Keep(string file)
     {
         lock (_gate) _kept.Add(file);
     }
 
-    /// <summary>Runs a test, which must leave nothing behind; when it fails, its failure says where its files are.</summary>
+    /// <summary>Runs a test and checks that it leaked no resources. On failure, the error names the folder with the test's files.</summary>
     public async Task Tell(Func<Task> test)
     {
         try
@@ -72,7 +72,7 @@ internal sealed class Diary
         }
     }
 
-    /// <returns>The folder in which the files are now.</returns>
+    /// <returns>The folder that the files were saved to.</returns>
     public string Save()
     {
         string root = Environment.GetEnvironmentVariable(Variable) is { Length: > 0 } given

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>Some servers that form one cluster, the network between them, and a diary of what was done to them.</summary>
+/// <summary>The servers of one cluster, the network between them, and a diary of the injected faults.</summary>
 internal sealed class LabCluster : IDisposable
 {
     private const int DiskMegabytes = 300;
@@ -24,11 +24,11 @@ internal sealed class LabCluster : IDisposable
 
     public IReadOnlyList<LabServer> Servers => _servers;
 
-    /// <summary>How many servers can be missing while the others still agree.</summary>
+    /// <summary>The number of servers that can fail without losing quorum.</summary>
     public int Minority => (_servers.Count - 1) / 2;
 
-    /// <summary>Starts servers that never met before and waits until they have a leader and all of them vote.</summary>
-    /// <param name="config">More keys of their configuration, without braces.</param>
+    /// <summary>Starts a new cluster and waits until it has a leader and all servers are voters.</summary>
+    /// <param name="config">Additional JSON configuration keys, without the enclosing braces.</param>
     public static async Task<LabCluster> StartAsync(int servers, Diary diary, string config = "")
     {
         LabMachine.Require();
@@ -57,7 +57,7 @@ internal sealed class LabCluster : IDisposable
         }
     }
 
-    /// <summary>The server that leads in the newest term, of those that answer; null when none does.</summary>
+    /// <summary>Returns the responding server that is the leader in the highest term, or null if there is none.</summary>
     public async Task<LabServer?> FindLeader(IReadOnlyList<LabServer>? among = null)
     {
         among ??= Servers;
@@ -66,7 +66,7 @@ internal sealed class LabCluster : IDisposable
             .Select(static each => each.First).FirstOrDefault();
     }
 
-    /// <summary>Waits until one of the servers leads and answers a consistent read, as it does once it is sure of its followers.</summary>
+    /// <summary>Waits until one of the servers is the leader and serves a consistent read, which requires a quorum.</summary>
     public async Task<LabServer> WaitForLeader(IReadOnlyList<LabServer>? among = null, TimeSpan? deadline = null)
     {
         LabServer? leader = null;
@@ -81,7 +81,7 @@ internal sealed class LabCluster : IDisposable
         return leader!;
     }
 
-    /// <summary>Waits until all servers agree that all of them vote; servers that were taken for dead come back slowly.</summary>
+    /// <summary>Waits until every server reports all servers as voters. Servers that were removed as dead are slow to rejoin.</summary>
     public Task WaitForVoters(TimeSpan? deadline = null)
     {
         string[] all = [.. Servers.Select(static server => server.Name)];
@@ -92,7 +92,7 @@ internal sealed class LabCluster : IDisposable
             deadline);
     }
 
-    /// <summary>Takes back every fault there may be, and starts what does not run.</summary>
+    /// <summary>Heals all faults and restarts stopped servers.</summary>
     public void HealAll()
     {
         Network.HealAll();
@@ -107,7 +107,7 @@ internal sealed class LabCluster : IDisposable
         }
     }
 
-    /// <summary>Cuts servers off from the others, in both directions.</summary>
+    /// <summary>Partitions the given servers from the others, in both directions.</summary>
     public void CutOff(IReadOnlyCollection<LabServer> part)
     {
         foreach ((LabServer one, LabServer other) in Pairs().Where(pair => part.Contains(pair.One) != part.Contains(pair.Other)))
@@ -116,7 +116,7 @@ internal sealed class LabCluster : IDisposable
         }
     }
 
-    /// <summary>Servers that ended though nobody asked them to.</summary>
+    /// <summary>Servers that exited unexpectedly.</summary>
     public IEnumerable<LabServer> Crashed => Servers.Where(static server => server.IsMeantToRun && server.HasEnded);
 
     public IEnumerable<(LabServer One, LabServer Other)> Pairs() =>

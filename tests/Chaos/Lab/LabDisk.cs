@@ -3,8 +3,8 @@ using System.Globalization;
 namespace Consul.Fast.Chaos.Tests.Lab;
 
 /// <summary>
-/// The disk of one server: a file system in a file in memory, which can be filled up and which can be stalled, so that
-/// whoever writes or syncs hangs in the kernel until it goes on. A process that hangs there cannot even be killed.
+/// One server's disk: a file system in an in-memory image file. It can be filled, or stalled so that writes and syncs block in the kernel
+/// until it is resumed. A process that is blocked there cannot even be killed.
 /// </summary>
 internal sealed class LabDisk : IDisposable
 {
@@ -13,12 +13,12 @@ internal sealed class LabDisk : IDisposable
 
     private LabDisk(string path) => Path = path;
 
-    /// <summary>Where it is mounted.</summary>
+    /// <summary>The mount point.</summary>
     public string Path { get; }
 
     private string Ballast => System.IO.Path.Combine(Path, "ballast");
 
-    /// <param name="path">An empty folder, which becomes the root of the disk.</param>
+    /// <param name="path">An empty folder to use as the mount point.</param>
     public static LabDisk Create(string path, int megabytes)
     {
         Directory.CreateDirectory(path);
@@ -26,19 +26,19 @@ internal sealed class LabDisk : IDisposable
         try
         {
             using (FileStream file = File.Create(image)) file.SetLength((long)megabytes << 20);
-            // No journal: it would be written while the disk is stalled for those who write.
+            // No journal: it would still be written while the disk is stalled for writers.
             Tool.Run("mkfs.ext4", "-q", "-F", "-m", "0", "-O", "^has_journal", "-E", "nodiscard,lazy_itable_init=1", image);
             Tool.Run("mount", "-o", "loop", image, path);
             return new LabDisk(path);
         }
         finally
         {
-            // Its content lives as long as it is mounted.
+            // The image's content persists as long as it is mounted.
             File.Delete(image);
         }
     }
 
-    /// <summary>Takes all the space that is left.</summary>
+    /// <summary>Uses up all remaining space.</summary>
     public void Fill()
     {
         long size = new DriveInfo(Path).AvailableFreeSpace;

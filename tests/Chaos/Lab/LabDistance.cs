@@ -9,8 +9,8 @@ using Microsoft.Win32.SafeHandles;
 namespace Consul.Fast.Chaos.Tests.Lab;
 
 /// <summary>
-/// Makes some servers far from others: packets between them go through this process, which holds them back. Each server has a device
-/// whose other end is a file here. Works without support of the kernel for delays.
+/// Adds latency between servers by routing their packets through this process, which delays them. Each server has a TUN device that this
+/// process holds open. Needs no kernel support for delays.
 /// </summary>
 internal sealed partial class LabDistance : IDisposable
 {
@@ -28,8 +28,8 @@ internal sealed partial class LabDistance : IDisposable
     private readonly Channel<(long Due, byte[] Packet)>[,] _ways;
     private readonly IPAddress[] _addresses;
 
-    /// <param name="servers">How many there are.</param>
-    /// <param name="delayOf">How long a packet takes from one server to another; zero leaves the pair as it is.</param>
+    /// <param name="servers">The number of servers.</param>
+    /// <param name="delayOf">The one-way delay from one server to another; zero leaves the pair's route unchanged.</param>
     public LabDistance(LabNetwork network, int servers, Func<int, int, TimeSpan> delayOf)
     {
         _addresses = [.. Enumerable.Range(0, servers).Select(server => IPAddress.Parse(network.Address(server)))];
@@ -58,7 +58,7 @@ internal sealed partial class LabDistance : IDisposable
     public void Dispose()
     {
         _stop.Cancel();
-        // The devices go with their namespaces, and the readers with their devices.
+        // The devices are removed with their namespaces, which also ends the reader threads.
         foreach (SafeFileHandle end in _ends) end.Dispose();
         _stop.Dispose();
     }
@@ -96,7 +96,7 @@ internal sealed partial class LabDistance : IDisposable
         }
         catch (ObjectDisposedException)
         {
-            // The lab ends.
+            // The lab is shutting down.
         }
     }
 
@@ -114,11 +114,11 @@ internal sealed partial class LabDistance : IDisposable
         }
         catch (Exception exception) when (exception is ObjectDisposedException or OperationCanceledException)
         {
-            // The lab ends.
+            // The lab is shutting down.
         }
     }
 
-    /// <summary>The device has no positions, which files of the runtime insist on.</summary>
+    /// <summary>The TUN device is not seekable, which the runtime's file APIs require.</summary>
     [LibraryImport("libc", EntryPoint = "read", SetLastError = true)]
     private static partial nint ReadPacket(SafeFileHandle file, byte[] packet, nint size);
 

@@ -5,8 +5,8 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Chaos.Tests.Lab;
 
 /// <summary>
-/// HTTP to a server that may be dead, stopped or cut off: whatever happens is an outcome, and none takes longer than the
-/// time-out. Thread safe.
+/// An HTTP client for a server that may be dead, paused or partitioned. Failures are returned as results, and no request takes longer than
+/// the timeout. Thread safe.
 /// </summary>
 internal sealed class LabHttp : IDisposable
 {
@@ -15,7 +15,7 @@ internal sealed class LabHttp : IDisposable
     private readonly string _root;
     private readonly HttpClient _http;
 
-    /// <param name="datacenter">What all requests are for; empty for the server's own.</param>
+    /// <param name="datacenter">The target datacenter of all requests; empty for the server's own.</param>
     public LabHttp(string address, TimeSpan timeout, string datacenter = "")
     {
         Address = address;
@@ -39,8 +39,8 @@ internal sealed class LabHttp : IDisposable
     {
         if (_datacenter.Length > 0) path += $"{(path.Contains('?') ? '&' : '?')}dc={_datacenter}";
         using var request = new HttpRequestMessage(method, _root + path);
-        // A request with a body, even an empty one, is never sent twice by the handler. Without it a deletion whose answer was lost
-        // with its connection would be sent again, and look as if it had never left when nobody listens any more.
+        // The handler never retries a request that has a body, even an empty one. Otherwise a DELETE whose response was lost with its
+        // connection would be retried, and would appear as never sent if the server is down by then.
         if (body is not null) request.Content = new ByteArrayContent(Encoding.UTF8.GetBytes(body));
         try
         {

@@ -2,22 +2,24 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>Whether this machine lets us make networks and disks.</summary>
+/// <summary>Checks whether this machine allows creating the lab's networks and disks.</summary>
 internal static class LabMachine
 {
     private const string RequireVariable = "CONSUL_FAST_REQUIRE_PEERS";
     private static readonly string[] s_programs = ["ip", "nsenter", "mount", "umount", "mkfs.ext4", "fsfreeze"];
 
-    /// <summary>Why the tests are skipped; null when they run, if only to fail loudly because they must not be left out.</summary>
+    /// <summary>The reason to skip the tests, or null if they run. Required tests always run, even if only to fail.</summary>
     public static string? SkipReason => Environment.GetEnvironmentVariable(RequireVariable) == "1" ? null : Missing;
 
-    /// <summary>What a lab cannot be made without; null when all is there.</summary>
+    /// <summary>Describes a missing prerequisite; null if there is none.</summary>
     public static string? Missing { get; } = FindMissing();
 
-    /// <summary>True when the servers are real Consul servers, which shows that the tests ask for nothing that those do not do.</summary>
+    /// <summary>
+    /// True when the tests run against the real Consul binary, to verify that they expect nothing that Consul does not do.
+    /// </summary>
     public static bool TestsReference => Path.GetFileName(ProgramFile.FullPath) == "consul";
 
-    /// <exception cref="InvalidOperationException">Something is missing, and the tests were not allowed to be skipped.</exception>
+    /// <exception cref="InvalidOperationException">A prerequisite is missing, and skipping the tests is not allowed.</exception>
     public static void Require()
     {
         if (Missing is { } missing) throw new InvalidOperationException($"{missing}: servers under faults were NOT tested.");

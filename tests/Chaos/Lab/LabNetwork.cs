@@ -4,14 +4,14 @@ using System.Net.NetworkInformation;
 namespace Consul.Fast.Chaos.Tests.Lab;
 
 /// <summary>
-/// A bridge with a network namespace for each server. What a server gets from another one can be dropped on its way in, so
-/// that the sender notices nothing; the test, at home on the bridge, reaches every server at all times. Not thread safe.
+/// A bridge with one network namespace per server. Traffic between servers can be dropped on ingress, so the sender gets no error. The test
+/// runs on the bridge itself and can always reach every server. Not thread safe.
 /// </summary>
 internal sealed class LabNetwork : IDisposable
 {
     public const string Prefix = "cfx";
 
-    /// <summary>Rules are asked by number: the drops come first, then the table of the machine's own addresses.</summary>
+    /// <summary>Routing rules are evaluated by priority: the drop rules first, then the local routing table.</summary>
     private const string DropPriority = "5";
     private const string LocalPriority = "10";
 
@@ -24,10 +24,10 @@ internal sealed class LabNetwork : IDisposable
 
     private LabNetwork(string name, int servers) => (Name, _servers) = (name, servers);
 
-    /// <summary>That of the bridge; all other parts begin with it.</summary>
+    /// <summary>The bridge's name, which is also the prefix of all other device and namespace names.</summary>
     public string Name { get; }
 
-    /// <summary>The id of the process and a letter: names of devices are short.</summary>
+    /// <summary>Builds a name from the process ID and one letter, because device names must be short.</summary>
     public static string NewName() =>
         string.Create(CultureInfo.InvariantCulture, $"{Prefix}{Environment.ProcessId}{(char)('a' + (Interlocked.Increment(ref s_labs) % 26))}");
 
@@ -50,14 +50,14 @@ internal sealed class LabNetwork : IDisposable
         }
     }
 
-    /// <summary>Where the test itself is at home.</summary>
+    /// <summary>The test process's own address on the bridge.</summary>
     public string Home => $"{_subnet}.1";
 
     public string Address(int server) => string.Create(CultureInfo.InvariantCulture, $"{_subnet}.{server + 11}");
 
     public string Namespace(int server) => string.Create(CultureInfo.InvariantCulture, $"{Name}n{server}");
 
-    /// <summary>From now on nothing that one server sends reaches another one.</summary>
+    /// <summary>Drops all further traffic from one server to another.</summary>
     public void Drop(int from, int to)
     {
         if (from == to || !_dropped.Add((from, to))) return;
@@ -70,7 +70,7 @@ internal sealed class LabNetwork : IDisposable
         Tool.Run("ip", "-n", Namespace(to), "rule", "del", "pref", DropPriority, "from", Address(from), "blackhole");
     }
 
-    /// <summary>True when neither server hears the other or only one does.</summary>
+    /// <summary>True if traffic between the two servers is dropped in either direction.</summary>
     public bool IsCut(int one, int other) => _dropped.Contains((one, other)) || _dropped.Contains((other, one));
 
     public void HealAll()
@@ -82,7 +82,7 @@ internal sealed class LabNetwork : IDisposable
     {
         for (int server = 0; server < _servers; server++)
         {
-            // It would go with the namespace, but at some later time.
+            // Deleting the namespace would also remove the link, but asynchronously.
             Tool.TryRun(out _, "ip", "link", "del", $"{Namespace(server)}c");
             Tool.TryRun(out _, "ip", "netns", "del", Namespace(server));
         }
@@ -104,7 +104,7 @@ internal sealed class LabNetwork : IDisposable
         Tool.Run("ip", "-n", name, "rule", "del", "pref", "0");
     }
 
-    /// <summary>Of the process id, moved on where another run has it already.</summary>
+    /// <summary>Derives a subnet from the process ID, skipping subnets that other runs use.</summary>
     private static string FreeSubnet()
     {
         HashSet<string> taken =

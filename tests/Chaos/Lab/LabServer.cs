@@ -4,13 +4,13 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>One server or client agent: a process in a namespace of its own, with a disk of its own, that can be started again and again.</summary>
+/// <summary>A server or client agent: a restartable process with its own network namespace and disk.</summary>
 internal sealed class LabServer : IDisposable
 {
     /// <summary>Name of the folder on which the disk is mounted.</summary>
     public const string DiskName = "disk";
 
-    /// <summary>What a server that has run out of files may still open.</summary>
+    /// <summary>The number of descriptors that a server can still open while its file limit is lowered.</summary>
     private const int SpareFiles = 8;
 
     private readonly string _folder;
@@ -34,7 +34,7 @@ internal sealed class LabServer : IDisposable
         Disk = LabDisk.Create(Path.Combine(_folder, DiskName), diskMegabytes);
     }
 
-    /// <summary>From 0.</summary>
+    /// <summary>Zero-based.</summary>
     public int Index { get; }
 
     public string Name { get; }
@@ -45,15 +45,15 @@ internal sealed class LabServer : IDisposable
 
     public SyncFaults SyncFaults { get; } = new();
 
-    /// <summary>For questions of the test itself: waits two seconds at most.</summary>
+    /// <summary>The client for the test's own requests, with a two-second timeout.</summary>
     public LabHttp Http { get; }
 
     public OversizedRequests Oversized { get; }
 
-    /// <summary>What all processes of this server printed.</summary>
+    /// <summary>The combined output of all of this server's processes.</summary>
     public string LogFile => Path.Combine(_folder, $"{Name}.log");
 
-    /// <summary>False between the moments at which the test ends and starts it.</summary>
+    /// <summary>False while the test has the server stopped.</summary>
     public bool IsMeantToRun { get; private set; }
 
     public bool IsPaused { get; private set; }
@@ -67,10 +67,10 @@ internal sealed class LabServer : IDisposable
             ProgramFile.FullPath, "agent", $"-node={Name}", $"-bind={Address}", $"-client={Address}",
             $"-data-dir={Path.Combine(Disk.Path, "data")}", $"-config-file={_configFile}",
         ];
-        // Each program becomes the next one: the process started here is the server.
+        // Each program execs the next, so the process started here becomes the server.
         string[] words = ["-c", "exec \"$@\" >>\"$0\" 2>&1", LogFile, "nsenter", $"--net=/run/netns/{_namespace}", .. agent];
         var start = new ProcessStartInfo("/bin/sh", words) { WorkingDirectory = _folder };
-        // They are ours, and no settings of an agent.
+        // These variables configure the tests, not the agent.
         foreach (string name in start.Environment.Keys.Where(IsOurs).ToArray()) start.Environment.Remove(name);
         foreach ((string name, string value) in SyncFaults.Environment) start.Environment[name] = value;
         _process?.Dispose();
@@ -80,10 +80,10 @@ internal sealed class LabServer : IDisposable
         IsPaused = false;
     }
 
-    /// <summary>kill -9, and the end of the process.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public Task KillAsync() => EndAsync(Signal.Kill);
 
-    /// <summary>The end that an operator asks for; the server stays a member of the cluster.</summary>
+    /// <summary>Sends SIGTERM, as an operator would; the server remains a cluster member.</summary>
     public Task TerminateAsync() => EndAsync(Signal.Terminate);
 
     public void Pause()
@@ -98,7 +98,7 @@ internal sealed class LabServer : IDisposable
         IsPaused = false;
     }
 
-    /// <summary>Leaves it hardly more file descriptors than it has taken.</summary>
+    /// <summary>Lowers the server's file descriptor limit to just above its current usage.</summary>
     public void TakeFiles() => LimitFiles(Directory.GetFileSystemEntries($"/proc/{_process!.Id}/fd").Length + SpareFiles);
 
     public void GiveFiles()
@@ -108,11 +108,11 @@ internal sealed class LabServer : IDisposable
         LimitFiles(int.Parse(limits.Split(' ', StringSplitOptions.RemoveEmptyEntries)[4], CultureInfo.InvariantCulture));
     }
 
-    /// <summary>Null when it does not answer.</summary>
+    /// <summary>Returns the server's Raft state, or null if it does not respond.</summary>
     public async Task<RaftState?> RaftAsync() =>
         (await Http.Get("/v1/agent/self")).Answer is { Status: 200 } answer ? RaftState.Of(answer.Json) : null;
 
-    /// <summary>Ids of the servers that vote, as this server knows it; null when it does not answer.</summary>
+    /// <summary>Returns the node names of the voters as this server sees them, or null if it does not respond.</summary>
     public async Task<IReadOnlyList<string>?> VotersAsync()
     {
         Reply reply = await Http.Get("/v1/operator/raft/configuration?stale");

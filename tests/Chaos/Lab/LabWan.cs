@@ -3,10 +3,10 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>Datacenters of one or more servers and a client agent each, far from each other, joined in the WAN.</summary>
+/// <summary>WAN-federated datacenters with latency between them. Each has one or more servers and one client agent.</summary>
 internal sealed class LabWan : IDisposable
 {
-    /// <summary>Room for the writes of hours; what is not used costs nothing.</summary>
+    /// <summary>Enough for hours of writes; unused space costs nothing.</summary>
     private const int DiskMegabytes = 4000;
     private readonly LabDistance _distance;
     private readonly List<LabServer> _agents = [];
@@ -21,7 +21,7 @@ internal sealed class LabWan : IDisposable
         Network = LabNetwork.Create(diary.Lab, places.Length);
         try
         {
-            // Ten milliseconds to the neighbour, twenty to the one after it.
+            // 10 ms to an adjacent datacenter, 20 ms to the next one.
             _distance = new LabDistance(Network, places.Length, (from, to) => TimeSpan.FromMilliseconds(10 * Math.Abs(places[from] - places[to])));
             for (int index = 0; index < places.Length; index++)
             {
@@ -42,12 +42,12 @@ internal sealed class LabWan : IDisposable
 
     public LabNetwork Network { get; }
 
-    /// <summary>The servers, and then the client agents, both in the order of the datacenters.</summary>
+    /// <summary>The servers, followed by the client agents, each in datacenter order.</summary>
     public IReadOnlyList<LabServer> Agents => _agents;
 
     public IReadOnlyList<string> Datacenters { get; }
 
-    /// <summary>The datacenter of each agent, from 0.</summary>
+    /// <summary>The zero-based datacenter index of each agent.</summary>
     public IReadOnlyList<int> Places { get; }
 
     /// <param name="sizes">How many servers each datacenter has.</param>
@@ -71,7 +71,7 @@ internal sealed class LabWan : IDisposable
         }
     }
 
-    /// <summary>Waits until every agent answers for every datacenter.</summary>
+    /// <summary>Waits until every agent can serve requests for every datacenter.</summary>
     public async Task WaitForAllAsync(TimeSpan deadline)
     {
         foreach (LabServer server in Agents)
@@ -94,7 +94,7 @@ internal sealed class LabWan : IDisposable
         }
     }
 
-    /// <summary>Cuts the servers of a datacenter off from those of another one, in both directions.</summary>
+    /// <summary>Partitions two datacenters from each other, in both directions.</summary>
     public void Cut(int one, int other)
     {
         foreach (LabServer from in Agents)

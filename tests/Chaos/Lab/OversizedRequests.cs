@@ -2,7 +2,9 @@ using System.Net;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>Clients that send one server bodies far above every limit, with and without a declared length, until they are stopped.</summary>
+/// <summary>
+/// Clients that keep sending one server request bodies far above every limit, with and without Content-Length, until stopped.
+/// </summary>
 internal sealed class OversizedRequests(string address) : IDisposable
 {
     private const int Clients = 2;
@@ -19,7 +21,7 @@ internal sealed class OversizedRequests(string address) : IDisposable
         _work = Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => Task.Run(() => SendAsync(_stop.Token))));
     }
 
-    /// <exception cref="InvalidOperationException">A request was taken.</exception>
+    /// <exception cref="InvalidOperationException">The server accepted a request.</exception>
     public async Task EndAsync()
     {
         if (_stop is null) return;
@@ -45,7 +47,7 @@ internal sealed class OversizedRequests(string address) : IDisposable
             }
             catch (Exception fault) when (fault is HttpRequestException or OperationCanceledException)
             {
-                // The server is gone, has closed the connection while it was sent to, or the fault is over.
+                // The server is down or closed the connection during the upload, or the fault has ended.
             }
         }
     }

@@ -3,15 +3,15 @@ using System.Text.Json;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>What a server says of its own part in Raft.</summary>
+/// <summary>A server's Raft state, as the server reports it.</summary>
 internal sealed record RaftState(string State, long Term, long Applied, long Committed, long LastLog)
 {
     public bool Leads => State == "Leader";
 
-    /// <summary>True when all it has is committed and applied.</summary>
+    /// <summary>True when the server's whole log is committed and applied.</summary>
     public bool IsSettled => Applied == Committed && Committed == LastLog;
 
-    /// <param name="self">The answer of <c>/v1/agent/self</c>.</param>
+    /// <param name="self">The response of <c>/v1/agent/self</c>.</param>
     public static RaftState Of(JsonElement self)
     {
         JsonElement raft = self.GetProperty("Stats").GetProperty("raft");

@@ -2,10 +2,10 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>What a lab must not leave behind: processes, disks, networks.</summary>
+/// <summary>Checks that a lab leaks no processes, disks or networks.</summary>
 internal static class Remains
 {
-    /// <summary>The kernel takes its time with the last parts of a network.</summary>
+    /// <summary>Asserts that nothing is left. Polls for the network devices, because the kernel removes them asynchronously.</summary>
     public static async Task None(string lab)
     {
         string links = "";

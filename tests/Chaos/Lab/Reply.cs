@@ -4,18 +4,18 @@ namespace Consul.Fast.Chaos.Tests.Lab;
 
 internal enum ReplyKind
 {
-    /// <summary>An HTTP answer of whatever status came back.</summary>
+    /// <summary>An HTTP response was received, with any status.</summary>
     Answered,
 
     /// <summary>No connection could be made: the server never saw the request.</summary>
     NotSent,
 
-    /// <summary>The request may have been seen, but no answer came in time.</summary>
+    /// <summary>The server may have seen the request, but no response arrived in time.</summary>
     Lost,
 }
 
-/// <param name="Answer">Present when answered.</param>
-/// <param name="Error">Empty when answered.</param>
+/// <param name="Answer">The response, if one was received.</param>
+/// <param name="Error">Empty if a response was received.</param>
 internal readonly record struct Reply(ReplyKind Kind, Answer? Answer, string Error)
 {
     public bool Is(int status) => Answer?.Status == status;

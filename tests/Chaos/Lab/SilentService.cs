@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>A host outside the cluster that takes connections and never says or reads anything.</summary>
+/// <summary>An external service that accepts connections but never reads or writes.</summary>
 internal sealed class SilentService : IDisposable
 {
     private readonly Socket _listener = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -4,9 +4,7 @@ using System.Text.RegularExpressions;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>
-/// Removes what a run that was killed left behind: its servers, disks and networks, known by its process id in their names.
-/// </summary>
+/// <summary>Removes the servers, disks and networks left behind by killed test runs, identified by the process ID in their names.</summary>
 internal static partial class Sweep
 {
     public static void DeadRuns()
@@ -24,7 +22,7 @@ internal static partial class Sweep
         }
     }
 
-    /// <summary>The servers that run in a namespace, whatever started them.</summary>
+    /// <summary>Returns the IDs of all processes in a namespace, regardless of what started them.</summary>
     public static IReadOnlyList<int> ProcessesIn(string name)
     {
         Tool.TryRun(out string ids, "ip", "netns", "pids", name);
@@ -43,12 +41,12 @@ internal static partial class Sweep
             }
             catch (ArgumentException)
             {
-                // It ended by itself meanwhile.
+                // The process has already exited.
             }
         }
     }
 
-    /// <summary>Processes that hang in a stalled disk could not be killed.</summary>
+    /// <summary>Unfreezes the disks first, because a process that is blocked on a frozen disk cannot be killed.</summary>
     private static void UnstallDisks()
     {
         foreach (string mount in DeadMounts()) Tool.TryRun(out _, "fsfreeze", "--unfreeze", mount);

@@ -2,14 +2,14 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Chaos.Tests.Lab;
 
-/// <summary>Programs of the system, called one after the other.</summary>
+/// <summary>Runs system programs synchronously.</summary>
 internal static class Tool
 {
-    /// <summary>Those of the search path, and those of the superuser, which a search path may lack.</summary>
+    /// <summary>The folders in PATH, plus the sbin folders, which PATH may lack.</summary>
     public static IReadOnlyList<string> Folders { get; } =
         [.. (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':', StringSplitOptions.RemoveEmptyEntries), "/usr/sbin", "/sbin"];
 
-    /// <exception cref="InvalidOperationException">The program failed; the message has what it said.</exception>
+    /// <exception cref="InvalidOperationException">The program failed; the message contains its output.</exception>
     public static void Run(string program, params string[] words)
     {
         if (!TryRun(out string output, program, words))
@@ -18,7 +18,7 @@ internal static class Tool
         }
     }
 
-    /// <param name="output">Both streams.</param>
+    /// <param name="output">Standard output followed by standard error.</param>
     public static bool TryRun(out string output, string program, params string[] words)
     {
         string path = Folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) ?? program;

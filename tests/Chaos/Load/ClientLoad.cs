@@ -2,7 +2,7 @@ using Consul.Fast.Chaos.Tests.Lab;
 
 namespace Consul.Fast.Chaos.Tests.Load;
 
-/// <summary>Clients that work until they are stopped, at a pace that leaves the machine to the servers.</summary>
+/// <summary>Clients that generate load until stopped, paced so that they do not starve the servers.</summary>
 internal sealed class ClientLoad : IDisposable
 {
     private const int RegisterClients = 6;
@@ -17,9 +17,9 @@ internal sealed class ClientLoad : IDisposable
     private readonly List<Task> _loops = [];
     private readonly Diary _diary;
 
-    /// <param name="targets">The servers that the clients know.</param>
-    /// <param name="datacenter">What they work with, through whatever server; empty for that of the servers.</param>
-    /// <param name="registerClients">How many change registers; the others write the journal.</param>
+    /// <param name="targets">The servers that the clients send requests to.</param>
+    /// <param name="datacenter">The target datacenter of all requests; empty for the servers' own.</param>
+    /// <param name="registerClients">The number of register clients; the other clients write the journal.</param>
     public ClientLoad(
         IReadOnlyList<LabServer> targets, Diary diary, int seed, string datacenter = "", int registerClients = RegisterClients)
     {
@@ -47,10 +47,10 @@ internal sealed class ClientLoad : IDisposable
 
     public LoadRecords Records { get; }
 
-    /// <summary>How many sets of keys were used by now.</summary>
+    /// <summary>The number of key sets used so far.</summary>
     public Func<int> Eras { get; }
 
-    /// <summary>Waits for the requests under way; fails with what a client found wrong at once.</summary>
+    /// <summary>Stops the clients and waits for in-flight requests. Rethrows any error that a client detected while running.</summary>
     public async Task StopAsync()
     {
         await _stop.CancelAsync();
@@ -76,7 +76,7 @@ internal sealed class ClientLoad : IDisposable
         }
         catch (OperationCanceledException)
         {
-            // Stopped while it waited for its turn.
+            // Stopped while waiting for the next tick.
         }
     }
 }

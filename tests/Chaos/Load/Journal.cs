@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Consul.Fast.Chaos.Tests.Load;
 
-/// <summary>Keys that are written once each, and what their writers were told. Thread safe.</summary>
+/// <summary>Tracks write-once keys and whether each write was acknowledged or rejected. Thread safe.</summary>
 internal sealed class Journal
 {
     public const string Folder = "journal/";
@@ -15,7 +15,7 @@ internal sealed class Journal
 
     public void Refuse(string key, string value) => _refused[key] = value;
 
-    /// <summary>What is wrong with the content of a server; empty when nothing is.</summary>
+    /// <summary>Returns the discrepancies between the recorded writes and a server's content.</summary>
     /// <param name="present">Values of all keys below <see cref="Folder"/>.</param>
     public IEnumerable<string> Faults(IReadOnlyDictionary<string, string> present)
     {

@@ -3,7 +3,7 @@ using Consul.Fast.Chaos.Tests.Lab;
 
 namespace Consul.Fast.Chaos.Tests.Load;
 
-/// <summary>One client that writes new keys one after the other, each to a server of its choice.</summary>
+/// <summary>A client that writes new keys sequentially, each to a random server.</summary>
 internal sealed class JournalClient(int number, int seed, IReadOnlyList<LabHttp> servers, LoadRecords records)
 {
     private const int LongestValue = 3000;

@@ -5,11 +5,11 @@ using Consul.Fast.Chaos.Tests.Lab;
 namespace Consul.Fast.Chaos.Tests.Load;
 
 /// <summary>
-/// Copies the keys below a prefix from another datacenter into that of its agent, with the calls of consul-replicate and under a
-/// supervisor: after an error it begins anew with the state that it has written.
+/// Replicates the keys under a prefix from another datacenter into its agent's datacenter, using the same requests as consul-replicate.
+/// After an error it restarts from its persisted state, as if run by a supervisor.
 /// </summary>
-/// <param name="agent">In the destination; waits longer than its queries.</param>
-/// <param name="source">The datacenter that is copied.</param>
+/// <param name="agent">An agent in the destination datacenter. Its timeout must exceed the wait time of the blocking queries.</param>
+/// <param name="source">The source datacenter.</param>
 internal sealed class KeyReplicator(LabHttp agent, string source, string prefix)
 {
     private const string Wait = "wait=2000ms";
@@ -17,7 +17,7 @@ internal sealed class KeyReplicator(LabHttp agent, string source, string prefix)
 
     private string StateKey => $"service/consul-replicate/statuses/{source}";
 
-    /// <summary>Copies until it is stopped.</summary>
+    /// <summary>Replicates until stopped.</summary>
     public async Task RunAsync(CancellationToken stop)
     {
         ulong index = 0;
@@ -32,7 +32,7 @@ internal sealed class KeyReplicator(LabHttp agent, string source, string prefix)
 
             ulong found = ulong.Parse(reply.Answer!.Headers["X-Consul-Index"], CultureInfo.InvariantCulture);
             if (found == index) continue;
-            // A lower index means another history: everything is looked at again.
+            // A lower index means that the history changed, so reset the index and rescan.
             index = found < index || !await CopyAsync(reply, found) ? 0 : found;
         }
     }

@@ -4,7 +4,7 @@ using Consul.Fast.Chaos.Tests.Lab;
 
 namespace Consul.Fast.Chaos.Tests.Load;
 
-/// <summary>The keys of a server as its API lists them.</summary>
+/// <summary>Parses KV API responses.</summary>
 internal static class KvListing
 {
     public static string Text(JsonElement entry)
@@ -13,7 +13,7 @@ internal static class KvListing
         return value.ValueKind == JsonValueKind.Null ? "" : Encoding.UTF8.GetString(value.GetBytesFromBase64());
     }
 
-    /// <summary>Keys and values; a tree without keys is answered with 404.</summary>
+    /// <summary>Returns the keys and values. A 404 means that the tree is empty.</summary>
     public static Dictionary<string, string> Read(Reply reply)
     {
         if (reply.Is(404)) return [];

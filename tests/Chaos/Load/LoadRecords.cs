@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness.History;
 
 namespace Consul.Fast.Chaos.Tests.Load;
 
-/// <summary>All that the clients of one run were told. Thread safe.</summary>
+/// <summary>All results that the clients of one run received. Thread safe.</summary>
 internal sealed class LoadRecords(string requestFile) : IDisposable
 {
     private readonly ConcurrentDictionary<string, int> _failures = [];
@@ -18,7 +18,7 @@ internal sealed class LoadRecords(string requestFile) : IDisposable
 
     public RequestLog Requests { get; } = new(requestFile);
 
-    /// <summary>Writes that were answered with their result: the measure of progress.</summary>
+    /// <summary>The number of writes that returned a result; used to measure progress.</summary>
     public int AnsweredWrites => Volatile.Read(ref _answered);
 
     public int FailedWrites => _failures.Values.Sum();
@@ -33,6 +33,6 @@ internal sealed class LoadRecords(string requestFile) : IDisposable
         _failures.AddOrUpdate(text.Length > 100 ? text[..100] : text, 1, static (_, count) => count + 1);
     }
 
-    /// <summary>The kinds of failures, the most frequent ones first.</summary>
+    /// <summary>The distinct failures with their counts, most frequent first.</summary>
     public IEnumerable<string> Failures => _failures.OrderByDescending(static each => each.Value).Take(20).Select(static each => $"{each.Value} x {each.Key.Trim()}");
 }

@@ -3,8 +3,8 @@ using System.Collections.Concurrent;
 namespace Consul.Fast.Chaos.Tests.Load;
 
 /// <summary>
-/// Reads that may return old values: those that a leader answers without asking its followers, and those that any server
-/// answers from its own tables. They can be checked for one thing only, that somebody wrote what they saw. Thread safe.
+/// Tracks reads in the default and stale consistency modes, which may return old values. The only possible check is that each value read
+/// was actually written. Thread safe.
 /// </summary>
 internal sealed class LooseReads
 {
@@ -15,10 +15,10 @@ internal sealed class LooseReads
 
     public int Count => Volatile.Read(ref _count);
 
-    /// <summary>Before a write is sent.</summary>
+    /// <summary>Records a write before it is sent.</summary>
     public void Mean(string key, string value) => _meant[(key, value)] = true;
 
-    /// <summary>After a write certainly had no effect.</summary>
+    /// <summary>Records that a write definitely had no effect.</summary>
     public void Refuse(string key, string value) => _refused[(key, value)] = true;
 
     public void See(string key, string? value)

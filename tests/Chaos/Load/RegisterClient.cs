@@ -6,15 +6,15 @@ using Consul.Fast.Tests.Harness.History;
 namespace Consul.Fast.Chaos.Tests.Load;
 
 /// <summary>
-/// One client that reads and changes a handful of keys, one request after the other, each to a server of its choice. Every
-/// value is written once. The keys change with time, so that each has a history of bearable length.
+/// A client that reads and writes a few keys sequentially, sending each request to a random server. Every written value is unique. The keys
+/// rotate over time to keep each key's history short enough to check.
 /// </summary>
 internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp> servers, LoadRecords records, Func<int> era)
 {
     public const int KeyCount = 4;
     private readonly Random _random = new(seed);
 
-    // What this client last saw at a key, and the index that goes with it.
+    // The value and modify index that this client last read for each key.
     private readonly Dictionary<string, (string? Value, string Index)> _known = [];
     private int _written;
 
@@ -35,7 +35,7 @@ internal sealed class RegisterClient(int number, int seed, IReadOnlyList<LabHttp
         };
     }
 
-    /// <summary>A read that every write acknowledged before must show.</summary>
+    /// <summary>Performs a consistent read, which must reflect all previously acknowledged writes.</summary>
     public async Task Read(LabHttp server, string key)
     {
         Recorder.OpenOperation read = records.History.BeginRead(number, key);

@@ -3,7 +3,7 @@ using Consul.Fast.Chaos.Tests.Lab;
 
 namespace Consul.Fast.Chaos.Tests.Load;
 
-/// <summary>Every request of a run with its times, its server and its answer, for whoever looks for a fault. Thread safe.</summary>
+/// <summary>Logs every request of a run with its timing, server and response, for debugging. Thread safe.</summary>
 internal sealed class RequestLog : IDisposable
 {
     private const int LongestAnswer = 120;
@@ -12,7 +12,7 @@ internal sealed class RequestLog : IDisposable
 
     public RequestLog(string path) => _file = new StreamWriter(path);
 
-    /// <param name="number">Of the client.</param>
+    /// <param name="number">The client number.</param>
     /// <param name="request">Method, path and value.</param>
     public async Task<Reply> Of(int number, LabHttp server, string request, Task<Reply> reply)
     {

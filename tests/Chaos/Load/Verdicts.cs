@@ -2,16 +2,16 @@ using Consul.Fast.Chaos.Tests.Lab;
 
 namespace Consul.Fast.Chaos.Tests.Load;
 
-/// <summary>What the reply to a write says of its effect.</summary>
+/// <summary>Classifies the outcome of a write from its reply.</summary>
 internal static class Verdicts
 {
     /// <summary>
-    /// Errors given before anything was appended to a log. All others, above all "leadership lost while committing log", leave
-    /// open what became of the write.
+    /// Errors that are returned before anything is appended to the log. All other errors, notably "leadership lost while committing log",
+    /// leave the outcome unknown.
     /// </summary>
     private static readonly string[] s_refusals = ["No cluster leader", "node is not the leader", "failed to get conn: dial"];
 
-    /// <summary>True when the write certainly never takes effect.</summary>
+    /// <summary>Returns true if the write will definitely never take effect.</summary>
     public static bool HadNoEffect(Reply reply) => reply.Kind == ReplyKind.NotSent
         || (reply.Answer is { Status: >= 500 } answer && s_refusals.Any(each => answer.Text.Contains(each, StringComparison.Ordinal)));
 }

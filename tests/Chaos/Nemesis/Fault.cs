@@ -8,18 +8,18 @@ internal enum Reach
     /// <summary>A single server.</summary>
     One,
 
-    /// <summary>Fewer servers than half: the others can go on.</summary>
+    /// <summary>Fewer than half of the servers: the others still have a quorum.</summary>
     Minority,
 
-    /// <summary>So many that nobody can go on.</summary>
+    /// <summary>Enough servers to lose quorum.</summary>
     Majority,
 
     All,
 }
 
-/// <summary>Something bad that happens to servers, and its end.</summary>
-/// <param name="Begin">Is given the victims; the first one may be the leader.</param>
-/// <param name="End">Leaves the victims as they were, or at least running.</param>
+/// <summary>A fault that can be injected into servers and healed.</summary>
+/// <param name="Begin">Injects the fault into the victims, the first of which may be the leader.</param>
+/// <param name="End">Heals the fault, leaving the victims as they were, or at least running.</param>
 internal sealed record Fault(
     string Name,
     Reach Reach,
@@ -108,7 +108,7 @@ internal sealed record Fault(
         if (bothWays) cluster.Network.Drop(other.Index, victim.Index);
     }
 
-    /// <summary>One server reaches all; of the others, those with even numbers do not reach those with odd ones.</summary>
+    /// <summary>Splits the other servers into two halves (even and odd) that can reach the bridge server but not each other.</summary>
     private static void Bridge(LabCluster cluster, LabServer bridge)
     {
         LabServer[] others = [.. cluster.Servers.Where(server => server != bridge)];

@@ -6,16 +6,16 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Chaos.Tests.Nemesis;
 
-/// <summary>Carries a schedule out while clients work.</summary>
+/// <summary>Executes a fault schedule under client load.</summary>
 internal sealed class FaultRun(LabCluster cluster, LoadRecords records)
 {
-    /// <summary>A follower that was not reached for long is tried again after ten seconds at the latest.</summary>
+    /// <summary>The leader's backoff for a long-unreachable follower is at most ten seconds.</summary>
     private static readonly TimeSpan s_recoveryMax = TimeSpan.FromSeconds(20);
 
     private TimeSpan _slowest;
 
-    /// <exception cref="TimeoutException">After a fault no client was served for too long.</exception>
-    /// <exception cref="InvalidOperationException">A server ended by itself.</exception>
+    /// <exception cref="TimeoutException">Clients made no progress for too long after a fault.</exception>
+    /// <exception cref="InvalidOperationException">A server exited unexpectedly.</exception>
     public async Task RunAsync(IEnumerable<Step> schedule, TimeSpan duration)
     {
         TimeSpan end = cluster.Diary.Now + duration;

@@ -1,15 +1,15 @@
 namespace Consul.Fast.Chaos.Tests.Nemesis;
 
-/// <summary>The faults of a run, all of them drawn from a seed.</summary>
+/// <summary>Generates a run's faults from a seed.</summary>
 internal static class Schedule
 {
     private const double LongestHold = 5;
     private const double LongestHoldWithoutQuorum = 3.5;
 
-    /// <summary>Faults that can be combined: their ends do not undo each other.</summary>
+    /// <summary>Faults that can be combined, because healing one does not undo another.</summary>
     private static readonly string[] s_combined = ["kill", "pause", "cut off", "stall the disk of", "silence"];
 
-    /// <summary>Goes on for ever; the first steps go through all kinds of faults that exist, in an order of the seed's.</summary>
+    /// <summary>Returns an endless schedule whose first steps cover every kind of fault, in an order determined by the seed.</summary>
     public static IEnumerable<Step> Of(int seed, int servers)
     {
         var random = new Random(seed);

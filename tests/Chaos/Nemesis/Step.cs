@@ -2,12 +2,12 @@ using System.Globalization;
 
 namespace Consul.Fast.Chaos.Tests.Nemesis;
 
-/// <summary>One fault of a schedule, or two at a time.</summary>
-/// <param name="Faults">With how many victims each; victims are not shared.</param>
-/// <param name="LeaderFirst">True when the leader of that moment is the first victim.</param>
-/// <param name="Order">In which order the other servers become victims.</param>
-/// <param name="Hold">How long it lasts.</param>
-/// <param name="Rest">How long nothing happens afterwards.</param>
+/// <summary>One step of a schedule: a single fault, or two concurrent faults.</summary>
+/// <param name="Faults">The faults, each with its number of victims. Faults do not share victims.</param>
+/// <param name="LeaderFirst">True if the current leader is the first victim.</param>
+/// <param name="Order">The order in which the other servers become victims.</param>
+/// <param name="Hold">How long the faults last.</param>
+/// <param name="Rest">The idle time after the faults are healed.</param>
 /// <param name="AwaitRecovery">True when the next step waits until clients are served again.</param>
 internal sealed record Step(
     IReadOnlyList<(Fault Fault, int Victims)> Faults,

@@ -10,25 +10,25 @@ public sealed class AdditionRulesTests
     [InlineData("a! b+", "b")]
     [InlineData("a! b-", "b")]
     [InlineData("a!", "a")]
-    public void Server_that_is_there_already_changes_nothing(string servers, string id) =>
+    public void Existing_server_changes_nothing(string servers, string id) =>
         Assert.Equal(AdditionPlan.Nothing, AdditionRules.Decide(Cluster.Configuration(servers), id, Cluster.Address(id)));
 
     [Fact]
-    public void New_server_gets_no_vote() =>
+    public void New_server_is_added_as_a_non_voter() =>
         Assert.Equal(Change(ConfigurationChangeKind.AddNonVoter, "c", New), AdditionRules.Decide(Cluster.Configuration("a! b+"), "c", New).Change);
 
     [Theory]
     [InlineData("a! b+", ConfigurationChangeKind.AddVoter)]
     [InlineData("a! b~", ConfigurationChangeKind.AddVoter)]
     [InlineData("a! b-", ConfigurationChangeKind.AddNonVoter)]
-    public void Other_address_is_taken_in_place(string servers, ConfigurationChangeKind kind)
+    public void Changed_address_is_updated_in_place(string servers, ConfigurationChangeKind kind)
     {
         AdditionPlan plan = AdditionRules.Decide(Cluster.Configuration(servers), "b", New);
         Assert.Equal(Change(kind, "b", New), plan.Change);
         Assert.Empty(plan.Removals);
     }
 
-    /// <summary>A server comes at the address of others: those go first, voters before the rest.</summary>
+    /// <summary>A new server has the address of existing servers: they are removed first, voters before non-voters.</summary>
     [Theory]
     [InlineData("a! b+ c+", "c", "c")]
     [InlineData("a! b-", "b", "b")]
@@ -39,7 +39,7 @@ public sealed class AdditionRulesTests
     [InlineData("a! b+ c+ d+", "cd", null)]
     [InlineData("a! b+", "b", null)]
     [InlineData("a!", "a", null)]
-    public void Others_at_the_address_are_removed_first_while_a_majority_stays(string servers, string at, string? removals)
+    public void Servers_with_the_same_address_are_removed_first_if_a_quorum_remains(string servers, string at, string? removals)
     {
         ClusterConfiguration configuration = new([.. Cluster.Configuration(servers).Servers
             .Select(s => at.Contains(s.Id, StringComparison.Ordinal) ? s with { Address = New } : s)]);
@@ -60,7 +60,7 @@ public sealed class AdditionRulesTests
     }
 
     [Fact]
-    public void Voter_that_takes_over_an_address_keeps_its_vote_and_ousts_the_other()
+    public void Voter_that_takes_over_an_address_stays_a_voter_and_replaces_the_other()
     {
         AdditionPlan plan = AdditionRules.Decide(Cluster.Configuration("a! b+ c+"), "b", Cluster.Address("c"));
         Assert.Equal(Change(ConfigurationChangeKind.AddVoter, "b", Cluster.Address("c")), plan.Change);

@@ -19,7 +19,7 @@ public sealed class HealthRulesTests
     [InlineData("failed", 0, 5ul, 1000ul, false)]
     [InlineData("left", 0, 5ul, 1000ul, false)]
     [InlineData("unknown", 0, 5ul, 1000ul, false)]
-    public void Verdict_needs_presence_contact_term_and_entries(string status, int contactMs, ulong term, ulong index, bool healthy)
+    public void Health_depends_on_serf_status_last_contact_term_and_index(string status, int contactMs, ulong term, ulong index, bool healthy)
     {
         AutopilotState state = Next(AutopilotState.None, "a! b+", $"a b:{status}", new()
         {
@@ -32,7 +32,7 @@ public sealed class HealthRulesTests
     }
 
     [Fact]
-    public void Short_log_cannot_be_too_far_ahead()
+    public void Empty_log_is_healthy_only_within_max_trailing_logs()
     {
         AutopilotInputs inputs = Inputs("a! b+", "a b", new() { ["a"] = new(0, 5, 250), ["b"] = new(0, 5, 0) }) with { LastIndex = 250 };
         Assert.True(HealthRules.Next(AutopilotState.None, inputs).Find("b")!.Healthy);
@@ -58,7 +58,7 @@ public sealed class HealthRulesTests
     }
 
     [Fact]
-    public void Standing_follows_the_configuration_and_the_leader()
+    public void Server_status_follows_the_configuration_and_the_leader()
     {
         AutopilotState state = Next(AutopilotState.None, "b+ a! d~ c-", "a b c d", Fresh("a! b+ c- d~"));
         Assert.Equal(["leader", "voter", "non-voter", "staging"], state.Servers.Select(static s => s.Standing));
@@ -71,7 +71,7 @@ public sealed class HealthRulesTests
         Assert.Equal("", Next(AutopilotState.None, "b+ c+", "a b c", Fresh("b+ c+")).Leader);
 
     [Fact]
-    public void Stability_counts_from_the_last_change_of_the_verdict()
+    public void Stable_since_is_the_time_of_the_last_health_change()
     {
         AutopilotState state = At(AutopilotState.None, 0, "a b");
         Assert.Equal(Cluster.Start, state.Find("b")!.StableSince);
@@ -94,7 +94,7 @@ public sealed class HealthRulesTests
     }
 
     [Fact]
-    public void Silent_server_keeps_what_it_told_last()
+    public void Unresponsive_server_keeps_its_last_stats()
     {
         AutopilotState state = Next(AutopilotState.None, "a! b+", "a b", new() { ["a"] = new(0, 5, 1000), ["b"] = new(7, 5, 990) });
         state = Next(state, "a! b+", "a b", new() { ["a"] = new(0, 5, 1000) });
@@ -103,7 +103,7 @@ public sealed class HealthRulesTests
     }
 
     [Fact]
-    public void Server_that_never_answered_is_unhealthy()
+    public void Server_that_never_replied_is_unhealthy()
     {
         AutopilotState state = Next(AutopilotState.None, "a! b+", "a b", new() { ["a"] = new(0, 5, 1000) });
         Assert.Equal(default, state.Find("b")!.Stats);
@@ -123,7 +123,7 @@ public sealed class HealthRulesTests
     }
 
     [Fact]
-    public void Address_is_that_of_the_configuration()
+    public void Address_comes_from_the_raft_configuration()
     {
         AutopilotInputs inputs = Inputs("a! b+", "a", Fresh("a! b+")) with
         {
@@ -132,9 +132,12 @@ public sealed class HealthRulesTests
         Assert.Equal(Cluster.Address("b"), HealthRules.Next(AutopilotState.None, inputs).Find("b")!.Server.Address);
     }
 
-    /// <summary>The leader, then healthy before unhealthy; among those the longer stable, among these the later ill; then by id.</summary>
+    /// <summary>
+    /// The order is: the leader, healthy servers (longest stable first), unhealthy servers (most recently failed first). Ties are broken by
+    /// ID.
+    /// </summary>
     [Fact]
-    public void Voters_are_sorted_by_worth()
+    public void Voters_are_sorted_by_health_and_stability()
     {
         const string servers = "a+ b+ c+ d+ e+ f+ z!";
         AutopilotState state = AutopilotState.None;
@@ -145,7 +148,7 @@ public sealed class HealthRulesTests
             state = HealthRules.Next(state, inputs with { LeaderId = "z" });
         }
 
-        // c fell ill at 0 and recovered at 2, d fell ill at 0 and recovered at 1, a fell ill at 2, b at 0.
+        // c failed at 0 and recovered at 2, d failed at 0 and recovered at 1, a failed at 2, b at 0.
         Assert.Equal(["z", "e", "f", "d", "c", "a", "b"], state.Voters);
     }
 

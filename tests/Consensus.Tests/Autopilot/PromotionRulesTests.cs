@@ -6,7 +6,7 @@ public sealed class PromotionRulesTests
 {
     private static readonly TimeSpan s_now = TimeSpan.FromMinutes(5);
 
-    /// <summary>The requirement is ten seconds; it is waived until the first look is longer ago than that.</summary>
+    /// <summary>The stabilization time is ten seconds. It is waived until autopilot has been running for longer than that.</summary>
     [Theory]
     [InlineData(0, 0, true)]
     [InlineData(10, 0, true)]
@@ -27,7 +27,7 @@ public sealed class PromotionRulesTests
     [InlineData(ServerStanding.Voter)]
     [InlineData(ServerStanding.Staging)]
     [InlineData(ServerStanding.None)]
-    public void Only_servers_without_a_vote_are_promoted(string standing) =>
+    public void Only_non_voters_are_promoted(string standing) =>
         Assert.Empty(Promoted(State(60, new Candidate("b", standing, Healthy: true, 30))));
 
     [Theory]
@@ -37,7 +37,7 @@ public sealed class PromotionRulesTests
         Assert.Empty(Promoted(State(runningSeconds, new Candidate("b", ServerStanding.NonVoter, Healthy: false, 30))));
 
     [Fact]
-    public void All_that_are_due_come_at_once()
+    public void All_eligible_servers_are_promoted_together()
     {
         AutopilotState state = State(
             60,
@@ -48,13 +48,13 @@ public sealed class PromotionRulesTests
     }
 
     [Fact]
-    public void Nobody_is_promoted_before_the_first_look() =>
+    public void No_server_is_promoted_before_the_first_state_update() =>
         Assert.Empty(PromotionRules.Due(AutopilotState.None, new AutopilotPolicy(), s_now));
 
     private static IEnumerable<string> Promoted(AutopilotState state) =>
         PromotionRules.Due(state, new AutopilotPolicy(), s_now).Select(static s => s.Server.Id);
 
-    /// <param name="runningSeconds">How long ago the first look was.</param>
+    /// <param name="runningSeconds">The time since autopilot's first state update.</param>
     private static AutopilotState State(int runningSeconds, params Candidate[] servers) => new()
     {
         FirstLook = s_now - TimeSpan.FromSeconds(runningSeconds),

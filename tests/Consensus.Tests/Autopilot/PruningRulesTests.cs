@@ -4,28 +4,31 @@ namespace Consul.Fast.Consensus.Tests.Autopilot;
 
 public sealed class PruningRulesTests
 {
-    /// <summary>Steps are <c>force-leave:x</c>, <c>remove:x</c>, <c>quorum:x</c> (kept for the policy) and <c>majority:x</c>.</summary>
+    /// <summary>
+    /// Steps are <c>force-leave:x</c>, <c>remove:x</c>, <c>quorum:x</c> (retained for MinQuorum) and <c>majority:x</c> (retained to keep a
+    /// majority).
+    /// </summary>
     [Theory]
     [InlineData("a! b+ c+", "a b c", 0, "")]
     [InlineData("a! b+ c+", "a b c:failed", 0, "force-leave:c")]
     [InlineData("a! b+ c+", "a b c:left", 0, "force-leave:c")]
     [InlineData("a! b+ c+", "a b c:unknown", 0, "force-leave:c")]
     [InlineData("a! b+ c+", "a b", 0, "remove:c")]
-    // Half or more of the voters are never removed at once.
+    // One pass never removes half or more of the voters.
     [InlineData("a! b+", "a b:failed", 0, "majority:b")]
     [InlineData("a! b+", "a", 0, "majority:b")]
     [InlineData("a! b+ c+", "a b:failed c:failed", 0, "force-leave:b majority:c")]
     [InlineData("a! b+ c+ d+", "a b c:failed d:failed", 0, "force-leave:c majority:d")]
     [InlineData("a! b+ c+ d+ e+", "a b c:failed d:failed e:failed", 0, "force-leave:c force-leave:d majority:e")]
-    // Stale voters count first.
+    // Stale voters are removed first.
     [InlineData("a! b+ c+", "a b:failed", 0, "remove:c majority:b")]
     [InlineData("a! b+ c+ d+ e+", "a b:failed c:failed e", 0, "remove:d force-leave:b majority:c")]
-    // Servers without a vote cost nothing and go first, the failed before the stale.
+    // Non-voters do not count towards the limits and are removed first, failed before stale.
     [InlineData("a! b- c-", "a b:failed", 0, "force-leave:b remove:c")]
     [InlineData("a! b- c-", "a c:failed", 9, "force-leave:c remove:b")]
     [InlineData("a! b~", "a", 0, "remove:b")]
     [InlineData("a! e+ d+ c- b-", "a b:failed d:failed", 0, "force-leave:b remove:c remove:e majority:d")]
-    // The policy's bound.
+    // The MinQuorum limit.
     [InlineData("a! b+ c+", "a b c:failed", 2, "force-leave:c")]
     [InlineData("a! b+ c+", "a b c:failed", 3, "quorum:c")]
     [InlineData("a! b+ c+", "a b", 3, "quorum:c")]
@@ -44,12 +47,12 @@ public sealed class PruningRulesTests
         Cluster.Configuration("a! b+ c+ d-"), Cluster.Known("a b:failed"), new AutopilotPolicy { CleanupDeadServers = false }));
 
     [Fact]
-    public void Dead_server_outside_the_configuration_is_none_of_its_business() => Assert.Empty(PruningRules.Plan(
+    public void Dead_server_outside_the_configuration_is_ignored() => Assert.Empty(PruningRules.Plan(
         Cluster.Configuration("a! b+ c+"), Cluster.Known("a b c x:failed"), new AutopilotPolicy()));
 
-    /// <summary>Whatever dies, at least as many voters stay as a majority of those that were needs.</summary>
+    /// <summary>Whichever servers die, enough voters remain to form a quorum of the original configuration.</summary>
     [Fact]
-    public void A_majority_stays()
+    public void A_quorum_always_remains()
     {
         for (int voters = 1; voters <= 7; voters++)
         {

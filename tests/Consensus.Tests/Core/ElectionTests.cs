@@ -8,7 +8,7 @@ public class ElectionTests
     private static readonly ClusterConfiguration Three = CoreBed.Cluster("a", "b", "c");
 
     [Fact]
-    public void The_only_voter_stands_at_once_and_leads_when_its_vote_is_durable()
+    public void A_sole_voter_campaigns_immediately_and_wins_when_its_vote_is_durable()
     {
         CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a"), 1));
         Assert.Equal(RaftRole.Candidate, bed.Core.Role);
@@ -19,7 +19,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_follower_asks_after_one_to_two_heartbeat_timeouts_and_stands_when_it_would_win()
+    public void A_follower_pre_votes_after_one_to_two_heartbeat_timeouts_and_campaigns_if_granted()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Elapse(TimeSpan.FromMilliseconds(999));
@@ -32,7 +32,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void Votes_are_asked_for_only_when_the_own_one_is_durable()
+    public void Votes_are_requested_only_after_the_self_vote_is_durable()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Stand();
@@ -43,7 +43,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void Contact_keeps_a_follower_quiet()
+    public void Heartbeats_keep_a_follower_from_campaigning()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         for (int i = 0; i < 10; i++)
@@ -60,7 +60,7 @@ public class ElectionTests
     [InlineData(false, false)]
     [InlineData(true, false)]
     [InlineData(true, true)]
-    public void Who_is_not_a_voter_never_stands(bool configured, bool nonVoter)
+    public void A_non_voter_never_campaigns(bool configured, bool nonVoter)
     {
         RaftServer[] self = nonVoter ? [new RaftServer(Suffrage.NonVoter, "a", "a:8300")] : [];
         ClusterConfiguration others = new([.. CoreBed.Cluster("b", "c").Servers, .. self]);
@@ -71,7 +71,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_candidacy_without_result_is_followed_by_the_next_term()
+    public void An_undecided_election_is_retried_in_the_next_term()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Stand();
@@ -83,7 +83,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_majority_of_voters_elects_and_votes_of_others_or_other_terms_do_not_count()
+    public void A_quorum_elects_and_votes_from_non_voters_or_other_terms_are_ignored()
     {
         ClusterConfiguration five = new([
             .. CoreBed.Cluster("a", "b", "c").Servers, new RaftServer(Suffrage.NonVoter, "d", "d:8300")]);
@@ -101,7 +101,7 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_higher_term_in_an_answer_ends_the_candidacy()
+    public void A_higher_term_in_a_response_ends_the_candidacy()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Stand();
@@ -139,14 +139,14 @@ public class ElectionTests
     }
 
     [Fact]
-    public void A_vote_is_told_only_when_it_is_durable_and_withdrawn_when_it_is_not()
+    public void A_vote_is_granted_only_when_durable_and_denied_if_the_write_fails()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Step((core, now) => core.OnVoteRequest(now, new VoteRequest(5, "b:8300", 1, 1), bed));
         Assert.Empty(bed.Replies);
         bed.FailWrites();
         Assert.Equal(new VoteResponse(5, Granted: false), Assert.Single(bed.Replies));
-        // The vote stays given: another write may have carried it to the disk.
+        // The vote still counts as cast, because another write may have persisted it.
         Assert.False(bed.Ask(new VoteRequest(5, "c:8300", 1, 1)).Granted);
     }
 
@@ -157,7 +157,7 @@ public class ElectionTests
         bed.Append(CoreBed.Heartbeat(1));
         Assert.Equal(new VoteResponse(1, Granted: false), bed.Ask(new VoteRequest(9, "c:8300", 5, 5)));
         Assert.Equal(1ul, bed.Core.Term);
-        // On behalf of the leader, or of the leader itself, it is another matter.
+        // Requests for a leadership transfer, or from the leader itself, are exempt.
         Assert.True(bed.Ask(new VoteRequest(9, "c:8300", 5, 5, LeadershipTransfer: true)).Granted);
     }
 

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Core;
 
-/// <summary>A server whose snapshot was never part of the leader's log: an operator's recovery, or a restore that got lost.</summary>
+/// <summary>A server whose snapshot diverges from the leader's log, after an operator's recovery or a restore that was lost.</summary>
 public class EstrangedTests
 {
     private static readonly ClusterConfiguration Three = CoreBed.Cluster("a", "b", "c");
@@ -22,7 +22,7 @@ public class EstrangedTests
     [InlineData(40, 4)] // an entry of a later term below the end of the snapshot
     [InlineData(50, 2)] // another term at its very end
     [InlineData(50, 4)]
-    public void What_comes_before_tells(ulong prev, ulong prevTerm)
+    public void The_previous_entry_reveals_a_diverged_snapshot(ulong prev, ulong prevTerm)
     {
         CoreBed bed = new(State);
         Assert.False(bed.Append(CoreBed.Entries(5, prev, prevTerm, 0)).Success);
@@ -32,7 +32,7 @@ public class EstrangedTests
     }
 
     [Fact]
-    public void An_entry_that_follows_tells_and_the_leaders_snapshot_helps_although_it_goes_back()
+    public void An_appended_entry_reveals_divergence_and_an_older_leader_snapshot_repairs_it()
     {
         CoreBed bed = new(State);
         AppendResponse refusal = bed.Append(CoreBed.Entries(5, 30, 2, 0, 2, 5));
@@ -48,7 +48,7 @@ public class EstrangedTests
     }
 
     [Fact]
-    public void A_leader_that_has_the_snapshots_past_is_believed()
+    public void A_leader_whose_log_matches_the_snapshot_is_accepted()
     {
         CoreBed bed = new(State);
         Assert.True(bed.Append(CoreBed.Entries(5, 40, 2, 0, 2, 3)).Success);
@@ -60,7 +60,7 @@ public class EstrangedTests
     }
 
     [Fact]
-    public void A_leader_without_a_snapshot_has_one_taken_for_a_peer_that_nothing_else_helps()
+    public void A_leader_without_a_snapshot_takes_one_for_a_peer_that_rejects_all_appends()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("c");

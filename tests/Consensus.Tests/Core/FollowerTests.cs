@@ -8,7 +8,7 @@ public class FollowerTests
     private static readonly ClusterConfiguration Three = CoreBed.Cluster("a", "b", "c");
 
     [Fact]
-    public void An_answer_tells_the_last_index_from_before_the_request()
+    public void A_response_reports_the_last_index_from_before_the_request()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 1));
         Assert.Equal(new AppendResponse(1, LastLog: 2, Success: true), bed.Append(CoreBed.Entries(1, 2, 1, 0, 1, 1)));
@@ -16,7 +16,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_stale_leader_is_refused_and_not_followed()
+    public void A_stale_leader_is_rejected_and_not_followed()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 3));
         Assert.Equal(new AppendResponse(3, 2, Success: false), bed.Append(CoreBed.Entries(2, 2, 3, 0, 2)));
@@ -26,7 +26,7 @@ public class FollowerTests
     [Theory]
     [InlineData(4, 1)] // beyond the end
     [InlineData(2, 9)] // another term
-    public void A_mismatch_before_the_entries_asks_for_earlier_ones_at_once(ulong prev, ulong prevTerm)
+    public void A_previous_entry_mismatch_requests_a_retry_without_backoff(ulong prev, ulong prevTerm)
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 1));
         Assert.Equal(
@@ -35,7 +35,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void Entries_that_are_there_are_skipped_and_those_that_differ_replace_the_tail()
+    public void Duplicate_entries_are_skipped_and_conflicting_entries_replace_the_tail()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 1, 1, 1));
         bed.Append(CoreBed.Entries(1, 1, 1, 0, 1, 1));
@@ -58,7 +58,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_heartbeat_is_answered_while_entries_are_being_written()
+    public void A_heartbeat_is_acknowledged_while_entries_are_being_written()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Step((core, now) => core.OnAppendRequest(now, CoreBed.Entries(1, 1, 1, 2, 1), bed));
@@ -67,7 +67,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void The_answer_in_a_new_term_waits_until_the_term_is_durable()
+    public void The_response_in_a_new_term_waits_until_the_term_is_durable()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Step((core, now) => core.OnAppendRequest(now, CoreBed.Heartbeat(7), bed));
@@ -77,7 +77,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_failed_write_is_a_plain_refusal_and_brings_the_old_tail_back()
+    public void A_failed_write_rejects_the_append_and_restores_the_old_tail()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 1, 1));
         bed.Step((core, now) => core.OnAppendRequest(now, CoreBed.Entries(2, 1, 1, 0, 2), bed));
@@ -85,13 +85,13 @@ public class FollowerTests
         bed.FailWrites();
         Assert.Equal(new AppendResponse(2, 3, Success: false), Assert.Single(bed.Replies));
         Assert.Equal((3ul, 1ul), (bed.Core.LastIndex, bed.Core.LastTerm));
-        // The term was lost with the entries; the next write carries it.
+        // The new term was lost with the entries, so the next write persists it.
         Assert.True(bed.Append(CoreBed.Entries(2, 1, 1, 0, 2)).Success);
         Assert.Equal(2ul, bed.HardStates[^1].Term);
     }
 
     [Fact]
-    public void The_commit_index_stays_within_what_the_request_has_proven()
+    public void The_commit_index_is_capped_at_the_last_entry_the_request_matched()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 1, 1, 1));
         bed.Append(CoreBed.Entries(1, 2, 1, 4));
@@ -108,7 +108,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void Entries_that_do_not_follow_one_another_are_refused()
+    public void Non_contiguous_entries_are_rejected()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         AppendRequest request = new(1, "b:8300", 1, 1, [new LogEntry(3, 1, EntryType.Command, new byte[1])], 1, 0);
@@ -117,7 +117,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_configuration_counts_when_stored_and_falls_back_when_replaced()
+    public void A_configuration_takes_effect_when_stored_and_reverts_when_truncated()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         ClusterConfiguration two = CoreBed.Cluster("a", "b");
@@ -138,7 +138,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void What_a_snapshot_covers_agrees_with_every_leader()
+    public void Entries_covered_by_the_snapshot_count_as_matching()
     {
         RecoveredState state = CoreBed.Holding(Three, 1, 1, 1, 1) with { SnapshotIndex = 3, SnapshotTerm = 1, FirstIndex = 4 };
         CoreBed bed = new(state);
@@ -153,7 +153,7 @@ public class FollowerTests
         ConfigurationPoint configuration = new(CoreBed.Cluster("a", "b"), 8);
         bed.Step((core, now) => core.OnSnapshotRequest(now, new InstallSnapshotRequest(2, "b:8300", 10, 2, configuration), bed));
         Assert.NotNull(bed.Install);
-        // Until it is there, entries are refused and heartbeats are not.
+        // Until the snapshot is installed, entries are rejected but heartbeats are accepted.
         bed.CompleteWrites();
         Assert.False(bed.Append(CoreBed.Entries(2, 2, 1, 0, 2)).Success);
         Assert.True(bed.Append(CoreBed.Heartbeat(2)).Success);
@@ -167,7 +167,7 @@ public class FollowerTests
     }
 
     [Fact]
-    public void A_snapshot_keeps_the_entries_after_it_that_agree()
+    public void A_snapshot_that_matches_the_log_retains_the_later_entries()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 1, 1, 1));
         InstallSnapshotRequest request = new(1, "b:8300", 2, 1, new ConfigurationPoint(Three, 1));

@@ -3,13 +3,13 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Core;
 
-/// <summary>An operator gives up a majority that is gone.</summary>
+/// <summary>An operator recovers a surviving server after a majority of the servers is lost.</summary>
 public class GoOnAloneTests
 {
     private static readonly ClusterConfiguration s_three = CoreBed.Cluster("a", "b", "c");
 
     [Fact]
-    public void The_survivor_leads_alone_and_all_of_its_log_counts()
+    public void The_survivor_becomes_sole_leader_and_commits_its_whole_log()
     {
         CoreBed bed = new(CoreBed.Holding(s_three, 1, 2, 2));
         Assert.Empty(bed.Applied);
@@ -25,7 +25,7 @@ public class GoOnAloneTests
     }
 
     [Fact]
-    public void A_survivor_that_joins_again_is_sent_what_it_lacks()
+    public void A_survivor_that_rejoins_is_sent_the_missing_entries()
     {
         CoreBed bed = new(CoreBed.Holding(s_three, 1, 2, 2));
         Assert.Null(Try(bed));
@@ -39,7 +39,7 @@ public class GoOnAloneTests
     }
 
     [Fact]
-    public void It_is_refused_while_there_is_a_leader_or_nothing_to_go_on_with()
+    public void Recovery_is_rejected_if_there_is_a_leader_or_no_state()
     {
         Assert.Equal(RaftErrors.HasLeader, Try(CoreBed.Leader()));
         CoreBed follower = new(CoreBed.Holding(s_three, 1));
@@ -50,7 +50,7 @@ public class GoOnAloneTests
     }
 
     [Fact]
-    public void It_is_refused_while_a_leaders_snapshot_arrives()
+    public void Recovery_is_rejected_during_a_snapshot_install()
     {
         CoreBed bed = new(CoreBed.Holding(s_three, 1));
         InstallSnapshotRequest snapshot = new(2, CoreBed.Address("b"), 20, 2, new ConfigurationPoint(s_three, 1));

@@ -8,7 +8,7 @@ public class LeaderTests
     private static readonly AppendResponse Accepted = new(2, 0, Success: true);
 
     [Fact]
-    public void A_leader_begins_with_a_noop_and_beats_at_once()
+    public void A_new_leader_appends_a_noop_and_heartbeats_immediately()
     {
         CoreBed bed = CoreBed.Leader();
         Assert.Equal((2ul, 2ul, EntryType.Noop), (bed.Written[^1].Index, bed.Written[^1].Term, bed.Written[^1].Type));
@@ -18,13 +18,13 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Entries_travel_while_the_own_write_runs_and_commit_when_both_are_done()
+    public void Entries_replicate_during_the_local_write_and_commit_when_both_are_done()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
         Assert.Equal([1ul, 2ul], bed.Applied);
         bed.Step((core, now) => Assert.Equal(3ul, core.Propose(now, EntryType.Command, new byte[1])));
-        // In the pipeline, not durable here.
+        // The entry is replicated but not yet durable on the leader.
         bed.Accept("b");
         bed.Accept("c");
         Assert.Equal(2ul, bed.Core.CommitIndex);
@@ -33,7 +33,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Entries_of_earlier_terms_commit_only_together_with_one_of_the_own()
+    public void Entries_of_earlier_terms_commit_only_with_an_entry_of_the_current_term()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Answer("b", r => r.LastIndex == 1 ? Accepted : null);
@@ -44,7 +44,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Non_voters_never_count()
+    public void Non_voters_never_count_towards_the_quorum()
     {
         CoreBed bed = CoreBed.Leader("b", "c");
         bed.Accept("b");
@@ -58,7 +58,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void A_refusal_goes_back_to_what_the_peer_has()
+    public void A_rejected_append_is_retried_from_the_peers_last_index()
     {
         CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), 1, 1, 1, 1, 1, 1));
         bed.Stand();
@@ -70,7 +70,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void A_failing_peer_is_left_alone_longer_and_longer()
+    public void A_failing_peer_is_retried_with_exponential_backoff()
     {
         Assert.Equal(
             [10, 10, 20, 40, 80],
@@ -80,7 +80,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Before_the_first_success_one_request_is_under_way_after_it_many()
+    public void Appends_are_pipelined_only_after_the_first_success()
     {
         CoreBed bed = CoreBed.Leader();
         for (int i = 0; i < 3; i++) bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
@@ -136,22 +136,22 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Verification_needs_answers_to_heartbeats_sent_after_the_question()
+    public void Verification_needs_acks_of_heartbeats_sent_after_the_request()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Elapse(TimeSpan.Zero);
         ulong round = 0;
         bed.Step((core, now) => round = core.VerifyLeader(now));
-        // The heartbeat under way left before the question.
+        // The in-flight heartbeat was sent before the verify request.
         bed.Accept("b");
         Assert.True(bed.Core.VerifiedRound < round);
-        // Its answer let the next one go, which carries the question.
+        // Its response triggered the next heartbeat, which carries the verification round.
         bed.Accept("b");
         Assert.Equal(round, bed.Core.VerifiedRound);
     }
 
     [Fact]
-    public void One_round_answers_all_questions_before_it()
+    public void One_round_completes_all_earlier_verify_requests()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Elapse(TimeSpan.Zero);
@@ -167,7 +167,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void No_round_begins_while_one_is_under_way()
+    public void Only_one_verification_round_is_in_flight()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Elapse(TimeSpan.Zero);
@@ -176,7 +176,7 @@ public class LeaderTests
         ulong second = 0;
         bed.Step((core, now) => first = core.VerifyLeader(now));
         bed.Step((core, now) => second = core.VerifyLeader(now));
-        // It answers a heartbeat from before both, and is asked for the round under way.
+        // Peer c acknowledges a heartbeat that predates both requests, and is then sent one for the round in flight.
         bed.Accept("c");
         Assert.Equal([first, first], bed.Sent.Select(s => s.Request).OfType<AppendRequest>().Where(r => r.Heartbeat).Select(r => r.Round));
         bed.Accept("c");
@@ -186,7 +186,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Questions_are_answered_when_the_last_peer_is_removed()
+    public void Verify_requests_complete_when_the_last_peer_is_removed()
     {
         CoreBed bed = LeaderWithOnePeer();
         ulong round = 0;
@@ -199,7 +199,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Peer_that_answered_late_sits_out_rounds_until_the_other_keeps_them_waiting()
+    public void Slower_peer_is_skipped_in_verify_rounds_until_the_faster_one_stalls()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Elapse(TimeSpan.Zero);
@@ -217,7 +217,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Failing_peer_is_not_asked_for_each_read()
+    public void Failing_peer_is_not_sent_a_heartbeat_for_each_read()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Elapse(TimeSpan.Zero);
@@ -233,7 +233,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void A_refused_heartbeat_while_verifying_ends_leadership()
+    public void A_rejected_heartbeat_while_verifying_ends_leadership()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Elapse(TimeSpan.Zero);
@@ -257,7 +257,7 @@ public class LeaderTests
     public void A_leader_that_loses_the_removal_of_its_last_peer_with_a_failed_write_steps_down()
     {
         CoreBed bed = LeaderWithOnePeer();
-        // The peer has this entry, and would take another one of the same index and term for it.
+        // The peer has this entry, and would mistake a different entry with the same index and term for it.
         bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
         bed.Accept("b");
         Assert.Equal(ChangeOutcome.Appended, Change(bed, ConfigurationChangeKind.Remove, "b"));
@@ -268,7 +268,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Changes_go_one_at_a_time_and_wait_for_the_first_entry_of_the_term()
+    public void Configuration_changes_are_serialized_and_wait_for_the_terms_first_commit()
     {
         CoreBed bed = CoreBed.Leader();
         Assert.Equal(ChangeOutcome.Wait, Change(bed, ConfigurationChangeKind.Remove, "c"));
@@ -287,7 +287,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void Impossible_changes_are_refused()
+    public void Invalid_configuration_changes_are_rejected()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
@@ -303,7 +303,7 @@ public class LeaderTests
     }
 
     [Fact]
-    public void A_leader_that_removes_itself_leads_until_that_commits()
+    public void A_leader_that_removes_itself_steps_down_when_that_commits()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
@@ -326,7 +326,7 @@ public class LeaderTests
     [InlineData(ConfigurationChangeKind.Demote, "b", "a (b) c (n)")]
     [InlineData(ConfigurationChangeKind.Remove, "b", "a c (n)")]
     [InlineData(ConfigurationChangeKind.Remove, "x", "a b c (n)")]
-    public void Changes_give_the_configuration_they_name(ConfigurationChangeKind kind, string id, string expected)
+    public void Each_change_kind_produces_the_expected_configuration(ConfigurationChangeKind kind, string id, string expected)
     {
         ClusterConfiguration before = new([.. CoreBed.Cluster("a", "b", "c").Servers, new RaftServer(Suffrage.NonVoter, "n", "n:8300")]);
         ClusterConfiguration after = ConfigurationRules.Apply(before, new ConfigurationChange(kind, id, $"{id}:8300"));
@@ -334,7 +334,7 @@ public class LeaderTests
         Assert.Equal(expected.Split(' ').Order(), names.Order());
     }
 
-    /// <summary>The peer is b.</summary>
+    /// <summary>Creates a leader whose only peer is b.</summary>
     private static CoreBed LeaderWithOnePeer()
     {
         CoreBed bed = CoreBed.Leader();

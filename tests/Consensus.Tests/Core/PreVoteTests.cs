@@ -8,7 +8,7 @@ public class PreVoteTests
     private static readonly ClusterConfiguration Three = CoreBed.Cluster("a", "b", "c");
 
     [Fact]
-    public void Without_a_majority_the_term_stays_and_nothing_is_written()
+    public void Without_a_quorum_the_term_is_unchanged_and_nothing_is_written()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Elapse(TimeSpan.FromSeconds(60));
@@ -19,7 +19,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void Denials_and_answers_to_older_questions_do_not_count()
+    public void Denials_and_responses_to_older_pre_votes_do_not_count()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Elapse(TimeSpan.FromSeconds(2));
@@ -28,14 +28,14 @@ public class PreVoteTests
         bed.Step((core, now) => core.OnPreVoteResponse(now, "b", question with { Term = 1 }, new PreVoteResponse(1, Granted: true)));
         bed.Step((core, now) => core.OnPreVoteResponse(now, "x", question, new PreVoteResponse(1, Granted: true)));
         Assert.Equal(RaftRole.Follower, bed.Core.Role);
-        // A leader that appears ends the question.
+        // A heartbeat from a leader cancels the pre-vote.
         bed.Append(CoreBed.Heartbeat(1));
         bed.Step((core, now) => core.OnPreVoteResponse(now, "b", question, new PreVoteResponse(1, Granted: true)));
         Assert.Equal((RaftRole.Follower, "b:8300"), (bed.Core.Role, bed.Core.Leader));
     }
 
     [Fact]
-    public void A_peer_that_does_not_know_the_question_counts_as_granting()
+    public void A_peer_without_pre_vote_support_counts_as_granting()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 5));
         bed.Elapse(TimeSpan.FromSeconds(2));
@@ -45,7 +45,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void The_next_question_is_above_a_term_that_exists_already()
+    public void The_next_pre_vote_exceeds_a_higher_term_seen_in_a_response()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Elapse(TimeSpan.FromSeconds(2));
@@ -63,18 +63,18 @@ public class PreVoteTests
     [InlineData(3, 2, 2, false)] // shorter log
     [InlineData(3, 9, 1, false)] // lower last term
     [InlineData(1, 9, 9, false)] // a term of the past
-    public void The_answer_is_what_a_vote_would_be_and_changes_nothing(ulong term, ulong lastIndex, ulong lastTerm, bool granted)
+    public void A_pre_vote_is_decided_like_a_vote_and_changes_no_state(ulong term, ulong lastIndex, ulong lastTerm, bool granted)
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1, 1, 2));
         Assert.Equal(new PreVoteResponse(2, granted), bed.AskFirst(new PreVoteRequest(term, "b:8300", lastIndex, lastTerm)));
         Assert.Empty(bed.HardStates);
         Assert.Equal(2ul, bed.Core.Term);
-        // Nor does it bind.
+        // A granted pre-vote is not binding.
         Assert.Equal(granted, bed.AskFirst(new PreVoteRequest(term, "c:8300", lastIndex, lastTerm)).Granted);
     }
 
     [Fact]
-    public void Who_hears_a_leader_denies_until_it_has_been_silent_for_a_timeout()
+    public void A_follower_with_a_leader_denies_until_the_heartbeat_timeout()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Append(CoreBed.Heartbeat(1));
@@ -84,12 +84,12 @@ public class PreVoteTests
         Assert.Equal(1ul, bed.Core.Term);
         bed.Elapse(TimeSpan.FromMilliseconds(100));
         Assert.True(bed.AskFirst(new PreVoteRequest(2, "c:8300", 1, 1)).Granted);
-        // The vote itself follows the same rule, or the question would be worth nothing.
+        // The real vote follows the same rule; otherwise the pre-vote would be meaningless.
         Assert.True(bed.Ask(new VoteRequest(2, "c:8300", 1, 1)).Granted);
     }
 
     [Fact]
-    public void A_leader_denies_and_beats_at_once_for_the_server_that_did_not_hear_it()
+    public void A_leader_denies_a_pre_vote_and_immediately_heartbeats_the_sender()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Elapse(TimeSpan.Zero);
@@ -103,7 +103,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void Heartbeats_to_a_silent_peer_pause_for_less_than_its_timeout()
+    public void Heartbeat_backoff_stays_below_the_peers_heartbeat_timeout()
     {
         CoreBed bed = CoreBed.Leader();
         for (int i = 0; i < 100; i++)
@@ -124,13 +124,13 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void Of_two_that_ask_each_other_only_one_stands()
+    public void Only_one_of_two_concurrent_pre_votes_is_granted()
     {
         CoreBed a = Asking("a");
         CoreBed b = Asking("b");
         Assert.True(b.AskFirst(new PreVoteRequest(2, "a:8300", 1, 1)).Granted);
         Assert.False(a.AskFirst(new PreVoteRequest(2, "b:8300", 1, 1)).Granted);
-        // When nothing came of it, everybody may try.
+        // If the pre-vote produces no leader, any server may try.
         a.Elapse(TimeSpan.FromMilliseconds(500));
         Assert.True(a.AskFirst(new PreVoteRequest(2, "b:8300", 1, 1)).Granted);
 
@@ -143,7 +143,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void A_candidate_without_result_asks_again_before_it_takes_the_next_term()
+    public void A_timed_out_candidate_pre_votes_again_before_incrementing_its_term()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Stand();
@@ -156,7 +156,7 @@ public class PreVoteTests
     }
 
     [Fact]
-    public void The_only_voter_asks_nobody()
+    public void A_sole_voter_skips_the_pre_vote()
     {
         ClusterConfiguration one = new([.. CoreBed.Cluster("a").Servers, new RaftServer(Suffrage.NonVoter, "b", "b:8300")]);
         CoreBed bed = new(CoreBed.Holding(one, 1));

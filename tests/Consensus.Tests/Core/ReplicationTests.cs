@@ -3,13 +3,13 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Core;
 
-/// <summary>How much is under way to a peer, and how a log that went astray is led back.</summary>
+/// <summary>Limits on in-flight replication, and backtracking for a peer whose log has diverged.</summary>
 public class ReplicationTests
 {
     private const int Megabyte = 1 << 20;
 
     [Fact]
-    public void Peers_that_are_equally_far_share_one_request()
+    public void Peers_at_the_same_index_share_one_request()
     {
         CoreBed bed = CoreBed.Leader();
         AppendRequest[] first = [.. bed.Sent.Select(s => s.Request).OfType<AppendRequest>().Where(r => r.Count == 1)];
@@ -33,7 +33,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Entries_gather_while_three_requests_with_room_are_under_way()
+    public void Entries_are_batched_while_three_partial_requests_are_in_flight()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
@@ -42,19 +42,19 @@ public class ReplicationTests
         AppendRequest oldest = Requests(bed, "b")[0];
         bed.Answer("b", r => r == oldest ? new AppendResponse(2, 0, Success: true) : null);
         Assert.Equal([1, 1, 3], Requests(bed, "b").Select(r => r.Count));
-        // A full one (of four here) goes at once.
+        // A full batch (four entries here) is sent immediately.
         for (int i = 0; i < 4; i++) bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
         Assert.Equal([1, 1, 3, 4], Requests(bed, "b").Select(r => r.Count));
     }
 
     [Fact]
-    public void The_bytes_under_way_to_a_peer_are_bounded()
+    public void The_bytes_in_flight_to_a_peer_are_bounded()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
         for (int i = 0; i < 20; i++) bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[Megabyte]));
         Assert.Equal(8, Requests(bed, "b").Count);
-        // One answer makes room for one more.
+        // Each response makes room for one more request.
         AppendRequest oldest = Requests(bed, "b")[0];
         bed.Answer("b", r => r == oldest ? new AppendResponse(2, 0, Success: true) : null);
         Assert.Equal(8, Requests(bed, "b").Count);
@@ -76,7 +76,7 @@ public class ReplicationTests
         Assert.Equal(7, Assert.Single(Assert.Single(Requests(bed, "c")).Entries!).Data.Length);
         bed.Accept("c");
 
-        // A peer that has lost it again is served from the disk.
+        // A peer that has since lost the entry is served from disk.
         bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[1]));
         bed.Answer("c", r => r.Heartbeat ? null : new AppendResponse(2, LastLog: 2, Success: false, NoRetryBackoff: true));
         AppendRequest again = Assert.Single(Requests(bed, "c"));
@@ -84,7 +84,7 @@ public class ReplicationTests
     }
 
     [Fact]
-    public void Of_entries_that_have_to_be_read_few_requests_are_under_way()
+    public void Few_requests_are_in_flight_when_entries_are_read_from_disk()
     {
         CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), [.. Enumerable.Repeat(1ul, 100)]));
         bed.Stand();
@@ -101,9 +101,9 @@ public class ReplicationTests
     [InlineData(5000, 1, 14)] // the whole of its stray tail is beside one span of the leader's
     [InlineData(5000, 5000, 14)] // the common entry is in the midst of a span
     [InlineData(3, 5000, 3)]
-    public void A_log_that_went_astray_for_thousands_of_entries_is_led_back_in_few_steps(int stray, int common, int maxRounds)
+    public void A_log_that_diverged_for_thousands_of_entries_is_backtracked_in_few_rounds(int stray, int common, int maxRounds)
     {
-        // The leader's log: configuration, a span of term 2 up to the end. The peer's: equal up to `common`, then of term 3.
+        // The leader's log is the configuration followed by one span of term 2. The peer's log matches up to `common`, then has term 3.
         int length = common + stray;
         List<ulong> terms = [1, .. Enumerable.Repeat(common == 1 ? 5ul : 2ul, length - 1)];
         CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), [.. terms]));

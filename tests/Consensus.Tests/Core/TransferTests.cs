@@ -8,7 +8,7 @@ public class TransferTests
     private static readonly ClusterConfiguration Three = CoreBed.Cluster("a", "b", "c");
 
     [Fact]
-    public void The_voter_that_is_most_up_to_date_stands_when_it_has_everything()
+    public void The_most_up_to_date_voter_gets_TimeoutNow_once_it_has_caught_up()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("c");
@@ -18,7 +18,7 @@ public class TransferTests
         Assert.DoesNotContain(bed.Sent, s => s.Request is TimeoutNowRequest);
         bed.Accept("c");
         Assert.Equal(("c", new TimeoutNowRequest(2)), Assert.Single(bed.Sent, s => s.Request is TimeoutNowRequest));
-        // The answer of anybody in the next term ends it.
+        // A response with the next term, from any peer, ends the transfer.
         bed.Answer("c", r => new AppendResponse(3, 3, Success: false));
         bed.Elapse(TimeSpan.FromMilliseconds(200));
         bed.Answer("c", r => new AppendResponse(3, 3, Success: false));
@@ -26,7 +26,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void Meanwhile_nothing_is_appended_and_after_a_failure_everything_is_as_before()
+    public void Appends_are_rejected_during_a_transfer_and_resume_after_it_fails()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
@@ -64,7 +64,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void Impossible_targets_are_refused()
+    public void Invalid_targets_are_rejected()
     {
         ClusterConfiguration servers = new([.. Three.Servers, new RaftServer(Suffrage.NonVoter, "n", "n:8300")]);
         CoreBed bed = new(CoreBed.Holding(servers, 1));
@@ -81,7 +81,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void Who_is_told_to_stands_at_once_although_it_hears_the_leader()
+    public void TimeoutNow_starts_an_election_despite_a_live_leader()
     {
         CoreBed bed = new(CoreBed.Holding(Three, 1));
         bed.Append(CoreBed.Heartbeat(1));
@@ -90,14 +90,14 @@ public class TransferTests
         bed.CompleteWrites();
         Assert.Contains(("c", new VoteRequest(2, "a:8300", 1, 1, LeadershipTransfer: true)), bed.Sent);
         bed.Vote("b", granted: false);
-        // The next candidacy is an ordinary one.
+        // The next election is a regular one, without the transfer flag.
         bed.Stand();
         bed.CompleteWrites();
         Assert.Equal(new VoteRequest(3, "a:8300", 1, 1), bed.Sent.Last(s => s.Request is VoteRequest).Request);
     }
 
     [Fact]
-    public void Who_may_not_vote_or_receives_a_snapshot_does_not_stand()
+    public void TimeoutNow_is_ignored_by_a_non_voter_or_during_a_snapshot_install()
     {
         ClusterConfiguration servers = new([new RaftServer(Suffrage.NonVoter, "a", "a:8300"), .. CoreBed.Cluster("b", "c").Servers]);
         CoreBed bed = new(CoreBed.Holding(servers, 1));
@@ -108,7 +108,7 @@ public class TransferTests
         receiving.Step((core, now) => core.OnSnapshotRequest(now, snapshot, receiving));
         receiving.Step((core, now) => core.OnTimeoutNow(now, new TimeoutNowRequest(0), receiving));
         Assert.Equal(RaftRole.Follower, receiving.Core.Role);
-        // Nor when its leader goes: what it receives is called off first.
+        // The server does not campaign when it loses its leader either: the snapshot install is cancelled first.
         receiving.Elapse(TimeSpan.FromSeconds(5));
         Assert.True(receiving.InstallCancelled);
         Assert.DoesNotContain(receiving.Sent, s => s.Request is PreVoteRequest);
@@ -118,7 +118,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void A_leader_whose_disk_hangs_hands_over()
+    public void A_leader_whose_disk_hangs_transfers_leadership()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
@@ -127,7 +127,7 @@ public class TransferTests
         Assert.DoesNotContain(bed.Sent, s => s.Request is TimeoutNowRequest);
         Hear(bed, 200, "b", "c");
         Assert.Contains(bed.Sent, s => s.Request is TimeoutNowRequest);
-        // Nobody took over: it steps down, and does not stand while the write is under way.
+        // No peer took over: the leader steps down, and does not campaign while the write is in flight.
         Hear(bed, 1100, "b", "c");
         Assert.Equal(RaftRole.Follower, bed.Core.Role);
         int sent = bed.Sent.Count;
@@ -142,11 +142,11 @@ public class TransferTests
     }
 
     [Fact]
-    public void A_large_write_is_no_hanging_disk()
+    public void A_large_write_is_not_mistaken_for_a_hung_disk()
     {
         CoreBed bed = CoreBed.Leader();
         bed.Accept("b");
-        // What a disk of 16 MiB/s needs two seconds for, and then one more.
+        // At 16 MiB/s, these writes take two seconds and one second.
         bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[32 << 20]));
         bed.Step((core, now) => core.Propose(now, EntryType.Command, new byte[16 << 20]));
         Hear(bed, 2900, "b", "c");
@@ -156,7 +156,7 @@ public class TransferTests
     }
 
     [Fact]
-    public void The_only_voter_has_nobody_to_hand_over_to()
+    public void A_sole_voter_stays_leader_when_its_disk_hangs()
     {
         CoreBed bed = new(CoreBed.Holding(CoreBed.Cluster("a"), 1));
         bed.CompleteWrites();

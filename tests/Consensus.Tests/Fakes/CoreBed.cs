@@ -2,7 +2,9 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>One core by hand: inputs at chosen times, writes that complete when told, outputs kept for a look.</summary>
+/// <summary>
+/// A fixture that drives one Raft core manually: the test controls the time and write completions, and the outputs are recorded.
+/// </summary>
 internal sealed class CoreBed
 {
     public static readonly RaftTimings Timings = new(
@@ -46,7 +48,7 @@ internal sealed class CoreBed
     public static ClusterConfiguration Cluster(params string[] ids) =>
         new([.. ids.Select(id => new RaftServer(Suffrage.Voter, id, Address(id)))]);
 
-    /// <summary>A server that holds a configuration and entries of the given terms, the first being the configuration.</summary>
+    /// <summary>Returns a recovered state whose log has entries with the given terms. The first entry is the configuration.</summary>
     public static RecoveredState Holding(ClusterConfiguration configuration, params ulong[] terms)
     {
         TermSpans spans = TermSpans.Empty;
@@ -62,7 +64,7 @@ internal sealed class CoreBed
         };
     }
 
-    /// <summary>A leader of term 2 among a, b and c, its Noop written at index 2 and sent to both.</summary>
+    /// <summary>Creates the term 2 leader of a, b and c, with its Noop written at index 2 and sent to both peers.</summary>
     public static CoreBed Leader(params string[] others)
     {
         string[] peers = others.Length == 0 ? ["b", "c"] : others;
@@ -92,7 +94,7 @@ internal sealed class CoreBed
         _output.Clear();
     }
 
-    /// <summary>Lets time pass, calling the core at each of its deadlines.</summary>
+    /// <summary>Advances the time, ticking the core at each of its deadlines.</summary>
     public void Elapse(TimeSpan time)
     {
         TimeSpan until = Now + time;
@@ -105,7 +107,7 @@ internal sealed class CoreBed
         Now = until;
     }
 
-    /// <summary>Lets the time-out pass and the other voters encourage a candidacy.</summary>
+    /// <summary>Advances the time until the core starts a pre-vote, then grants it from all other voters.</summary>
     public void Stand()
     {
         int before = Sent.Count;
@@ -158,7 +160,7 @@ internal sealed class CoreBed
         return Assert.IsType<AppendResponse>(Replies[^1]);
     }
 
-    /// <summary>A leader's request with entries of the given terms after <paramref name="prev"/>.</summary>
+    /// <summary>Builds an append request with entries of the given terms after <paramref name="prev"/>.</summary>
     public static AppendRequest Entries(ulong term, ulong prev, ulong prevTerm, ulong commit, params ulong[] terms)
     {
         LogEntry[] entries = [.. terms.Select((t, i) => new LogEntry(prev + 1 + (ulong)i, t, EntryType.Command, new byte[] { 1 }))];
@@ -174,7 +176,7 @@ internal sealed class CoreBed
         Step((core, now) => core.OnVoteResponse(now, peer, request, new VoteResponse(request.Term, granted)));
     }
 
-    /// <summary>Answers everything sent to a peer so far that <paramref name="answer"/> wants to.</summary>
+    /// <summary>Responds to each pending append request to a peer for which <paramref name="answer"/> returns a response.</summary>
     public void Answer(string peer, Func<AppendRequest, AppendResponse?> answer)
     {
         foreach ((string to, RaftRequest request) in Sent.ToArray())

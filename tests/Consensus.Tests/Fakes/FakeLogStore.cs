@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>A log in memory whose syncs can be held up, slowed down and made to fail; knows what would survive a crash.</summary>
+/// <summary>An in-memory log whose syncs can be blocked, delayed or made to fail. Tracks which entries would survive a crash.</summary>
 internal sealed class FakeLogStore : ILogStore
 {
     private readonly Lock _lock = new();
@@ -9,10 +9,10 @@ internal sealed class FakeLogStore : ILogStore
     private readonly List<LogEntry> _durable = [];
     private HardState _durableHardState = new(0, 0, "");
 
-    /// <summary>So many of the first entries are those of <see cref="_durable"/>.</summary>
+    /// <summary>The number of leading entries that match <see cref="_durable"/>.</summary>
     private int _kept;
 
-    /// <summary>Thrown by syncs while it is set.</summary>
+    /// <summary>While set, syncs throw an exception with this message.</summary>
     public string? SyncFault { get; set; }
 
     public int Syncs { get; private set; }
@@ -31,7 +31,7 @@ internal sealed class FakeLogStore : ILogStore
 
     public void ReleaseSyncs() => _open.Set();
 
-    /// <summary>The log after a crash: what was not synced is gone.</summary>
+    /// <summary>Returns the log as it would be after a crash, without unsynced writes.</summary>
     public FakeLogStore Crash()
     {
         FakeLogStore log = new() { HardState = _durableHardState, _durableHardState = _durableHardState };

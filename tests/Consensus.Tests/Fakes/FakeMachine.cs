@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>A state machine that remembers every command as text and answers with it in upper case.</summary>
+/// <summary>A state machine that records every command as text and returns it in upper case.</summary>
 internal sealed class FakeMachine : IStateMachine
 {
     private readonly Lock _lock = new();
@@ -54,7 +54,7 @@ internal sealed class FakeMachine : IStateMachine
         lock (_lock) _applied = [.. ((State)capture).Applied];
     }
 
-    /// <summary>Length of the whole command once all its pieces are there. One command at a time.</summary>
+    /// <summary>Returns the length of the whole command once all its chunks have arrived. Supports one command at a time.</summary>
     private int? Reassemble(LogEntry entry)
     {
         _chunks.Add(entry);

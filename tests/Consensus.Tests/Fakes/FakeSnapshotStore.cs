@@ -1,6 +1,6 @@
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>Snapshots in memory; single ones can be made unreadable and commits made to fail.</summary>
+/// <summary>An in-memory snapshot store. Individual snapshots can be made unreadable, and commits can be made to fail.</summary>
 internal sealed class FakeSnapshotStore : ISnapshotStore
 {
     private readonly Lock _lock = new();
@@ -18,7 +18,7 @@ internal sealed class FakeSnapshotStore : ISnapshotStore
         lock (_lock) return [.. _kept.OrderByDescending(k => (k.Meta.Term, k.Meta.Index)).Select(k => k.Meta)];
     }
 
-    /// <summary>What is said of snapshots that are not even listed.</summary>
+    /// <summary>Damage reports for snapshots that cannot even be listed.</summary>
     public List<string> Unlisted { get; } = [];
 
     public IReadOnlyList<string> FindDamage() => Unlisted;

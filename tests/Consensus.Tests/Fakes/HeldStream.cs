@@ -1,12 +1,12 @@
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>A snapshot on its way: may wait in the middle, and may break there.</summary>
+/// <summary>A snapshot stream that can block partway through, and optionally fail there.</summary>
 internal sealed class HeldStream(Stream source, int openBytes, Task release, Exception? fault = null) : Stream
 {
     private readonly TaskCompletionSource _reached = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private int _left = openBytes;
 
-    /// <summary>Completes when the reader has come to where it waits.</summary>
+    /// <summary>Completes when the reader reaches the blocking point.</summary>
     public Task Reached => _reached.Task;
 
     public override bool CanRead => true;

@@ -4,7 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>Several Raft nodes in one process, over fakes.</summary>
+/// <summary>Several Raft nodes in one process, backed by fakes.</summary>
 internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
 {
     private readonly TimerWheel _timers = new();
@@ -18,7 +18,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
 
     public SnapshotPolicy Snapshots { get; init; } = new(TimeSpan.FromHours(1), 1_000_000, 0);
 
-    /// <summary>The first configuration; all of them as voters unless given.</summary>
+    /// <summary>The initial configuration; by default all servers are voters.</summary>
     public ClusterConfiguration? First { get; init; }
 
     /// <summary>Changes the settings of a server.</summary>
@@ -38,7 +38,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
         foreach (string id in ids) await StartAsync(id);
     }
 
-    /// <summary>Starts a server, or starts it again with what its stores hold.</summary>
+    /// <summary>Starts a server, or restarts it with its existing stores.</summary>
     public async Task StartAsync(string id, bool bootstrap = true)
     {
         Server? before = _servers.GetValueOrDefault(id);
@@ -65,7 +65,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
         await _servers[id].Node.DisposeAsync();
     }
 
-    /// <summary>Waits for a leader of a majority and gives its id.</summary>
+    /// <summary>Waits for a leader that has a quorum and returns its ID.</summary>
     public async Task<string> LeaderAsync(params string[] among)
     {
         IEnumerable<string> candidates = among.Length == 0 ? ids : among;
@@ -88,7 +88,7 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
         Assert.All(results, r => Assert.Null(r.Error));
     }
 
-    /// <summary>Waits until the servers have applied the same, with so many commands.</summary>
+    /// <summary>Waits until the servers have applied the given number of commands, and asserts that the commands are identical.</summary>
     public async Task ConvergeAsync(int count, params string[] among)
     {
         string[] of = among.Length == 0 ? [.. ids] : among;

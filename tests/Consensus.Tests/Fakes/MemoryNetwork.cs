@@ -4,7 +4,7 @@ using Consul.Fast.Consensus.Node;
 
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>Connects nodes of one process; servers can be cut off, and what travels can be watched and changed.</summary>
+/// <summary>An in-process network of Raft nodes. Servers can be partitioned, and traffic can be inspected and modified.</summary>
 internal sealed class MemoryNetwork
 {
     private readonly ConcurrentDictionary<string, IRaftInbox> _inboxes = new();
@@ -14,13 +14,13 @@ internal sealed class MemoryNetwork
     /// <summary>Everything that was sent, in order.</summary>
     public IReadOnlyCollection<(string From, string To, RaftRequest Request)> Sent => _sent;
 
-    /// <summary>Stands between a snapshot and who receives it.</summary>
+    /// <summary>Wraps the snapshot stream before it reaches the receiver.</summary>
     public Func<Stream, Stream>? WrapSnapshot { get; set; }
 
-    /// <summary>Requests for which it is true get no answer; decides on delivery.</summary>
+    /// <summary>Drops the requests for which it returns true. Evaluated at delivery time.</summary>
     public Func<string, RaftRequest, bool>? Lose { get; set; }
 
-    /// <summary>Gets the error text of every answer that has one.</summary>
+    /// <summary>Collects the error text of every failed response.</summary>
     public ConcurrentQueue<string> Errors { get; } = new();
 
     public IRaftTransport Connect(string id, ILogStore log, ISnapshotStore snapshots) => new Transport(this, id, log, snapshots);

@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Consensus.Tests.Fakes;
 
-/// <summary>One Raft node that is its whole cluster, over fakes.</summary>
+/// <summary>A single-node Raft cluster, backed by fakes.</summary>
 internal sealed class SingleServer : IAsyncDisposable
 {
     public static readonly ClusterConfiguration Alone = new([new RaftServer(Suffrage.Voter, "a", "127.0.0.1:8300")]);

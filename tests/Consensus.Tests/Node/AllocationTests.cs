@@ -2,7 +2,7 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>Runs alone: the work of these tests would delay the heartbeats of clusters.</summary>
+/// <summary>Not run in parallel, because the load from these tests would delay the heartbeats in cluster tests.</summary>
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationCollection;
 
@@ -32,7 +32,7 @@ public class AllocationTests
         }));
     });
 
-    /// <summary>Keeps nothing but its end, so that only the node's own allocations are seen.</summary>
+    /// <summary>Stores only the last index, so that only the node's own allocations are measured.</summary>
     private sealed class ForgetfulLog : ILogStore
     {
         public ulong FirstIndex => LastIndex == 0 ? 0ul : 1;
@@ -59,7 +59,7 @@ public class AllocationTests
 
         public void Dispose()
         {
-            // Memory only.
+            // Nothing to release.
         }
     }
 

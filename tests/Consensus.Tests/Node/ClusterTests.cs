@@ -6,7 +6,7 @@ namespace Consul.Fast.Consensus.Tests.Node;
 public class ClusterTests
 {
     [Fact]
-    public async Task Three_nodes_agree_and_go_on_without_their_leader()
+    public async Task Three_nodes_converge_and_survive_losing_their_leader()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string first = await cluster.LeaderAsync();
@@ -15,7 +15,7 @@ public class ClusterTests
         await cluster.ConvergeAsync(200);
 
         cluster.Network.CutOff(first);
-        // A write that only the old leader has is lost with its leadership.
+        // A write that only the old leader has is lost when it loses leadership.
         ValueTask<ProposalResult> lost = cluster[first].Node.ProposeAsync(SingleServer.Command("lost"));
         string[] rest = [.. cluster.Ids.Where(id => id != first)];
         string second = await cluster.LeaderAsync(rest);

@@ -4,19 +4,19 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>What a follower may say of the age of its state: it counts from what is applied, not from the last heartbeat.</summary>
+/// <summary>The staleness that a follower reports is based on its applied state, not on the last heartbeat.</summary>
 public class CompletenessTests
 {
     private readonly CoreBed _bed = new(CoreBed.Holding(CoreBed.Cluster("a", "b", "c"), 1, 1, 1));
     private readonly StatusBoard _board = new(started: 0, frequency: 1);
 
     [Fact]
-    public void A_server_that_started_is_complete_when_it_has_applied_what_the_leader_had_committed()
+    public void A_restarted_server_is_caught_up_once_it_applies_the_leaders_commit_index()
     {
         _bed.Append(CoreBed.Heartbeat(1));
         Assert.NotNull(Published().LastContact);
         Assert.Null(Published().CompleteAt);
-        // More is committed than this request proves.
+        // The leader's commit index is beyond the entries that this request matches.
         _bed.Append(CoreBed.Entries(1, 1, 1, 4, 1));
         Assert.Null(_bed.Core.Witness);
         At(3);
@@ -29,7 +29,7 @@ public class CompletenessTests
     }
 
     [Fact]
-    public void A_new_leader_knows_how_much_is_committed_only_after_something_of_its_own()
+    public void A_new_leaders_commit_index_is_trusted_only_after_it_commits_in_its_term()
     {
         _bed.Append(CoreBed.Entries(2, 3, 1, 2, 2));
         Assert.Null(_bed.Core.Witness);
@@ -38,7 +38,7 @@ public class CompletenessTests
     }
 
     [Fact]
-    public void A_state_that_stays_behind_grows_old_although_the_leader_is_heard()
+    public void A_lagging_state_grows_stale_despite_leader_contact()
     {
         _bed.Append(CoreBed.Entries(1, 3, 1, 3));
         Apply(3);
@@ -52,7 +52,7 @@ public class CompletenessTests
             Assert.Equal(second, Published().LastContact);
         }
 
-        // More arrives than is applied: the moment that was waited for counts, and then the newest.
+        // Entries arrive faster than they are applied: the time of the awaited index is reported first, then the newest time.
         foreach (int second in (int[])[10, 20, 30])
         {
             At(second);
@@ -68,14 +68,14 @@ public class CompletenessTests
     }
 
     [Fact]
-    public void A_leader_that_stands_down_was_complete_until_then()
+    public void A_leader_that_steps_down_was_up_to_date_until_then()
     {
         CoreBed leader = CoreBed.Leader();
         leader.Accept("b");
         leader.Elapse(TimeSpan.FromSeconds(5));
         Assert.Equal(RaftRole.Follower, leader.Core.Role);
         Assert.Equal(leader.Core.LastLed, leader.Core.Witness?.At);
-        // One that committed nothing does not know what is.
+        // A leader that committed nothing does not know the commit index.
         CoreBed idle = CoreBed.Leader();
         idle.Elapse(TimeSpan.FromSeconds(5));
         Assert.Equal((RaftRole.Follower, null), (idle.Core.Role, idle.Core.Witness));

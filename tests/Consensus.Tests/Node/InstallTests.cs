@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>A follower whose log ends below the leader's gets the state as a snapshot.</summary>
+/// <summary>A follower that is behind the leader's compacted log receives a snapshot.</summary>
 [Collection(nameof(AllocationTests))]
 public class InstallTests
 {
@@ -21,7 +21,7 @@ public class InstallTests
         Assert.Equal(stored.Index, status.LastSnapshotIndex);
         Assert.Equal(stored.Index + 1, cluster[behind].Log.FirstIndex);
         Assert.Equal(cluster[leader].Status.Term, status.Term);
-        // What it holds now is enough to start from.
+        // The follower can restart from the installed snapshot and its log.
         await cluster.StopAsync(behind);
         await cluster.StartAsync(behind);
         await cluster.ConvergeAsync(250);
@@ -88,9 +88,9 @@ public class InstallTests
     }
 
     [Fact]
-    public async Task Heartbeats_are_answered_and_nobody_stands_while_a_snapshot_streams_in()
+    public async Task Heartbeats_are_acknowledged_and_no_election_starts_during_an_install()
     {
-        // One leader has to last for seconds, also on a machine that stalls for longer than the usual lease.
+        // Long timeouts: the leader must last for seconds, even on a machine that stalls for longer than the usual lease.
         TimeSpan patience = TimeSpan.FromSeconds(2);
         await using MemoryCluster cluster = new("a", "b", "c") { Timings = new(patience, patience, patience, TimeSpan.FromMilliseconds(50)) };
         await cluster.StartAllAsync();
@@ -102,7 +102,7 @@ public class InstallTests
         cluster.Network.Rejoin(behind);
         await SingleServer.UntilAsync(() => held is { Reached.IsCompleted: true });
         long later = TimeProvider.System.GetTimestamp() + (long)(3 * patience.TotalSeconds * TimeProvider.System.TimestampFrequency);
-        // Three times as long as a follower waits for its leader.
+        // Wait for three heartbeat timeouts.
         await SingleServer.UntilAsync(() => cluster[behind].Status.LastContact > later);
         await cluster.ProposeAsync(leader, 10, "meanwhile");
         RaftStatus status = cluster[behind].Status;
@@ -113,12 +113,12 @@ public class InstallTests
     }
 
     [Fact]
-    public async Task A_snapshot_of_a_leader_that_is_gone_gives_way_to_the_next_leader()
+    public async Task An_install_from_a_lost_leader_is_superseded_by_the_next_leader()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         (string leader, string behind) = await LeaveBehindAsync(cluster);
         HeldStream? held = null;
-        // Never ends by itself.
+        // This stream never completes on its own.
         cluster.Network.WrapSnapshot = state => held ??= new HeldStream(state, 20, new TaskCompletionSource().Task);
         cluster.Network.Rejoin(behind);
         await SingleServer.UntilAsync(() => held is { Reached.IsCompleted: true });
@@ -143,7 +143,7 @@ public class InstallTests
         Assert.Empty(cluster[behind].Snapshots.List());
     }
 
-    /// <summary>One follower misses everything up to a snapshot that compacts the leader's log.</summary>
+    /// <summary>Partitions one follower, then takes a snapshot that compacts the entries it missed from the leader's log.</summary>
     private static async Task<(string Leader, string Behind)> LeaveBehindAsync(MemoryCluster cluster)
     {
         string leader = await cluster.LeaderAsync();

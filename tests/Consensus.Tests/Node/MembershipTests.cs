@@ -4,7 +4,7 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>Servers that come, go and move.</summary>
+/// <summary>Adding and removing servers, and changing their addresses.</summary>
 [Collection(nameof(AllocationTests))]
 public class MembershipTests
 {
@@ -23,7 +23,7 @@ public class MembershipTests
         Assert.Null((await node.ChangeConfigurationAsync(new(ConfigurationChangeKind.AddVoter, "c", "c:8300"))).Error);
         Assert.True(node.Configuration.Configuration.IsVoter("c"));
 
-        // Another address under the same id: whoever sends is told the new one.
+        // Change the address under the same ID: the transport is given the new address.
         ulong before = node.Configuration.Index;
         Assert.Null((await node.ChangeConfigurationAsync(new(ConfigurationChangeKind.AddVoter, "c", "c:9300", before))).Error);
         await cluster.ProposeAsync(leader, 10, "moved");
@@ -37,7 +37,7 @@ public class MembershipTests
         int sent = cluster.Network.Sent.Count;
         await cluster.ProposeAsync(leader, 10, "without");
         await cluster.ConvergeAsync(70, "a", "b");
-        // It may or may not have learned of it; either way the others stay undisturbed.
+        // The removed server may not know of its removal; either way it must not disrupt the others.
         ulong term = cluster[leader].Status.Term;
         await SingleServer.UntilAsync(() => cluster.Network.Sent.Count > sent + 60);
         Assert.Equal((RaftRole.Leader, term), (cluster[leader].Status.Role, cluster[leader].Status.Term));
@@ -45,7 +45,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public async Task A_leader_that_removes_itself_leads_until_that_is_committed()
+    public async Task A_leader_that_removes_itself_steps_down_when_that_commits()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();

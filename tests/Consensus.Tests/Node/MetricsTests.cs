@@ -8,7 +8,7 @@ namespace Consul.Fast.Consensus.Tests.Node;
 public class MetricsTests
 {
     [Fact]
-    public async Task A_node_measures_its_work_under_the_names_of_Raft()
+    public async Task A_node_emits_the_standard_raft_metrics()
     {
         RecordingMetrics metrics = new();
         await using SingleServer server = await SingleServer.StartAsync(configure: options => options with { Metrics = metrics });
@@ -26,7 +26,7 @@ public class MetricsTests
     }
 
     [Fact]
-    public async Task A_leader_measures_its_contact_and_others_that_they_miss_it()
+    public async Task A_leader_records_last_contact_and_followers_record_heartbeat_timeouts()
     {
         Dictionary<string, RecordingMetrics> metrics = new() { ["a"] = new(), ["b"] = new(), ["c"] = new() };
         await using MemoryCluster cluster = new("a", "b", "c") { Configure = options => options with { Metrics = metrics[options.ServerId] } };

@@ -5,7 +5,7 @@ namespace Consul.Fast.Consensus.Tests.Node;
 public class ProposalTests
 {
     [Fact]
-    public async Task A_lone_server_leads_at_once_and_applies_in_order()
+    public async Task A_single_server_becomes_leader_immediately_and_applies_in_order()
     {
         long started = TimeProvider.System.GetTimestamp();
         await using SingleServer server = await SingleServer.StartAsync();
@@ -64,7 +64,7 @@ public class ProposalTests
         server.Log.SyncFault = "No space left on device";
         Task<ProposalResult> lost = server.ProposeAsync("lost");
         await SingleServer.UntilAsync(() => server.Log.SyncsStarted == started + 1);
-        // Queued behind the failing sync, on top of its entry.
+        // Queued behind the failing sync, so its entry follows the one that fails.
         Task<ProposalResult> alsoLost = server.ProposeAsync("also lost");
         server.Log.ReleaseSyncs();
         Assert.Equal("failed to commit log: No space left on device", (await lost).Error);
@@ -108,7 +108,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public async Task A_command_that_no_follower_would_take_never_reaches_the_log()
+    public async Task An_oversized_command_never_reaches_the_log()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         ulong last = server.Log.LastIndex;
@@ -131,7 +131,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public async Task A_lone_leader_needs_nobody_to_verify_it()
+    public async Task A_sole_voter_verifies_leadership_synchronously()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         ValueTask<string?> verified = server.Node.VerifyLeaderAsync();
@@ -154,7 +154,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public async Task A_waiting_proposal_enters_when_another_one_is_done()
+    public async Task A_waiting_proposal_is_admitted_when_another_completes()
     {
         await using SingleServer server = await SingleServer.StartAsync(configure: o => o with { MaxPendingBytes = 10 });
         server.Log.HoldSyncs();
@@ -181,7 +181,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public async Task A_large_kv_command_travels_in_pieces_and_gives_one_result()
+    public async Task A_large_kv_command_is_chunked_and_returns_one_result()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         byte[] command = new byte[(2 * Chunking.ChunkSize) + 1];
@@ -192,7 +192,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public async Task After_stopping_everything_is_refused_and_nothing_is_lost()
+    public async Task After_shutdown_requests_are_rejected_and_nothing_is_lost()
     {
         SingleServer server = await SingleServer.StartAsync();
         Task<ProposalResult>[] last = [.. Enumerable.Range(0, 50).Select(i => server.ProposeAsync($"p{i}"))];
@@ -206,7 +206,7 @@ public class ProposalTests
     }
 
     [Fact]
-    public async Task Leadership_is_told_in_order()
+    public async Task Leadership_changes_are_reported_in_order()
     {
         List<bool> told = [];
         SingleServer server = new();

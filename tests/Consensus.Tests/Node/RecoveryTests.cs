@@ -5,7 +5,7 @@ namespace Consul.Fast.Consensus.Tests.Node;
 public class RecoveryTests
 {
     [Fact]
-    public async Task What_was_acknowledged_survives_a_crash()
+    public async Task Acknowledged_writes_survive_a_crash()
     {
         SingleServer first = await SingleServer.StartAsync();
         await using (first)
@@ -24,7 +24,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public async Task A_restart_takes_the_snapshot_and_the_entries_after_it()
+    public async Task A_restart_restores_the_snapshot_and_replays_later_entries()
     {
         SingleServer first = await SingleServer.StartAsync(
             configure: o => o with { Snapshots = new SnapshotPolicy(TimeSpan.FromHours(1), 1000, 2) });
@@ -39,7 +39,7 @@ public class RecoveryTests
         await using SingleServer second = await SingleServer.StartAsync(first.Log.Crash(), first.Snapshots);
         Assert.Equal([.. Enumerable.Range(0, 10).Select(i => $"p{i}"), "after"], second.Machine.Applied);
         Assert.Equal(12ul, second.Node.Status.LastSnapshotIndex);
-        // Only what the snapshot lacks was applied again.
+        // Only the entries after the snapshot were replayed.
         Assert.InRange(second.Machine.Batches, 1, 2);
     }
 
@@ -58,7 +58,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public async Task A_damaged_snapshot_gives_way_to_the_one_before()
+    public async Task A_corrupt_snapshot_falls_back_to_the_previous_one()
     {
         SingleServer first = await SingleServer.StartAsync();
         await first.ProposeAsync("one");
@@ -110,7 +110,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public async Task Bootstrapping_is_for_new_servers_that_vote()
+    public async Task Only_new_voters_can_bootstrap()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         Assert.Equal("bootstrap only works on new clusters", await server.Node.BootstrapAsync(SingleServer.Alone));
@@ -119,7 +119,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public async Task A_server_that_nobody_bootstrapped_waits()
+    public async Task A_server_waits_until_it_is_bootstrapped()
     {
         await using SingleServer server = new();
         await server.Node.StartAsync();
@@ -131,13 +131,13 @@ public class RecoveryTests
     }
 
     [Fact]
-    public async Task A_peers_file_makes_the_rest_of_a_cluster_work_again()
+    public async Task A_peers_file_recovers_a_cluster_that_lost_quorum()
     {
         string directory = Directory.CreateTempSubdirectory("raft-peers").FullName;
         RaftOptions WithPeers(RaftOptions o) => o with { PeersDirectory = directory };
         SingleServer first = await SingleServer.StartAsync(configure: WithPeers);
         await first.ProposeAsync("one");
-        // From here on it cannot commit alone: the change stays uncommitted, and so does nothing else.
+        // With a second voter the server cannot commit alone, so the change stays uncommitted. All earlier entries are committed.
         Task<ProposalResult> change = first.Node.ChangeConfigurationAsync(
             new ConfigurationChange(ConfigurationChangeKind.AddVoter, "b", "127.0.0.2:8300")).AsTask();
         await SingleServer.UntilAsync(() => first.Log.DurableLastIndex == 4);
@@ -145,7 +145,7 @@ public class RecoveryTests
         await first.DisposeAsync();
         Assert.NotNull((await change).Error);
 
-        // In the encoding that a redirection of PowerShell gives it, and with names as people spell them.
+        // UTF-16, as PowerShell redirection writes it, and with field names in mixed case.
         await File.WriteAllTextAsync(
             Path.Combine(directory, "peers.json"), """[{"ID": "a", "Address": "127.0.0.1:8300", "Non_Voter": null}]""", System.Text.Encoding.Unicode);
         await using SingleServer second = await SingleServer.StartAsync(log, first.Snapshots, WithPeers);
@@ -159,7 +159,7 @@ public class RecoveryTests
     }
 
     [Fact]
-    public async Task A_peers_file_that_is_older_than_the_server_is_removed_unread()
+    public async Task A_peers_file_present_at_first_start_is_removed_unread()
     {
         string directory = Directory.CreateTempSubdirectory("raft-peers").FullName;
         await File.WriteAllTextAsync(Path.Combine(directory, "peers.json"), "nonsense");
@@ -173,7 +173,7 @@ public class RecoveryTests
     [InlineData("nonsense")]
     [InlineData("""["127.0.0.1:8300"]""")]
     [InlineData("""[{"id": "a", "address": "127.0.0.1:8300", "non_voter": true}]""")]
-    public async Task A_peers_file_that_makes_no_cluster_fails_the_start(string content)
+    public async Task An_invalid_peers_file_fails_the_start(string content)
     {
         string directory = Directory.CreateTempSubdirectory("raft-peers").FullName;
         await File.WriteAllTextAsync(Path.Combine(directory, "peers.info"), "");

@@ -7,7 +7,7 @@ namespace Consul.Fast.Consensus.Tests.Node;
 public sealed class SerialLoopTests
 {
     [Fact]
-    public async Task A_blocking_item_runs_on_its_queue_and_keeps_its_place()
+    public async Task A_blocking_item_runs_on_its_queue_and_in_order()
     {
         var loop = new RecordingLoop();
         using (WorkBatch.Begin())

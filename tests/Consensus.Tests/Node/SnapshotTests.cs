@@ -20,7 +20,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task A_configuration_above_the_last_command_has_to_wait()
+    public async Task A_snapshot_waits_for_a_configuration_newer_than_the_last_command()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("one");
@@ -35,7 +35,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task A_grown_log_is_snapshotted_and_compacted_by_itself()
+    public async Task A_grown_log_is_snapshotted_and_compacted_automatically()
     {
         await using SingleServer server = await SingleServer.StartAsync(
             configure: o => o with { Snapshots = new SnapshotPolicy(TimeSpan.FromMilliseconds(20), 50, 10) });
@@ -59,7 +59,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task A_snapshot_that_cannot_be_stored_is_an_error_and_nothing_else()
+    public async Task A_snapshot_that_cannot_be_stored_fails_without_side_effects()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("one");
@@ -71,7 +71,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task A_restore_replaces_the_state_and_leaves_a_hole_in_the_log()
+    public async Task A_restore_replaces_the_state_and_leaves_a_gap_in_the_log()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("old");
@@ -92,7 +92,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task Writes_under_way_fail_when_a_snapshot_is_restored_and_later_ones_wait()
+    public async Task In_flight_writes_fail_when_a_snapshot_is_restored_and_later_ones_wait()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         server.Log.HoldSyncs();
@@ -108,7 +108,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task A_snapshot_that_the_state_machine_refuses_changes_nothing()
+    public async Task A_snapshot_that_the_state_machine_rejects_changes_nothing()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("old");
@@ -119,7 +119,7 @@ public class SnapshotTests
     }
 
     [Fact]
-    public async Task A_snapshot_that_cannot_be_stored_is_taken_back()
+    public async Task A_restore_that_cannot_be_stored_is_rolled_back()
     {
         await using SingleServer server = await SingleServer.StartAsync();
         await server.ProposeAsync("old");

@@ -6,11 +6,11 @@ namespace Consul.Fast.Consensus.Tests.Node;
 public class TimingTests
 {
     [Fact]
-    public async Task Three_servers_keep_their_leader_with_the_short_timeouts_of_development()
+    public async Task Three_servers_keep_their_leader_with_dev_mode_timeouts()
     {
         await using MemoryCluster cluster = new("a", "b", "c") { Timings = RaftTimings.Development };
         await cluster.StartAllAsync();
-        // On a machine that is busy with something else a time-out of 35 ms may pass: some round without a change is enough.
+        // On a busy machine the 35 ms timeout may expire, so one round without a leader change is enough.
         for (int round = 1; ; round++)
         {
             string leader = await cluster.LeaderAsync();

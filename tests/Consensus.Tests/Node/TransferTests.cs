@@ -4,12 +4,12 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>Leadership that moves, and leadership that must not: by themselves, since others would take the time of the heartbeats.</summary>
+/// <summary>When leadership must move, and when it must not. Not run in parallel, because other tests would delay the heartbeats.</summary>
 [Collection(nameof(AllocationTests))]
 public class TransferTests
 {
     [Fact]
-    public async Task Leadership_goes_where_it_is_sent_and_nothing_is_lost()
+    public async Task Leadership_transfers_to_the_target_without_losing_writes()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
@@ -18,7 +18,7 @@ public class TransferTests
         long start = Stopwatch.GetTimestamp();
         Assert.Null(await cluster[leader].Node.TransferLeadershipAsync(target));
         Assert.Equal(target, await cluster.LeaderAsync());
-        // No time-out had to pass.
+        // The transfer did not wait for an election timeout.
         Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(1));
         await cluster.ProposeAsync(target, 10, "after");
         await cluster.ConvergeAsync(110);
@@ -26,7 +26,7 @@ public class TransferTests
     }
 
     [Fact]
-    public async Task A_failed_attempt_leaves_a_leader_that_writes()
+    public async Task The_leader_accepts_writes_after_a_failed_transfer()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
@@ -35,7 +35,7 @@ public class TransferTests
         string? error = await cluster[leader].Node.TransferLeadershipAsync();
         Assert.StartsWith("failed to make TimeoutNow RPC to ", error, StringComparison.Ordinal);
         await cluster.ProposeAsync(leader, 5);
-        // While it is tried, writes are refused.
+        // Writes are rejected during a transfer.
         string away = cluster.Ids.First(id => id != leader);
         cluster.Network.CutOff(away);
         await cluster.ProposeAsync(leader, 5, "missed");
@@ -49,7 +49,7 @@ public class TransferTests
     }
 
     [Fact]
-    public async Task A_leader_whose_disk_hangs_hands_over_and_comes_back_as_follower()
+    public async Task A_leader_whose_disk_hangs_transfers_leadership_and_returns_as_follower()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
@@ -64,14 +64,14 @@ public class TransferTests
         Assert.Equal(RaftRole.Follower, cluster[leader].Status.Role);
         ulong term = cluster[second].Status.Term;
         cluster[leader].Log.ReleaseSyncs();
-        // The others had the hanging write: it was not lost, only not confirmed.
+        // The followers had the stalled write, so it was not lost, only unacknowledged.
         await cluster.ConvergeAsync(21);
         Assert.Equal(term, cluster[leader].Status.Term);
         Assert.Equal(second, await cluster.LeaderAsync());
     }
 
     [Fact]
-    public async Task A_follower_that_was_away_or_starts_again_causes_no_election()
+    public async Task A_partitioned_or_restarted_follower_causes_no_election()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();

@@ -4,18 +4,18 @@ using Consul.Fast.Consensus.Tests.Fakes;
 
 namespace Consul.Fast.Consensus.Tests.Node;
 
-/// <summary>A user's snapshot put into a cluster of several servers.</summary>
+/// <summary>Restoring a user snapshot into a multi-server cluster.</summary>
 [Collection(nameof(AllocationTests))]
 public class UserRestoreTests
 {
     [Fact]
-    public async Task Everybody_gets_the_restored_state_under_one_index()
+    public async Task All_servers_get_the_restored_state_at_the_same_index()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
         await cluster.ProposeAsync(leader, 100);
         Assert.Null(await RestoreAsync(cluster, leader, 5000, "r1\nr2"));
-        // The restore counts only when a quorum has it.
+        // The restore completes only when a quorum has it.
         Assert.True(cluster.Ids.Count(id => cluster[id].Machine.Applied.SequenceEqual(["r1", "r2"])) >= 2);
         await cluster.ProposeAsync(leader, 10, "after");
         await cluster.ConvergeAsync(12);
@@ -27,7 +27,7 @@ public class UserRestoreTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Who_loses_leadership_meanwhile_goes_back_to_what_the_log_says(bool whileStoring)
+    public async Task Losing_leadership_during_a_restore_rolls_it_back(bool whileStoring)
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
@@ -78,7 +78,7 @@ public class UserRestoreTests
     }
 
     [Fact]
-    public async Task A_restore_that_only_a_failed_leader_has_is_given_up_when_it_comes_back()
+    public async Task A_restore_that_only_a_failed_leader_has_is_discarded_when_it_rejoins()
     {
         await using MemoryCluster cluster = await MemoryCluster.StartAsync("a", "b", "c");
         string leader = await cluster.LeaderAsync();
@@ -97,7 +97,7 @@ public class UserRestoreTests
         cluster.Network.Rejoin(leader);
         await cluster.ConvergeAsync(110);
         Assert.DoesNotContain(cluster[leader].Snapshots.List(), s => s.Index == 5001);
-        // Also for good.
+        // The restore stays discarded after a restart.
         await cluster.StopAsync(leader);
         await cluster.StartAsync(leader);
         await cluster.ProposeAsync(await cluster.LeaderAsync(), 1, "last");

@@ -5,13 +5,13 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>What one exchange costs in memory on both sides together, with everything that carries it.</summary>
+/// <summary>Measures the allocations of one RPC on both sides together, including the transport.</summary>
 [Collection(nameof(AllocationTests))]
 public sealed class AllocationTests
 {
     private const int Exchanges = 2000;
 
-    /// <summary>The entry with its bytes at the receiver, request and answer of either side, some strings.</summary>
+    /// <summary>Covers the entry and its data on the receiver, the request and response on each side, and some strings.</summary>
     private const int BytesMax = 1600;
 
     [Fact]

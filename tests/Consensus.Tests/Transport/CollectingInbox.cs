@@ -4,7 +4,7 @@ using Consul.Fast.Consensus.Node;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Keeps what a transport delivers; requests are answered by <see cref="Answer"/>, or never.</summary>
+/// <summary>Records what a transport delivers. A request gets a response only if <see cref="Answer"/> returns one.</summary>
 internal sealed class CollectingInbox : IRaftInbox
 {
     public ConcurrentQueue<(string Peer, RaftRequest Request, RaftResponse Response)> Responses { get; } = new();
@@ -15,7 +15,7 @@ internal sealed class CollectingInbox : IRaftInbox
 
     public Func<RaftRequest, RaftResponse?> Answer { get; set; } = static _ => null;
 
-    /// <summary>Takes over what follows a snapshot request.</summary>
+    /// <summary>Consumes the state stream that follows a snapshot request.</summary>
     public Func<InstallSnapshotRequest, Stream, Task<RaftResponse>>? Receive { get; set; }
 
     public void OnRequest(RaftRequest request, IRaftReply reply)

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Waiting with a deadline that a busy machine meets too.</summary>
+/// <summary>Polls for a condition, with a deadline long enough for a busy machine.</summary>
 internal static class Eventually
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);

@@ -6,7 +6,7 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Servers that know their clusters take nothing from each other when those differ.</summary>
+/// <summary>Servers with different cluster IDs reject each other's requests.</summary>
 public sealed class GreetingTests : IDisposable
 {
     private const string Sender = "10.0.0.1:8300";
@@ -20,7 +20,7 @@ public sealed class GreetingTests : IDisposable
     [InlineData("a", "", true)]
     [InlineData("", "a", true)]
     [InlineData("a", "b", false)]
-    public Task Requests_pass_unless_both_name_a_cluster_and_not_the_same(string sender, string receiver, bool passes) =>
+    public Task Requests_pass_unless_both_cluster_IDs_are_set_and_differ(string sender, string receiver, bool passes) =>
         SendAsync(new TestPeerPolicy(sender), new TestPeerPolicy(receiver), passes);
 
     [Theory]

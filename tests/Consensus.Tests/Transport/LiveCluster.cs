@@ -4,7 +4,7 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Some servers in this process that reach each other over real connections.</summary>
+/// <summary>In-process servers that communicate over real connections.</summary>
 internal sealed class LiveCluster : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, LiveServer> _servers = new();
@@ -62,7 +62,7 @@ internal sealed class LiveCluster : IAsyncDisposable
         await server.DisposeAsync();
     }
 
-    /// <summary>Starts a server with the stores of a stopped one, or with new ones.</summary>
+    /// <summary>Restarts a stopped server with its existing stores, or with empty ones.</summary>
     public async Task<LiveServer> RestartAsync(LiveServer stopped, bool wiped = false, bool elsewhere = false)
     {
         LiveServer server = new(

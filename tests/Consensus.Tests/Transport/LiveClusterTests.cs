@@ -3,7 +3,7 @@ namespace Consul.Fast.Consensus.Tests.Transport;
 public sealed class LiveClusterTests
 {
     [Fact]
-    public async Task Three_servers_agree_and_go_on_without_their_leader()
+    public async Task Three_servers_converge_and_survive_losing_their_leader()
     {
         await using LiveCluster cluster = await LiveCluster.StartAsync("a", "b", "c");
         await cluster.WriteAsync(0, 500);
@@ -33,7 +33,7 @@ public sealed class LiveClusterTests
     }
 
     [Fact]
-    public async Task Follower_that_was_away_gets_what_it_lacks_from_the_log()
+    public async Task Restarted_follower_catches_up_from_the_log()
     {
         await using LiveCluster cluster = await LiveCluster.StartAsync("a", "b", "c");
         LiveServer away = cluster.Others(cluster.Leader)[0];
@@ -45,7 +45,7 @@ public sealed class LiveClusterTests
     }
 
     [Fact]
-    public async Task Server_is_followed_to_its_new_address()
+    public async Task Replication_continues_at_a_servers_new_address()
     {
         await using LiveCluster cluster = await LiveCluster.StartAsync("a", "b", "c");
         LiveServer moving = cluster.Others(cluster.Leader)[0];
@@ -73,9 +73,9 @@ public sealed class LiveClusterTests
         await cluster.ConvergeAsync(1020);
     }
 
-    /// <summary>A follower that takes everything and answers nothing costs neither leadership nor writes.</summary>
+    /// <summary>A follower that accepts connections but never responds affects neither leadership nor writes.</summary>
     [Fact]
-    public async Task Follower_that_does_not_answer_holds_up_nobody()
+    public async Task Unresponsive_follower_does_not_stall_the_cluster()
     {
         await using LiveCluster cluster = await LiveCluster.StartAsync("a", "b", "c");
         LiveServer leader = cluster.Leader;

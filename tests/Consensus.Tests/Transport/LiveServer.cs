@@ -17,7 +17,7 @@ internal sealed class LiveServer : IAsyncDisposable
     private readonly RaftPort _port;
     private readonly int _multiplier;
 
-    /// <param name="port">An earlier server's port; 0 for any.</param>
+    /// <param name="port">The port of a previous server, or 0 for any free port.</param>
     public LiveServer(
         string id, TimerWheel timers, Func<string, string?>? addressOf = null,
         MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null, int multiplier = 1)

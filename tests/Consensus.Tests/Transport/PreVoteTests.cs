@@ -8,7 +8,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Pre-votes at peers that do not know them: such a peer closes the connection at the type byte.</summary>
+/// <summary>Pre-votes sent to peers that do not support them. Such a peer closes the connection after reading the RPC type byte.</summary>
 public sealed class PreVoteTests : AsyncDisposableTest
 {
     private static readonly PreVoteRequest s_question = new(5, "10.0.0.1:8300", 9, 4);
@@ -40,14 +40,14 @@ public sealed class PreVoteTests : AsyncDisposableTest
         _port.Serve = static _ => Task.CompletedTask;
         _port.Cut();
         await FailAsync(1);
-        // A connection that closes at once proves nothing either.
+        // A connection that closes immediately does not count as a grant either.
         await FailAsync(2);
         _port.Serve = ServeAsKnownPeersDo;
         await AskAsync(2);
     }
 
     [Fact]
-    public async Task Peer_that_has_learnt_pre_votes_is_asked_after_its_restart()
+    public async Task Upgraded_peer_is_sent_pre_votes_after_its_restart()
     {
         await AskAsync(1);
         await using RaftTransport newer = Transports.New(_timers);

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>A real port of the loopback that takes Raft connections; what serves them can be set and changed.</summary>
+/// <summary>A real loopback listener that accepts Raft connections and passes them to a replaceable handler.</summary>
 internal sealed class RaftPort : IProtocolHandlers, IAsyncDisposable
 {
     private readonly TcpAcceptor _acceptor;
@@ -25,12 +25,12 @@ internal sealed class RaftPort : IProtocolHandlers, IAsyncDisposable
 
     public string Address => _acceptor.LocalEndPoint.ToString();
 
-    /// <summary>Everything that was ever accepted.</summary>
+    /// <summary>All connections accepted so far.</summary>
     public ConcurrentQueue<TcpConnection> Connections { get; } = new();
 
     public int Open => Connections.Count(static connection => connection.CloseReason is null);
 
-    /// <summary>Breaks all connections.</summary>
+    /// <summary>Aborts all connections.</summary>
     public void Cut()
     {
         foreach (TcpConnection connection in Connections) connection.Abort(CloseReason.Shutdown);

@@ -4,7 +4,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>A peer that writes any bytes on a Raft connection and looks at what comes back.</summary>
+/// <summary>A peer that writes arbitrary bytes to a Raft connection and reads the raw responses.</summary>
 internal sealed class RawPeer : IDisposable
 {
     private readonly Socket _socket;
@@ -27,7 +27,7 @@ internal sealed class RawPeer : IDisposable
         while (!bytes.IsEmpty) bytes = bytes[await _socket.SendAsync(bytes)..];
     }
 
-    /// <summary>The next answer, error text and object; null when the connection ends before.</summary>
+    /// <summary>Returns the next response (error string and body), or null if the connection closes first.</summary>
     public async Task<byte[]?> AnswerAsync()
     {
         while (true)
@@ -37,7 +37,7 @@ internal sealed class RawPeer : IDisposable
         }
     }
 
-    /// <summary>True when the other side closes the connection without another byte.</summary>
+    /// <summary>Returns true if the other side closes the connection without sending more data.</summary>
     public async Task<bool> IsClosedAsync() => !await ReceiveAsync();
 
     public void ShutdownSend() => _socket.Shutdown(SocketShutdown.Send);

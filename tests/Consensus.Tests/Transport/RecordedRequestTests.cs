@@ -7,7 +7,7 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Recorded requests, played over a connection, get the recorded answers byte for byte.</summary>
+/// <summary>Recorded requests, replayed over a connection, get the recorded responses byte for byte.</summary>
 public sealed class RecordedRequestTests : IDisposable
 {
     private readonly TimerWheel _timers = new();
@@ -18,10 +18,10 @@ public sealed class RecordedRequestTests : IDisposable
 
     public void Dispose() => _timers.Dispose();
 
-    /// <summary>A server that leads in term 2 alone and has 8 entries, as the one that was recorded.</summary>
+    /// <summary>Like the recorded server, this one is the sole leader in term 2 and has 8 entries.</summary>
     [Theory]
     [MemberData(nameof(Errors))]
-    public async Task Odd_request_gets_the_recorded_answer(string name)
+    public async Task Unusual_request_gets_the_recorded_response(string name)
     {
         Recorded recorded = Recorded.Errors.Single(error => error.Name == name);
         await using LiveServer server = new("a", _timers);
@@ -39,12 +39,12 @@ public sealed class RecordedRequestTests : IDisposable
         }
 
         Assert.Equal(Convert.ToHexString(recorded.Answer), Convert.ToHexString((await peer.AnswerAsync())!));
-        // All bytes of the request were taken: the connection goes on.
+        // The whole request was consumed, so the connection is still usable.
         await peer.SendAsync(Recorded.Errors[0].Request);
         Assert.Equal(Recorded.Errors[0].Answer, await peer.AnswerAsync());
     }
 
-    /// <summary>What the servers decided is given by hand here; how requests and answers travel is the transport's.</summary>
+    /// <summary>The responses are scripted; only the transport's encoding and framing are tested.</summary>
     [Theory]
     [MemberData(nameof(Exchanges))]
     public async Task Exchange_has_the_recorded_bytes(string name)
@@ -65,7 +65,7 @@ public sealed class RecordedRequestTests : IDisposable
         Assert.Equal(state, inbox.State);
     }
 
-    /// <summary>Answers what was recorded.</summary>
+    /// <summary>Replies with the recorded response.</summary>
     private sealed class ScriptedInbox : IRaftInbox
     {
         private readonly RaftResponse _response;

@@ -10,7 +10,7 @@ using CorePeer = Consul.Fast.Consensus.Core.Peer;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>One transport sends, another one receives; the tests stand in for both nodes.</summary>
+/// <summary>One transport sends and another receives; the tests play the role of both nodes.</summary>
 public sealed class SenderTests : AsyncDisposableTest
 {
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(300);
@@ -43,7 +43,7 @@ public sealed class SenderTests : AsyncDisposableTest
     private RaftServer Peer => new(Suffrage.Voter, "p", _port.Address);
 
     [Fact]
-    public async Task Calls_of_each_kind_are_answered_and_connections_used_again()
+    public async Task Every_rpc_type_gets_a_response_and_connections_are_reused()
     {
         VoteRequest vote = new(3, "10.0.0.1:8300", 7, 2, LeadershipTransfer: true);
         PreVoteRequest question = new(3, "10.0.0.1:8300", 7, 2);
@@ -59,18 +59,18 @@ public sealed class SenderTests : AsyncDisposableTest
                 new TimeoutNowResponse(0), new PreVoteResponse(2, Granted: false)],
             _sender.Responses.Select(static r => r.Response));
         Assert.Equal([question, vote], _receiver.Requests.Take(2).Select(static r => r.Request));
-        // A hand-over has one for itself.
+        // TimeoutNow uses a dedicated connection.
         Assert.Equal(2, _port.Connections.Count);
         Assert.Empty(_sender.Failures);
     }
 
     [Fact]
-    public async Task Entries_leave_ahead_of_answers_and_are_answered_in_order()
+    public async Task Appends_are_pipelined_and_responses_arrive_in_order()
     {
         _receiver.Answer = static _ => null;
         for (ulong i = 0; i < 50; i++) Send(Entries(i, 4));
         await Eventually.TrueAsync(() => _receiver.Requests.Count == 50, "all requests to arrive before the first answer");
-        // Answered in another order, the answers still leave in the order of the requests.
+        // Even if the replies are produced out of order, they are sent in request order.
         foreach ((RaftRequest request, IRaftReply reply) in _receiver.Requests.Reverse())
         {
             reply.Reply(new AppendResponse(1, ((AppendRequest)request).PrevIndex, Success: true));
@@ -93,7 +93,7 @@ public sealed class SenderTests : AsyncDisposableTest
         Send(Entries(0, 8) with { Entries = null });
         await AnswersAsync(1);
         Assert.Equal(8, ((AppendRequest)_receiver.Requests.Single().Request).Entries!.Count);
-        // Beyond the end, and after a later leader has begun to write.
+        // Reading fails beyond the end of the log, and after a newer leader has started writing.
         Send(Entries(4, 8) with { Entries = null });
         await Eventually.TrueAsync(() => _sender.Failures.Count == 1, "what is not in the log to fail");
         _log.SetHardState(new HardState(2, 0, ""));
@@ -102,16 +102,16 @@ public sealed class SenderTests : AsyncDisposableTest
         Assert.Single(_port.Connections);
     }
 
-    /// <summary>Raft does not know how large the entries are that it has no longer in memory.</summary>
+    /// <summary>Raft does not know the size of entries that are not in memory.</summary>
     [Fact]
-    public async Task Of_large_entries_as_many_are_sent_as_a_peer_can_hold()
+    public async Task Batch_of_large_entries_is_cut_to_the_peers_size_limit()
     {
         const int Size = 30 << 20;
         _log.SetHardState(new HardState(1, 0, ""));
         _log.Append([.. Enumerable.Range(1, 8).Select(i => new LogEntry((ulong)i, 1, EntryType.Command, new byte[Size]))]);
         _receiver.Answer = static request => new AppendResponse(1, 0, Success: ((AppendRequest)request).PrevIndex == 0);
         Send(new AppendRequest(1, "a", 0, 0, null, 4, 0));
-        // Sent before Raft knows: what is behind a gap travels as a question only.
+        // Sent before Raft learns that the first batch was shortened. A request that follows a gap is sent without entries.
         Send(new AppendRequest(1, "a", 4, 1, null, 4, 0));
         await AnswersAsync(2);
         Assert.Equal([2, 0], _receiver.Requests.Select(static r => ((AppendRequest)r.Request).Entries!.Count));
@@ -121,9 +121,9 @@ public sealed class SenderTests : AsyncDisposableTest
         Assert.Equal(2, ((AppendRequest)_receiver.Requests.Last().Request).Entries!.Count);
     }
 
-    /// <summary>Such an entry is in the log of a leader that took it before commands had a limit.</summary>
+    /// <summary>A leader's log can contain such an entry if an older version without the command size limit accepted it.</summary>
     [Fact]
-    public async Task Entry_above_every_limit_of_today_arrives()
+    public async Task Entry_above_the_current_size_limits_is_delivered()
     {
         byte[] data = new byte[(256 << 20) + 1];
         data[^1] = 7;
@@ -134,7 +134,7 @@ public sealed class SenderTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Peer_that_never_answers_fails_every_request_once()
+    public async Task Unresponsive_peer_fails_every_request_once()
     {
         await RestartAsync(Short);
         _receiver.Answer = static request => request is AppendRequest { Heartbeat: true } ? new AppendResponse(1, 0, Success: true) : null;
@@ -145,32 +145,32 @@ public sealed class SenderTests : AsyncDisposableTest
         await Eventually.TrueAsync(() => _sender.Failures.Count == sent.Length, "all to fail");
         Assert.Equal(sent, _sender.Failures.Select(static f => f.Request));
         Assert.Equal(CorePeer.MaxInflight, _receiver.Requests.Count(static r => r.Request is AppendRequest { Heartbeat: false }));
-        // The next one has a new connection.
+        // The next request uses a new connection.
         _receiver.Answer = static _ => new AppendResponse(1, 0, Success: true);
         Send(Entries(0, 1));
         await AnswersAsync(2);
     }
 
     [Fact]
-    public async Task Cut_connection_fails_what_is_outstanding_and_nothing_else()
+    public async Task Cut_connection_fails_only_in_flight_requests()
     {
         _receiver.Answer = static _ => null;
         for (ulong i = 0; i < 20; i++) Send(Entries(i, 1));
         Send(new VoteRequest(1, "a", 0, 0));
         await Eventually.TrueAsync(() => _receiver.Requests.Count == 21, "the requests");
         _port.Cut();
-        // A vote is asked again once: the connection may have been cut for being old.
+        // A vote request is retried once, because the connection may have been closed as stale.
         await Eventually.TrueAsync(() => _sender.Failures.Count(static f => f.Request is AppendRequest) == 20, "the failures");
         await Eventually.TrueAsync(() => _sender.Failures.Count == 21, "the failed vote");
         Assert.Empty(_sender.Responses);
     }
 
     [Fact]
-    public async Task Heartbeat_passes_entries_that_nobody_takes()
+    public async Task Heartbeat_is_not_blocked_by_stalled_appends()
     {
         TaskCompletionSource release = new();
         int connections = 0;
-        // The first connection, the one with the entries, is not read at all.
+        // The first connection, which carries the entries, is never read.
         _port.Serve = connection => Interlocked.Increment(ref connections) == 1 ? release.Task : _receiving.ServeAsync(connection);
         LogEntry[] large = [.. Enumerable.Range(1, 64).Select(i => new LogEntry((ulong)i, 1, EntryType.Command, new byte[512 * 1024]))];
         Send(new AppendRequest(1, "a", 0, 0, large, large.Length, 0));
@@ -198,9 +198,9 @@ public sealed class SenderTests : AsyncDisposableTest
         Assert.Empty(_sender.Failures);
     }
 
-    /// <summary>A listener that is full lets nobody in, like a host that is gone; the dial does not hold up the next address.</summary>
+    /// <summary>A listener with a full backlog behaves like a dead host. The pending dial must not delay dialing the new address.</summary>
     [Fact]
-    public async Task Dial_to_an_address_that_was_left_is_given_up()
+    public async Task Dial_to_a_peers_old_address_is_abandoned()
     {
         using Socket full = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         full.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -217,7 +217,7 @@ public sealed class SenderTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Connection_to_a_process_that_is_gone_is_replaced_without_a_failure()
+    public async Task Dead_connection_is_replaced_without_a_failure()
     {
         Send(new VoteRequest(1, "a", 0, 0));
         await AnswersAsync(1);
@@ -238,7 +238,7 @@ public sealed class SenderTests : AsyncDisposableTest
 
     private static AppendRequest Heartbeat(ulong term) => new(term, "10.0.0.1:8300", 0, 0, null, 0, 0, Heartbeat: true);
 
-    /// <summary>The request number <paramref name="number"/> of some that follow each other.</summary>
+    /// <summary>Builds request <paramref name="number"/> in a sequence of consecutive append requests.</summary>
     private static AppendRequest Entries(ulong number, int count)
     {
         ulong prev = number * (ulong)count;

@@ -8,7 +8,7 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Connections of peers that break the rules.</summary>
+/// <summary>Connections from peers that violate the protocol.</summary>
 [Collection(nameof(AllocationTests))]
 public sealed class ServeTests : AsyncDisposableTest
 {
@@ -41,7 +41,7 @@ public sealed class ServeTests : AsyncDisposableTest
 
     [Theory]
     [MemberData(nameof(Garbage))]
-    public async Task Garbage_closes_the_connection_without_an_answer(string hex)
+    public async Task Garbage_closes_the_connection_without_a_response(string hex)
     {
         using RawPeer peer = await RawPeer.DialAsync(_port.Port);
         await peer.SendAsync(Convert.FromHexString(hex));
@@ -50,9 +50,9 @@ public sealed class ServeTests : AsyncDisposableTest
         Assert.Empty(_inbox.Requests);
     }
 
-    /// <summary>A length that is only said takes no memory, however many connections say it.</summary>
+    /// <summary>A declared length allocates no memory until the data arrives, however many connections declare one.</summary>
     [Fact]
-    public Task Announced_bytes_cost_nothing() => OwnProcess.RunAsync(static async () =>
+    public Task Declared_length_is_not_preallocated() => OwnProcess.RunAsync(static async () =>
     {
         await using var served = new ServeTests();
         long before = OwnProcess.Held();
@@ -70,7 +70,7 @@ public sealed class ServeTests : AsyncDisposableTest
     });
 
     [Fact]
-    public async Task Answers_before_garbage_are_sent()
+    public async Task Responses_to_requests_before_garbage_are_sent()
     {
         _inbox.Answer = static _ => new VoteResponse(2, Granted: false);
         Recorded vote = Recorded.Exchange("request-vote");
@@ -82,7 +82,7 @@ public sealed class ServeTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Request_in_single_bytes_is_understood()
+    public async Task Request_sent_byte_by_byte_is_decoded()
     {
         _inbox.Answer = static _ => new AppendResponse(2, 27, Success: true);
         Recorded recorded = Recorded.Exchange("append-kv-set");
@@ -92,7 +92,7 @@ public sealed class ServeTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Only_so_many_requests_are_taken_before_their_answers()
+    public async Task Pipelined_requests_awaiting_a_response_are_bounded()
     {
         Recorded vote = Recorded.Exchange("request-vote");
         using RawPeer peer = await RawPeer.DialAsync(_port.Port);
@@ -106,7 +106,7 @@ public sealed class ServeTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Rest_of_a_refused_snapshot_is_skipped()
+    public async Task Rest_of_a_rejected_snapshot_is_skipped()
     {
         _inbox.Receive = static (_, _) => Task.FromResult<RaftResponse>(new InstallSnapshotResponse(7, Success: false));
         _inbox.Answer = static _ => new VoteResponse(2, Granted: false);
@@ -119,7 +119,7 @@ public sealed class ServeTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Snapshot_that_breaks_off_is_an_error_of_reading()
+    public async Task Truncated_snapshot_is_a_read_error()
     {
         TaskCompletionSource<Exception?> seen = new();
         _inbox.Receive = async (_, state) =>

@@ -7,7 +7,7 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Snapshots on their way from one store to a peer.</summary>
+/// <summary>Streaming snapshots from a store to a peer.</summary>
 public sealed class SnapshotSendTests : AsyncDisposableTest
 {
     private const int Size = 8_000_001;
@@ -36,7 +36,7 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task State_arrives_whole_and_heartbeats_pass_it()
+    public async Task Snapshot_arrives_intact_and_does_not_block_heartbeats()
     {
         InstallSnapshotRequest request = await StoreAsync();
         TaskCompletionSource<byte[]> hash = new();
@@ -61,12 +61,12 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
         Assert.Equal(SHA256.HashData(_state), await hash.Task.WaitAsync(Eventually.Deadline));
         await Eventually.TrueAsync(() => _sender.Responses.Count == 21, "the answer");
         Assert.Equal(new InstallSnapshotResponse(3, Success: true), _sender.Responses.Last().Response);
-        // Its connection is not used again.
+        // The snapshot's connection is not reused.
         await Eventually.TrueAsync(() => _port.Open == 1, "the connection to close");
     }
 
     [Fact]
-    public async Task Refusal_is_an_answer()
+    public async Task Rejection_is_delivered_as_a_response()
     {
         _receiver.Receive = static (_, _) => Task.FromResult<RaftResponse>(new InstallSnapshotResponse(9, Success: false));
         Send(await StoreAsync());
@@ -75,7 +75,7 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Connection_that_breaks_fails_it_on_both_sides()
+    public async Task Broken_connection_fails_the_transfer_on_both_sides()
     {
         TaskCompletionSource<Exception?> seen = new();
         _receiver.Receive = async (_, state) =>

@@ -8,7 +8,7 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Consensus.Tests.Transport;
 
-/// <summary>Raft between servers that verify each other.</summary>
+/// <summary>Raft between servers with mutual TLS.</summary>
 public sealed class TlsTests : IDisposable
 {
     private readonly TimerWheel _timers = new();
@@ -17,7 +17,7 @@ public sealed class TlsTests : IDisposable
     [Theory]
     [InlineData("server.dc1.consul", true)]
     [InlineData("client.dc1.consul", false)]
-    public async Task Only_a_server_is_answered(string name, bool answered)
+    public async Task Only_a_server_certificate_is_accepted(string name, bool answered)
     {
         using X509Certificate2 server = _authority.Server();
         using X509Certificate2 caller = _authority.Issue("caller", [name]);

@@ -10,7 +10,7 @@ namespace Consul.Fast.Consensus.Tests.Transport;
 
 internal static class Transports
 {
-    /// <summary>A transport with stores in memory.</summary>
+    /// <summary>Creates a transport with in-memory stores.</summary>
     public static RaftTransport New(
         TimerWheel timers, ILogStore? log = null, ISnapshotStore? snapshots = null, TimeSpan? timeout = null, TimeSpan? idle = null,
         Func<string, string?>? addressOf = null, TlsContext? tls = null, TestPeerPolicy? peers = null) => new(new RaftTransportSettings

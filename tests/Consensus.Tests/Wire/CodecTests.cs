@@ -10,11 +10,11 @@ public sealed class CodecTests
     public static TheoryData<string> ExchangeNames => Recorded.Names(Recorded.Exchanges);
 
     [Fact]
-    public void Everything_recorded_is_there() => Assert.Equal((15, 13), (Recorded.Exchanges.Count, Recorded.Errors.Count));
+    public void All_recordings_are_loaded() => Assert.Equal((15, 13), (Recorded.Exchanges.Count, Recorded.Errors.Count));
 
     /// <summary>
-    /// A recorded request, decoded and written again, has the same bytes. Only the times of entries are kept to 100 ns and
-    /// written as UTC; they inform people and nobody compares them.
+    /// A recorded request round-trips to the same bytes. The only exception is entry timestamps, which have 100 ns precision and are
+    /// written as UTC; they are informational and never compared.
     /// </summary>
     [Theory]
     [MemberData(nameof(ExchangeNames))]
@@ -29,7 +29,7 @@ public sealed class CodecTests
 
     [Theory]
     [MemberData(nameof(ExchangeNames))]
-    public void Answer_has_the_recorded_bytes(string name)
+    public void Response_has_the_recorded_bytes(string name)
     {
         Recorded exchange = Recorded.Exchange(name);
         (string error, RaftResponse response) = Decode((RaftRpc)exchange.Request[0], exchange.Answer);
@@ -39,7 +39,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Fields_mean_what_they_should()
+    public void Fields_decode_to_the_expected_values()
     {
         AppendRequest set = Assert.IsType<AppendRequest>(Decode("append-kv-set").Request);
         Assert.Equal((2UL, "127.0.0.71:38300", 27UL), (set.Term, set.Leader, set.PrevIndex));
@@ -62,7 +62,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Pre_vote_goes_round()
+    public void Pre_vote_round_trips()
     {
         ArrayBufferWriter<byte> output = new();
         PreVoteRequest question = new(7, "10.0.0.1:8300", 12, 6);
@@ -131,7 +131,7 @@ public sealed class CodecTests
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>Writes the times as this implementation does.</summary>
+    /// <summary>Re-encodes the timestamps as this implementation writes them.</summary>
     private static byte[] WithOurTimes(byte[] recorded)
     {
         byte[] ours = [.. recorded];

@@ -6,7 +6,9 @@ using Consul.Fast.Net.Rpc;
 
 namespace Consul.Fast.Consensus.Tests.Wire;
 
-/// <summary>Bytes that are no messages end in a refusal: no exception, no memory on the sender's word, the same for any slicing.</summary>
+/// <summary>
+/// Malformed input is rejected without exceptions and without allocations based on declared lengths, however it is fragmented.
+/// </summary>
 public sealed class HostileBytesTests
 {
     private const int Mutations = 4000;
@@ -15,7 +17,7 @@ public sealed class HostileBytesTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Truncated_request_is_none(string name)
+    public void Truncated_request_is_rejected(string name)
     {
         byte[] recorded = Recorded.Exchange(name).Request;
         for (int length = 0; length < recorded.Length - 1; length++)
@@ -26,7 +28,7 @@ public sealed class HostileBytesTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Truncated_answer_is_none(string name)
+    public void Truncated_response_is_rejected(string name)
     {
         Recorded exchange = Recorded.Exchange(name);
         for (int length = 0; length < exchange.Answer.Length - 1; length++)
@@ -47,14 +49,14 @@ public sealed class HostileBytesTests
             long before = GC.GetAllocatedBytesForCurrentThread();
             RequestDecoder.TryRead((RaftRpc)mutant[0], mutant.AsSpan(1), out _);
             long allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-            // Each byte that is there can stand for an entry at most.
+            // Each input byte can account for at most one entry.
             Assert.True(allocated < 4096 + (256L * mutant.Length), $"{allocated} bytes for {mutant.Length}");
         }
     }
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Mutated_answer_does_no_harm(string name)
+    public void Mutated_response_does_no_harm(string name)
     {
         Recorded exchange = Recorded.Exchange(name);
         Random random = new(name.Length);
@@ -67,7 +69,7 @@ public sealed class HostileBytesTests
     }
 
     [Fact]
-    public void More_entries_than_anyone_sends_are_refused()
+    public void Request_with_too_many_entries_is_rejected()
     {
         ArrayBufferWriter<byte> output = new();
         AppendRequest request = new(1, "a", 0, 0, null, 0, 0);
@@ -77,12 +79,12 @@ public sealed class HostileBytesTests
         Assert.False(RequestDecoder.TryRead(RaftRpc.AppendEntries, output.WrittenSpan[1..], out _));
     }
 
-    /// <summary>All messages one after the other, in slices of one byte, and of random lengths: the same requests come out.</summary>
+    /// <summary>The concatenated messages decode to the same requests whether they arrive byte by byte or in larger fragments.</summary>
     [Theory]
     [InlineData(1)]
     [InlineData(7)]
     [InlineData(1000)]
-    public async Task Slices_make_no_difference(int slice)
+    public async Task Fragmentation_does_not_affect_decoding(int slice)
     {
         byte[] stream = [.. Recorded.Exchanges.SelectMany(static exchange => exchange.Request)];
         Pipe pipe = new(new PipeOptions(minimumSegmentSize: Math.Min(slice, 256), useSynchronizationContext: false));

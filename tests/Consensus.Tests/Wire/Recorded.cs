@@ -1,15 +1,15 @@
 namespace Consul.Fast.Consensus.Tests.Wire;
 
-/// <summary>Requests and answers recorded from real servers.</summary>
-/// <param name="Name">What it shows.</param>
-/// <param name="Request">Type byte, request and, where one is shown, the state of a snapshot.</param>
-/// <param name="Answer">Error text and object; empty when the receiver closed the connection instead.</param>
+/// <summary>A request and its response, recorded from real Consul servers.</summary>
+/// <param name="Name">The name of the scenario.</param>
+/// <param name="Request">The RPC type byte, the request and, if recorded, the snapshot state.</param>
+/// <param name="Answer">The error string and response body; empty if the receiver closed the connection instead.</param>
 internal sealed record Recorded(string Name, byte[] Request, byte[] Answer)
 {
     /// <summary>Traffic of a healthy cluster.</summary>
     public static IReadOnlyList<Recorded> Exchanges { get; } = Read("exchanges.txt");
 
-    /// <summary>Odd requests to a lone leader of term 2 with 8 entries.</summary>
+    /// <summary>Unusual requests to a sole leader in term 2 with 8 entries.</summary>
     public static IReadOnlyList<Recorded> Errors { get; } = Read("errors.txt");
 
     public static Recorded Exchange(string name) => Exchanges.Single(exchange => exchange.Name == name);

@@ -24,9 +24,9 @@ public sealed class AccessExplainerTests
         Assert.Equal(remedy, explained.Remedy);
     }
 
-    /// <summary>Whatever the rules: the rule that is said to help does, and without a rule it is the default policy that decides.</summary>
+    /// <summary>For random rules, the suggested rule does grant access, and the default policy decides when no rule matches.</summary>
     [Fact]
-    public void What_is_said_is_true()
+    public void Explanations_hold_for_random_rules()
     {
         var random = new Random(20);
         string[] names = ["", "a", "ab", "abc", "b"];

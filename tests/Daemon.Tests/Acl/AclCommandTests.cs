@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Tests.Cli;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>The commands against a server, with the output of Consul's own.</summary>
+/// <summary>Runs the ACL commands against a server and expects the same output as Consul's CLI.</summary>
 public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
 {
     [Fact]
@@ -84,7 +84,7 @@ public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
     [InlineData("Error translating rules: Failed to parse rules: At 1:11: object expected closing RBRACE got: EOF", "translate-rules", "key \"a\" {")]
     [InlineData("Invalid access level for service resource: list", "explain", "service:list", "web")]
     [InlineData("Missing NAME argument: key rules are for names", "explain", "key:read")]
-    public async Task Wrong_use_is_named(string error, params string[] arguments) =>
+    public async Task Usage_errors_are_reported(string error, params string[] arguments) =>
         Assert.Equal(new CliRun(1, "", error + "\n"), await RunAsync(arguments));
 
     [Fact]

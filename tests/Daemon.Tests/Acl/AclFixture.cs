@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>A server with access control, a management token, and one token, policy and role to ask about.</summary>
+/// <summary>A server with ACLs enabled, a management token, and one sample token, policy and role.</summary>
 public sealed class AclFixture : IAsyncLifetime
 {
     public const string Master = "11111111-2222-3333-4444-555555555555";

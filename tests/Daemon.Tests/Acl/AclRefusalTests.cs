@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>What is refused, with the words of a real server. More stands in the recorded conversations.</summary>
+/// <summary>Rejected ACL requests, with Consul's error messages. The recorded conversation tests cover more cases.</summary>
 public sealed class AclRefusalTests(AclFixture acl) : IClassFixture<AclFixture>
 {
     private const string Unused = "aaaaaaaa-0000-4000-8000-000000000009";
@@ -33,20 +33,20 @@ public sealed class AclRefusalTests(AclFixture acl) : IClassFixture<AclFixture>
     [InlineData("create", """{"ID":"manage"}""", "Permission denied: Cannot modify root ACL")]
     [InlineData("create", """{"Type":""}""", "Invalid ACL Type")]
     [InlineData("destroy/anonymous", null, "Permission denied: Cannot delete anonymous token")]
-    public async Task Bad_input_is_refused_by_name(string path, string? body, string text)
+    public async Task Bad_input_is_rejected_with_a_specific_error(string path, string? body, string text)
     {
         Reply reply = await acl.AskAsync("PUT", "/v1/acl/" + path, body);
         int status = text.StartsWith("Bad request", StringComparison.Ordinal) ? 400 : text.StartsWith("Permission denied", StringComparison.Ordinal) ? 403 : 500;
         Assert.Equal((status, text), (reply.Status, reply.Body));
     }
 
-    /// <summary>Nothing is shown or changed without the right to.</summary>
+    /// <summary>Nothing is returned or changed without the required permission.</summary>
     [Theory]
     [InlineData("", "Permission denied")]
     [InlineData(AclFixture.Secret, "Permission denied")]
     [InlineData(Unused, "ACL not found")]
     [InlineData("manage", "Cannot resolve root ACL")]
-    public async Task Callers_without_the_right_are_refused(string token, string text)
+    public async Task Callers_without_permission_are_denied(string token, string text)
     {
         ulong before = acl.Server.Raft.LastIndex;
         (string Method, string Path, string? Body)[] requests =

@@ -45,7 +45,7 @@ public sealed class AuthorizerTests
         Assert.Equal(allowed, Rights.Of(rules).MayWriteKeys(Encoding.UTF8.GetBytes(prefix)));
 
     [Fact]
-    public void Writing_below_a_prefix_falls_back_to_the_default_unless_refused()
+    public void Writing_below_a_prefix_falls_back_to_the_default_unless_denied()
     {
         Authorizer open = Authorizer.Create([Rights.Parse("key \"a/b\" { policy = \"read\" }")], Authorizer.AllowAll);
         Assert.True(open.MayWriteKeys("b"u8));
@@ -109,7 +109,7 @@ public sealed class AuthorizerTests
     }
 
     [Fact]
-    public void Policies_stay_as_they_are_when_merged()
+    public void Merging_does_not_mutate_the_policies()
     {
         AccessRules reads = Rights.Parse("service \"web\" { policy = \"read\" }");
         AccessRules writes = Rights.Parse("service \"web\" { policy = \"write\" intentions = \"write\" }");
@@ -122,7 +122,7 @@ public sealed class AuthorizerTests
         }
     }
 
-    /// <summary>Random sets of rules give the same answers as a search through all of them.</summary>
+    /// <summary>For random rule sets, the merged authorizer makes the same decisions as a linear search.</summary>
     [Fact]
     public void Merged_rules_decide_like_a_naive_search()
     {
@@ -153,7 +153,7 @@ public sealed class AuthorizerTests
     }
 
     [Fact]
-    public void Asking_allocates_nothing()
+    public void Permission_checks_allocate_nothing()
     {
         Authorizer authorizer = Rights.Of(Nested + " node_prefix \"n\" { policy = \"read\" }");
         Assert.Equal(0, Allocations.Least(() =>

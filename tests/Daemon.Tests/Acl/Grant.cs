@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>The rules of the tokens in the recorded matrix, by its words for them.</summary>
+/// <summary>Builds ACL rules from the shorthand that the recorded permission matrix uses for its tokens.</summary>
 internal static class Grant
 {
     private static readonly string[] s_named = ["agent", "event", "key", "node", "query", "service", "session"];

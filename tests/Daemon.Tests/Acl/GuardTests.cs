@@ -15,10 +15,10 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>That nothing is forgotten: no call, no route, no kept answer; and what it costs.</summary>
+/// <summary>Checks that ACLs are enforced on every RPC, route and cached response, and measures the overhead.</summary>
 public sealed class GuardTests(ITestOutputHelper output)
 {
-    /// <summary>Routes that answer anybody, as in Consul.</summary>
+    /// <summary>Routes that need no token, as in Consul.</summary>
     private static readonly string[] s_open =
     [
         "/", "/v1/agent/connect/ca/roots", "/v1/catalog/datacenters", "/v1/connect/ca/roots", "/v1/coordinate/datacenters",
@@ -28,9 +28,9 @@ public sealed class GuardTests(ITestOutputHelper output)
     private static readonly AclConfig s_deny = new() { Enabled = true, DefaultPolicy = "deny" };
 
     [Fact]
-    public async Task Every_call_declares_what_it_needs()
+    public async Task Every_rpc_declares_its_required_permissions()
     {
-        // A server with access control refuses to start when a service that has to decide does not look at its caller.
+        // With ACLs enabled, the server fails to start if a service that must authorize its caller ignores the caller.
         await using TestServer server = await TestServer.StartAsync(access: s_deny);
         ServiceMethod[] declared = [.. typeof(KvsMethods).Assembly.GetTypes()
             .Where(static type => type.Namespace == typeof(KvsMethods).Namespace && !type.ContainsGenericParameters)
@@ -38,7 +38,7 @@ public sealed class GuardTests(ITestOutputHelper output)
             .Select(static field => field.GetValue(null)).OfType<ServiceMethod>()];
         Assert.True(declared.Length >= server.Local.Methods.Count);
         Assert.All(declared, static method => Assert.True(method.Permission is { IsDeclared: true, Rights.Length: > 0 }, method.Name));
-        // Only these have a token of their own, which may stand for that of the caller.
+        // Only these methods have a token of their own, which may replace the caller's.
         string[] ownToken = ["PreparedQuery.Execute", "PreparedQuery.ExecuteRemote"];
         Assert.All(
             declared.Where(method => method.Permission.IsOpen && !ownToken.Contains(method.Name)),
@@ -49,7 +49,7 @@ public sealed class GuardTests(ITestOutputHelper output)
     [InlineData(null, null)]
     [InlineData("foreign", AccessErrors.NotFound)]
     [InlineData("expired", AccessErrors.NotFound)]
-    public async Task No_route_shows_or_changes_anything(string? token, string? refusal)
+    public async Task No_route_reveals_or_changes_data_without_a_valid_token(string? token, string? refusal)
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
         await new MatrixRequests(agent).FillAsync();
@@ -79,7 +79,7 @@ public sealed class GuardTests(ITestOutputHelper output)
                 }
 
                 bool isRefused = refusal is null ? ShowsNothing(reply) : reply.Body == refusal || (reply.Status == 403 && reply.Body.Length == 0);
-                // What is wrong with the request itself may be said to anybody.
+                // Validation errors may be returned to any caller.
                 if (!isRefused && reply.Status != 400) wrong.Add($"{method} {target}: {reply.Status} {reply.Body}");
             }
         }
@@ -89,7 +89,7 @@ public sealed class GuardTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Kept_answer_is_never_shown_to_another_token()
+    public async Task Cached_response_is_never_served_to_another_token()
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
         await new MatrixRequests(agent).FillAsync();
@@ -115,7 +115,7 @@ public sealed class GuardTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Lists_of_keys_can_need_their_own_right()
+    public async Task Key_list_policy_requires_the_list_permission()
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync(options: new ServerOptions { EnableKeyListPolicy = true });
         await agent.ManageAsync("PUT", "/v1/kv/foo/a", "v");
@@ -147,7 +147,7 @@ public sealed class GuardTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Change_of_a_policy_counts_at_once()
+    public async Task Policy_change_takes_effect_immediately()
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
         await agent.ManageAsync("PUT", "/v1/kv/k", "v");
@@ -161,7 +161,7 @@ public sealed class GuardTests(ITestOutputHelper output)
         Assert.Equal(403, (await agent.SendAsync("GET", "/v1/kv/k", null, secret)).Status);
     }
 
-    /// <summary>A key read with a token allocates nothing, and costs hardly more than one without.</summary>
+    /// <summary>A key read with a token allocates nothing and is barely slower than a read without ACLs.</summary>
     [Fact]
     public async Task Key_read_with_a_token_allocates_nothing()
     {
@@ -202,7 +202,10 @@ public sealed class GuardTests(ITestOutputHelper output)
 
     private static void Take(ValueTask<RpcResult<DirEntry?>> running) => Assert.True(running.IsCompletedSuccessfully);
 
-    /// <summary>Microseconds in the quietest of many rounds, each short enough for a busy machine to leave one alone.</summary>
+    /// <summary>
+    /// Returns the microseconds per run in the fastest of many rounds. Rounds are short, so that one runs undisturbed even on a busy
+    /// machine.
+    /// </summary>
     private static double Measure(int runs, Action run)
     {
         double least = double.MaxValue;

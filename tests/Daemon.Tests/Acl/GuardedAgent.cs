@@ -19,7 +19,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>A server with access control and the agent around it, behind one HTTP interface, with tokens made of rules.</summary>
+/// <summary>A server and its agent with ACLs enabled, behind one HTTP API. Creates tokens from rule texts.</summary>
 internal sealed class GuardedAgent : IAsyncDisposable
 {
     public const string Node = "s1";
@@ -37,7 +37,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
 
     public UserEvents Events { get; } = new(Node, static () => [], execute: null, NullLogger.Instance);
 
-    /// <summary>The secret of a token that may do everything.</summary>
+    /// <summary>The secret ID of a management token.</summary>
     public string Manager { get; private set; } = "";
 
     public static async Task<GuardedAgent> StartAsync(AclConfig? acl = null, ServerOptions? options = null)
@@ -55,7 +55,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
         return agent;
     }
 
-    /// <summary>The secret of a token with these rules, none for an empty text.</summary>
+    /// <summary>Returns the secret ID of a token with these rules. Empty rules give a token without policies.</summary>
     public async Task<string> SecretAsync(string rules, Func<AclToken, AclToken>? change = null)
     {
         if (change is null && _secrets.TryGetValue(rules, out string? known)) return known;
@@ -91,7 +91,7 @@ internal sealed class GuardedAgent : IAsyncDisposable
         return new Reply((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers, response.Content.Headers);
     }
 
-    /// <summary>Something that has to work, done by who may do everything.</summary>
+    /// <summary>Sends a request with the management token and asserts that it succeeds.</summary>
     public async Task<string> ManageAsync(string method, string target, string? body = null)
     {
         Reply reply = await SendAsync(method, target, body, Manager);

@@ -12,9 +12,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Acl;
 
 /// <summary>
-/// What a real server was asked about auth methods, binding rules, logins and logouts is asked again, at the same time of day: with the
-/// same random ids the answers are the same to the byte, times apart. The identity provider is ours; where it has to sign itself, it
-/// signs the recorded claims.
+/// Replays auth method, binding rule, login and logout requests recorded from a real Consul server, at the recorded time of day. Given the
+/// same random IDs, the responses match byte for byte, except for timestamps. The identity provider is a local fake that re-signs the
+/// recorded claims where its own signature is needed.
 /// </summary>
 public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
 {
@@ -26,7 +26,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     private readonly TestAcl _acl = new();
     private readonly Accounts _accounts = new();
 
-    /// <summary>Bound, so that the port is ours, but not listening.</summary>
+    /// <summary>Bound to reserve the port, but not listening.</summary>
     private readonly Socket _nobody = new(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
     private Provider _provider = null!;
     private TestServer _server = null!;
@@ -47,7 +47,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     public void Dispose() => _nobody.Dispose();
 
     [Fact]
-    public async Task Answers_are_those_of_a_real_server()
+    public async Task Responses_match_a_real_Consul_server()
     {
         var duty = new AclLeaderRoutine(_server.AclContext!, Master, NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
@@ -58,7 +58,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
         _server.Raft.LastIndex = 34;
         await ReplayAsync("auth-methods-jwt.txt", 95);
         await ReplayAsync("auth-methods-kubernetes.txt", 16);
-        // Settings stand in no particular order in the recorded command that creates a method.
+        // The recorded command that creates an auth method has its config keys in arbitrary order.
         CompareCommands(36, 38, 53);
     }
 
@@ -86,7 +86,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
         Assert.Equal(count, replayed);
     }
 
-    /// <summary>The ids that the recorded server drew for its answer, in the order in which it did.</summary>
+    /// <summary>Returns the IDs that the recorded server generated for its response, in generation order.</summary>
     private static IEnumerable<string> NewIds(RecordedExchange recorded)
     {
         if (recorded.Method == "GET" || recorded.Status != 200 || !recorded.Answer.StartsWith('{')) return [];
@@ -95,7 +95,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
         return names.Where(name => answer.TryGetProperty(name, out _)).Select(name => answer.GetProperty(name).GetString()!);
     }
 
-    /// <summary>Tokens for the methods whose keys are published are signed anew, with the claims that stand in the title.</summary>
+    /// <summary>Re-signs the bearer token, using the claims in the title, for auth methods whose keys the provider publishes.</summary>
     private string Signed(RecordedExchange recorded)
     {
         Match login = PublishedLogin().Match(recorded.Body!);

@@ -8,14 +8,14 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Tests.Acl;
 
 /// <summary>
-/// How each request of the recorded matrix is made. Those that are not named go out as they are written; where a request uses something
-/// up, it is made anew each time.
+/// Builds each request of the recorded permission matrix. Requests that are not listed here are sent as written. If a request consumes a
+/// resource, the resource is recreated each time.
 /// </summary>
 internal sealed class MatrixRequests(GuardedAgent agent)
 {
     private const string Coord = """{"Vec":[0,0,0,0,0,0,0,0],"Error":1.5,"Adjustment":0,"Height":0.00001}""";
 
-    /// <summary>Configuration entries that are there, by what the matrix calls them.</summary>
+    /// <summary>The existing config entries, keyed by their names in the matrix.</summary>
     private static readonly Dictionary<string, string> s_entries = new()
     {
         ["proxy-defaults"] = """{"Kind":"proxy-defaults","Name":"global","Config":{"protocol":"http"}}""",
@@ -36,7 +36,7 @@ internal sealed class MatrixRequests(GuardedAgent agent)
     private string _named = "";
     private string _unnamed = "";
 
-    /// <summary>What the recorded server held, as far as the requests look at it.</summary>
+    /// <summary>Creates the part of the recorded server's state that the requests depend on.</summary>
     public async Task FillAsync()
     {
         await Put("/v1/kv/foo/a", "v");
@@ -66,7 +66,7 @@ internal sealed class MatrixRequests(GuardedAgent agent)
         agent.Events.Take(new UserPoolEvent(2, "deploy", fired.Encode(), CanCoalesce: false));
     }
 
-    /// <summary>Without a certificate authority there are no discovery chains.</summary>
+    /// <summary>Configures the CA, which discovery chains require.</summary>
     public Task StartAuthorityAsync()
     {
         var authority = new CAConfiguration { Provider = "consul", ClusterId = Guid.NewGuid().ToString() };

@@ -3,19 +3,19 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>Every decision of a real server that was recorded, made again: status and kind of body are the same.</summary>
+/// <summary>Replays every ACL decision recorded from a real Consul server and expects the same status and kind of body.</summary>
 public sealed partial class PermissionMatrixTests
 {
-    /// <summary>What this agent does not serve, or serves through the service that manages tokens, which has recorded tests of its own.</summary>
+    /// <summary>Routes that this agent does not serve, or that belong to the ACL service, which has its own recorded tests.</summary>
     private static readonly string[] s_elsewhere =
     [
         "/v1/acl/", "/v1/connect/ca/", "/v1/agent/connect/ca/", "/v1/internal/acl/", "/v1/internal/ui/metrics-proxy",
-        // The server of the test is in no WAN pool.
+        // The test server is not in a WAN pool.
         "/v1/agent/members?wan=1", "/v1/coordinate/datacenters",
     ];
 
     [Fact]
-    public async Task Recorded_decisions_are_made_again()
+    public async Task Decisions_match_the_recorded_matrix()
     {
         await using GuardedAgent agent = await GuardedAgent.StartAsync();
         var requests = new MatrixRequests(agent);
@@ -28,7 +28,7 @@ public sealed partial class PermissionMatrixTests
         {
             (string method, string request, string granted, string status, string body) = (row[0], row[1], row[2], row[3], row[4]);
             if (s_elsewhere.Any(start => request.StartsWith(start, StringComparison.Ordinal))) continue;
-            // Made twice while it was recorded.
+            // This request was sent twice during the recording.
             if (body.Contains("more than once", StringComparison.Ordinal)) continue;
             (string target, string? sent) = await requests.PrepareAsync(method, request);
             Reply reply = await agent.SendAsync(method, target, sent, await SecretOf(agent, granted));
@@ -50,7 +50,9 @@ public sealed partial class PermissionMatrixTests
         _ => await agent.SecretAsync(Grant.Rules(granted)),
     };
 
-    /// <summary>Refusals by their whole text, answers by what they are and what is visibly missing in them.</summary>
+    /// <summary>
+    /// Classifies a response: errors by their full text, results by their JSON type and by what was visibly filtered out.
+    /// </summary>
     private static string KindOf(int status, string body)
     {
         body = body.Trim();

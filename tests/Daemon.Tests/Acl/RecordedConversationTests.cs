@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Acl;
 
 /// <summary>
-/// What a real server was asked about access control, from its first start on, is asked again. With the same random ids the answers are
-/// the same to the byte, times apart, and so are the commands in the log.
+/// Replays the ACL requests recorded from a real Consul server, beginning at its first start. Given the same random IDs, the responses and
+/// the Raft commands match byte for byte, except for timestamps.
 /// </summary>
 public sealed partial class RecordedConversationTests : IAsyncLifetime
 {
@@ -34,7 +34,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answers_and_commands_are_those_of_a_real_server()
+    public async Task Responses_and_commands_match_a_real_Consul_server()
     {
         _server.Raft.LastIndex = 3;
         var duty = new AclLeaderRoutine(_server.AclContext!, master: "", NullLogger.Instance);
@@ -67,7 +67,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
         CompareCommands();
     }
 
-    /// <param name="before">What happened besides, before the requests with these numbers.</param>
+    /// <param name="before">Reproduces side effects that occurred before the requests with the given numbers.</param>
     private async Task ReplayAsync(string file, Func<int, Task>? before = null, params int[] numbers)
     {
         foreach (RecordedExchange recorded in RecordedExchange.Read(file))
@@ -75,7 +75,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
             _clock.Now += TimeSpan.FromMilliseconds(1);
             _acl.Ids.Clear();
             if (numbers.Contains(recorded.Number)) await before!(recorded.Number);
-            // Whether keys may be read is decided elsewhere.
+            // KV authorization is tested elsewhere.
             if (recorded.Target.StartsWith("/v1/kv/", StringComparison.Ordinal)) continue;
             foreach (string id in NewIds(recorded)) _acl.Ids.Enqueue(id);
             Reply reply = await _server.SendAsync(
@@ -91,7 +91,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
         }
     }
 
-    /// <summary>The ids that the recorded server drew for its answer, in the order in which it did.</summary>
+    /// <summary>Returns the IDs that the recorded server generated for its response, in generation order.</summary>
     private static IEnumerable<string> NewIds(RecordedExchange recorded)
     {
         if (recorded.Method != "PUT" || recorded.Status != 200 || !recorded.Answer.StartsWith('{')) return [];
@@ -103,7 +103,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
                select id;
     }
 
-    /// <summary>Without times, and without tokens of logins, which this conversation leaves out.</summary>
+    /// <summary>Strips timestamps, and the login tokens, which this replay does not create.</summary>
     private static string Shown(string body)
     {
         string shown = Times().Replace(body, "\"time\"");
@@ -120,7 +120,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
             .Chunk(2).Select(static pair => (pair[0], pair[1])))
         {
             ulong index = ulong.Parse(title.Split(' ')[0]);
-            // The commands of logins.
+            // Skip the login commands.
             if (index is >= 35 and <= 57) continue;
             Assert.True(_server.Raft.Log.TryGetValue(index, out byte[]? written), title);
             Assert.Equal(title + WithoutTimes(Convert.FromHexString(hex[2..])), title + WithoutTimes(written));

@@ -1,12 +1,12 @@
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>A request to a real server and its answer.</summary>
+/// <summary>A request to a real Consul server and its response.</summary>
 /// <param name="Body">Null when none was sent.</param>
-/// <param name="Headers">Some of the answer's.</param>
+/// <param name="Headers">A subset of the response headers.</param>
 internal sealed record RecordedExchange(
     int Number, string Method, string Target, string Token, string? Body, int Status, Dictionary<string, string> Headers, string Answer)
 {
-    /// <summary>Number, and what there is to say about it.</summary>
+    /// <summary>The exchange's number and description.</summary>
     public string Title { get; private init; } = "";
 
     public static IEnumerable<RecordedExchange> Read(string file)
@@ -36,7 +36,7 @@ internal sealed record RecordedExchange(
         };
     }
 
-    /// <summary>The lines of one side: a head, an empty line, a body.</summary>
+    /// <summary>Parses the request or response lines: a head, an empty line, and a body.</summary>
     private static (string[] Head, string? Body) Part(string[] lines, char side)
     {
         string[] own = [.. lines.Where(line => line.StartsWith(side)).Select(static line => line.Length > 2 ? line[2..] : line.Length == 2 ? "" : "\0")];

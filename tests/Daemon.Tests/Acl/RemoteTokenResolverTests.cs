@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>What a client agent makes of its servers' answers, and of their silence.</summary>
+/// <summary>Token resolution on a client agent, with reachable and unreachable servers.</summary>
 public sealed class RemoteTokenResolverTests
 {
     private const string Outage = "rpc error making call: EOF";
@@ -19,7 +19,7 @@ public sealed class RemoteTokenResolverTests
     private readonly FakeSource _source = new();
 
     [Fact]
-    public async Task Answers_are_kept_for_their_time()
+    public async Task Results_are_cached_for_their_ttl()
     {
         RemoteTokenResolver tokens = Resolver();
         _source.Set("s", Reads);
@@ -33,7 +33,7 @@ public sealed class RemoteTokenResolverTests
     }
 
     [Fact]
-    public async Task Unknown_secret_is_kept_too()
+    public async Task Unknown_secret_is_negatively_cached()
     {
         RemoteTokenResolver tokens = Resolver();
         Assert.Equal(AccessErrors.NotFound, (await tokens.ResolveAsync("s")).Error);
@@ -65,7 +65,7 @@ public sealed class RemoteTokenResolverTests
     [InlineData("async-cache", true, "deny", false)]
     [InlineData("deny", false, "allow", false)]
     [InlineData("allow", true, "deny", true)]
-    public async Task Down_policy_decides_about_each_request(string policy, bool known, string fallback, bool unknown)
+    public async Task Down_policy_applies_to_each_request(string policy, bool known, string fallback, bool unknown)
     {
         RemoteTokenResolver tokens = Resolver(policy, fallback);
         _source.Set("known", Reads);
@@ -73,7 +73,7 @@ public sealed class RemoteTokenResolverTests
         Assert.True(await ReadsKeys(tokens, "known"));
         _time.Advance(TimeSpan.FromSeconds(31));
         _source.Error = Outage;
-        // The same again and again: a failure is never taken for an answer.
+        // Repeat the lookups: a failure must never be cached as a result.
         for (int i = 0; i < 3; i++)
         {
             ResolvedToken found = await tokens.ResolveAsync("known");
@@ -94,7 +94,7 @@ public sealed class RemoteTokenResolverTests
     [InlineData("deny")]
     [InlineData("allow")]
     [InlineData("extend-cache")]
-    public async Task Policy_that_could_not_be_read_is_not_taken_for_deleted(string policy)
+    public async Task Policy_that_could_not_be_read_is_not_treated_as_deleted(string policy)
     {
         RemoteTokenResolver tokens = Resolver(policy);
         _source.Set("s", Reads);
@@ -105,7 +105,7 @@ public sealed class RemoteTokenResolverTests
     }
 
     [Fact]
-    public async Task Token_that_changed_meanwhile_is_read_again()
+    public async Task Token_that_changed_during_resolution_is_read_again()
     {
         RemoteTokenResolver tokens = Resolver();
         _source.Set("s", Reads);
@@ -115,7 +115,7 @@ public sealed class RemoteTokenResolverTests
     }
 
     [Fact]
-    public async Task Servers_without_access_control_are_asked_again_later()
+    public async Task Servers_with_acls_disabled_are_rechecked_later()
     {
         RemoteTokenResolver tokens = Resolver(fallback: "deny");
         _source.Error = "rpc error making call: ACL support disabled";
@@ -142,7 +142,7 @@ public sealed class RemoteTokenResolverTests
     }
 
     [Fact]
-    public async Task Waiting_requests_share_one_call()
+    public async Task Concurrent_requests_share_one_rpc()
     {
         RemoteTokenResolver tokens = Resolver();
         _source.Set("s", Reads);
@@ -164,7 +164,7 @@ public sealed class RemoteTokenResolverTests
     private static async Task<bool> ReadsKeys(RemoteTokenResolver tokens, string secret) =>
         (await tokens.ResolveAsync(secret)).Authorizer.MayRead(AccessResource.Key, "k");
 
-    /// <summary>Servers with tokens that have one policy each, which has the secret as its id.</summary>
+    /// <summary>Fake servers whose tokens each have one policy. The policy's ID is the token's secret.</summary>
     private sealed class FakeSource : ITokenSource
     {
         private readonly Dictionary<string, (AclToken Token, AclPolicy Policy)> _tokens = [];

@@ -77,7 +77,7 @@ public sealed class RevocationTests
         return agent;
     }
 
-    /// <summary>A request for every GET route, with and without <c>?cached</c>.</summary>
+    /// <summary>Returns a request for every GET route, with and without <c>?cached</c>.</summary>
     private static IEnumerable<string> Targets(GuardedAgent agent) =>
         from route in agent.Routes.Routes
         where route.Pattern != "/" && (!route.DeclaresMethods || route.Allow.Split(',').Contains("GET"))
@@ -112,7 +112,7 @@ public sealed class RevocationTests
         Assert.True(wrong.Count == 0, string.Join('\n', wrong));
     }
 
-    /// <summary>Returns the secret of a token that may do everything; empty for the anonymous token.</summary>
+    /// <summary>Returns the secret of a token with all permissions; empty for the anonymous token.</summary>
     private static async Task<string> GrantAsync(GuardedAgent agent, string revocation)
     {
         if (revocation != "anonymous") return await agent.SecretAsync(AclPolicy.GlobalManagementRules, static token => token);

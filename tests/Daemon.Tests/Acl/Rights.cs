@@ -2,10 +2,10 @@ using Consul.Fast.Daemon.Acl;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>Authorizers from texts.</summary>
+/// <summary>Builds authorizers from rule texts.</summary>
 internal static class Rights
 {
-    /// <summary>One policy, and nothing behind it.</summary>
+    /// <summary>Creates an authorizer from one policy, with a default of deny.</summary>
     public static Authorizer Of(string text, int syntax = AccessRules.CurrentSyntax) => Authorizer.Create([Parse(text, syntax)], Authorizer.DenyAll);
 
     public static AccessRules Parse(string text, int syntax = AccessRules.CurrentSyntax) =>

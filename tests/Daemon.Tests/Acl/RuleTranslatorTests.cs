@@ -5,7 +5,7 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 
 public sealed class RuleTranslatorTests
 {
-    /// <summary>As a real server answers them.</summary>
+    /// <summary>The expected translations match a real Consul server's.</summary>
     [Theory]
     [InlineData("key \"a\" { policy = \"read\" }", "key_prefix \"a\" {\n  policy = \"read\"\n}")]
     [InlineData("service \"s\" { policy = \"read\" intentions = \"deny\" }", "service_prefix \"s\" {\n  policy = \"read\"\n\n  intentions = \"deny\"\n}")]
@@ -24,13 +24,13 @@ public sealed class RuleTranslatorTests
     [Theory]
     [InlineData("key \"a\" {", "Failed to parse rules: At 1:11: object expected closing RBRACE got: EOF")]
     [InlineData("x", "Failed to parse rules: At 1:3: key 'x' expected start of object ('{') or assignment ('=')")]
-    public void Faults_are_those_of_rules(string old, string fault)
+    public void Invalid_rules_return_the_parse_error(string old, string fault)
     {
         Assert.False(RuleTranslator.TryTranslate(old, out _, out string error));
         Assert.Equal(fault, error);
     }
 
-    /// <summary>What comes out grants what went in, when that is read as rules of the old system.</summary>
+    /// <summary>The translated rules grant the same access as the input does in the legacy syntax.</summary>
     [Fact]
     public void Translated_rules_mean_the_same()
     {
