@@ -39,7 +39,7 @@ public sealed partial class IntentionCommandTests
         {
             JsonElement recorded = JsonDocument.Parse(line).RootElement;
             string[] args = [.. recorded.GetProperty("args").EnumerateArray().Select(arg => arg.GetString()!.Replace("i.json", file))];
-            // The Later row is removed from the output: that intention was created later in the recording.
+            // The row in `Later` is stripped from the actual output, because the recording created that intention later.
             string expected = Text(recorded, "stdout") + Text(recorded, "stderr") + recorded.GetProperty("exit").GetInt32();
             CliRun run = await CliRun.Of(args, environment);
             string given = Lasting(run.Out).Replace(Later, "") + Lasting(run.Error) + run.Exit;

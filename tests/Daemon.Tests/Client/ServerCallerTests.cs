@@ -31,7 +31,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Rpc_without_known_servers_fails_with_the_Consul_error() => Assert.Equal("No known Consul servers", (await Read()).Error);
+    public async Task Rpc_fails_without_known_servers() => Assert.Equal("No known Consul servers", (await Read()).Error);
 
     [Fact]
     public async Task Rpcs_over_the_rate_limit_are_rejected_immediately()

@@ -38,7 +38,7 @@ public sealed class PrecedenceTests : IDisposable
     }
 
     [Fact]
-    public void Hcl_fragments_override_flags() => Assert.Equal("hcl", Load("-datacenter=flag", "-hcl=datacenter = \"hcl\"").Config.Node.Datacenter);
+    public void Hcl_overrides_flags() => Assert.Equal("hcl", Load("-datacenter=flag", "-hcl=datacenter = \"hcl\"").Config.Node.Datacenter);
 
     [Fact]
     public void Flag_values_come_first_in_top_level_lists_and_last_in_nested_lists()

@@ -35,7 +35,7 @@ public sealed class TemplateTests
     [InlineData("{{ range $i, $a := GetPrivateInterfaces }}{{ $i }}={{ attr \"address\" $a }};{{ end }}", "0=10.1.2.3;1=192.168.1.9;2=fd00::5;")]
     [InlineData("{{ $x := GetPrivateIP }}a {{- $x -}} b", "a10.1.2.3b")]
     [InlineData("{{/* nothing */}}{{ . | include \"name\" \"eth0\" | attr \"netmask\" }}", "255.255.255.0")]
-    public void Template_evaluates_to_the_expected_value(string template, string expected) => Assert.Equal(expected, new AddressTemplate(Host).Evaluate(template));
+    public void Template_evaluates(string template, string expected) => Assert.Equal(expected, new AddressTemplate(Host).Evaluate(template));
 
     [Theory]
     [InlineData("{{ range $ }}", "", "{{ end }}", "template takes too many steps")]

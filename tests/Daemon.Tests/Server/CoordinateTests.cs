@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Tests.Server;
 
 public sealed class CoordinateTests : IAsyncLifetime
 {
-    /// <summary>Distances are cut to whole nanoseconds.</summary>
+    /// <summary>Distances are truncated to whole nanoseconds.</summary>
     private const double Tolerance = 2e-9;
 
     private TestServer _server = null!;
@@ -30,7 +30,7 @@ public sealed class CoordinateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_report_is_written_with_the_next_batch()
+    public async Task An_update_is_written_with_the_next_batch()
     {
         Assert.Equal((200, ""), Of(await _server.PutAsync("/v1/coordinate/update", Report("n1", 0.5))));
         Assert.Equal("[]", (await _server.GetAsync("/v1/coordinate/nodes")).Body);
@@ -60,11 +60,11 @@ public sealed class CoordinateTests : IAsyncLifetime
     [InlineData("""{"Coord":[]}""", 400, "Request decode failed: json: cannot unmarshal array into Go struct field CoordinateUpdateRequest.Coord of type coordinate.Coordinate")]
     [InlineData("[]", 400, "Request decode failed: json: cannot unmarshal array into Go value of type structs.CoordinateUpdateRequest")]
     [InlineData("""{"Datacenter":"dc9","Coord":{}}""", 500, "No path to datacenter")]
-    public async Task A_bad_report_is_refused(string body, int status, string text) =>
+    public async Task An_invalid_update_is_rejected(string body, int status, string text) =>
         Assert.Equal((status, text), Of(await _server.PutAsync("/v1/coordinate/update", body)));
 
     [Fact]
-    public async Task Agents_without_coordinates_refuse_all()
+    public async Task All_requests_are_rejected_when_coordinates_are_disabled()
     {
         _server.CoordinatesDisabled = true;
         foreach (string path in (string[])["datacenters", "nodes?index=x", "node/n1"])
@@ -73,7 +73,7 @@ public sealed class CoordinateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_waiting_read_of_a_node_sleeps_while_others_move()
+    public async Task A_blocking_query_for_a_node_ignores_updates_of_other_nodes()
     {
         await RegisterAsync("n2");
         await ReportAsync(("n1", 1));
@@ -89,7 +89,7 @@ public sealed class CoordinateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_end_of_a_node_ends_its_coordinates_and_wakes_who_waits()
+    public async Task Deregistering_a_node_deletes_its_coordinates_and_wakes_queries()
     {
         await RegisterAsync("n2");
         await ReportAsync(("n2", 1));
@@ -121,7 +121,7 @@ public sealed class CoordinateTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_period_has_so_many_reports_and_the_newest_of_each_node()
+    public async Task Batches_per_update_period_are_limited()
     {
         var point = new CoordinatePoint([0, 0, 0, 0, 0, 0, 0, 0], 1, 0, 0);
         ulong before = _server.Raft.Status.LastLogIndex;
@@ -133,7 +133,7 @@ public sealed class CoordinateTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Distance_is_that_of_the_peers()
+    public void Distance_matches_Consul()
     {
         var here = new CoordinatePoint([0, 0, 0], 1.5, 0, 0.00001);
         var there = new CoordinatePoint([0.003, 0.004, 0], 1.5, 0, 0.00001);
@@ -145,7 +145,7 @@ public sealed class CoordinateTests : IAsyncLifetime
     }
 
     [Fact]
-    public void Places_are_compared_within_a_segment()
+    public void Coordinates_are_compared_within_a_segment()
     {
         var one = new CoordinatePoint([1], 1, 0, 0);
         var two = new CoordinatePoint([2], 1, 0, 0);
@@ -182,7 +182,7 @@ public sealed class CoordinateTests : IAsyncLifetime
         }
     }
 
-    /// <summary>The names of the nodes in a list, whatever its rows are.</summary>
+    /// <summary>Returns the node names in a list response, for any row type.</summary>
     private async Task<string[]> NodesAsync(string target)
     {
         Reply reply = await _server.GetAsync(target);

@@ -3,14 +3,14 @@ using Consul.Fast.Daemon.Server;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>Shows what a test says and notes whom it is to remove.</summary>
+/// <summary>Returns the state set by the test and records the servers that it is asked to remove.</summary>
 internal sealed class FakeAutopilot : IAutopilot
 {
     public AutopilotState State { get; set; } = AutopilotState.None;
 
     public List<string> Removed { get; } = [];
 
-    /// <summary>Why nothing can be removed, or null.</summary>
+    /// <summary>The error to fail removals with, or null to accept them.</summary>
     public string? Refusal { get; set; }
 
     public ValueTask<string?> RemoveServerAsync(string serverId)

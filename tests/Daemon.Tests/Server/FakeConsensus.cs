@@ -3,7 +3,9 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>Consensus of one: what is proposed is applied at once. Role and confirmation are set by the test.</summary>
+/// <summary>
+/// A single-node fake consensus that applies proposals immediately. The test sets the role and the result of leadership verification.
+/// </summary>
 internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) : IConsensus
 {
     public const string LeaderAddress = "127.0.0.1:8300";
@@ -29,7 +31,7 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         }
     }
 
-    /// <summary>The leader that a follower knows, as <c>ip:port</c>; empty for none.</summary>
+    /// <summary>The leader known to a follower, as <c>ip:port</c>, or empty if there is none.</summary>
     public string KnownLeader
     {
         get => _knownLeader;
@@ -40,13 +42,13 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         }
     }
 
-    /// <summary>What a confirmation of leadership answers.</summary>
+    /// <summary>The error returned by leadership verification, or null for success.</summary>
     public string? VerifyError { get; set; }
 
-    /// <summary>What others do while leadership is being confirmed.</summary>
+    /// <summary>Runs during leadership verification, to simulate concurrent activity.</summary>
     public Action? WhileVerifying { get; set; }
 
-    /// <summary>When a follower heard its leader, see <see cref="Ago"/>; null for never.</summary>
+    /// <summary>The timestamp of a follower's last contact with the leader, or null if there was none. See <see cref="Ago"/>.</summary>
     public long? LastContact
     {
         get => _lastContact;
@@ -57,11 +59,13 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         }
     }
 
-    /// <summary>The timestamp of so many seconds ago.</summary>
+    /// <summary>Returns the timestamp of the given number of seconds ago.</summary>
     public static long Ago(int seconds) =>
         TimeProvider.System.GetTimestamp() - (seconds * TimeProvider.System.TimestampFrequency);
 
-    /// <summary>Heard its leader, but has not yet applied what was committed when it started.</summary>
+    /// <summary>
+    /// Whether the server has heard from the leader but has not yet applied the entries that were committed when it started.
+    /// </summary>
     public bool IsBehind
     {
         get;
@@ -72,10 +76,10 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         }
     }
 
-    /// <summary>The commands by their index.</summary>
+    /// <summary>The applied commands, keyed by index.</summary>
     public Dictionary<ulong, byte[]> Log { get; } = [];
 
-    /// <summary>The index of the last command. The next one gets the one behind it.</summary>
+    /// <summary>The index of the last command. The next command gets the following index.</summary>
     public ulong LastIndex
     {
         get => _lastIndex;
@@ -86,15 +90,15 @@ internal sealed class FakeConsensus(StateStore store, ISnapshotStore snapshots) 
         }
     }
 
-    /// <summary>Proposals that came through, to prove that refused calls do not reach the log.</summary>
+    /// <summary>The number of accepted proposals, used to prove that rejected RPCs do not reach the log.</summary>
     public int Proposals { get; private set; }
 
     public bool HasPendingProposals { get; set; }
 
-    /// <summary>Runs once, when the next proposal is made and before it is applied: what others did meanwhile.</summary>
+    /// <summary>Runs once, just before the next proposal is applied, to simulate a concurrent write.</summary>
     public Action? Meanwhile { get; set; }
 
-    /// <summary>Made anew after a change only, as the real one: reading it is part of every call.</summary>
+    /// <summary>Rebuilt only after a change, as in the real implementation, because every RPC reads it.</summary>
     public RaftStatus Status => _status ??= new(
         _role, 1, _role == RaftRole.Leader ? LeaderAddress : _knownLeader, _role == RaftRole.Leader ? ServerId : "",
         _lastIndex, _lastIndex, _lastIndex, 1, 0, 0, LastContact)

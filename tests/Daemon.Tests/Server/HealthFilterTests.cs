@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>Newer agents leave it to the server to drop sick instances.</summary>
+/// <summary>Newer agents rely on the server to filter out unhealthy instances.</summary>
 public sealed class HealthFilterTests
 {
     [Theory]

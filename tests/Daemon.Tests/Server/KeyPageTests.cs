@@ -18,7 +18,7 @@ public sealed class KeyPageTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task Folder_comes_in_parts()
+    public async Task Key_listing_is_paginated()
     {
         foreach (string key in new[] { "a", "b/1", "b/2", "b/3/x", "c", "d/e" }) await _server.PutAsync("/v1/kv/" + key, "v");
         Assert.Equal("""{"Keys":["a","b/"],"Next":"b/"}""", await Read("separator=/&limit=2"));
@@ -44,14 +44,14 @@ public sealed class KeyPageTests : IAsyncLifetime
     [InlineData("limit=x", "Bad request: limit must be a number from 1 to 10000")]
     [InlineData("limit=10001", "Bad request: limit must be a number from 1 to 10000")]
     [InlineData("prefix=a/&after=b", "Bad request: after must be a key with the prefix")]
-    public async Task Fault_is_named(string query, string text)
+    public async Task Invalid_parameter_is_reported(string query, string text)
     {
         Reply reply = await _server.GetAsync("/v1/internal/ui/keys?" + query);
         Assert.Equal((400, text), (reply.Status, reply.Body));
     }
 
     [Fact]
-    public async Task Wait_ends_with_a_change_in_the_folder_alone()
+    public async Task Blocking_query_wakes_only_on_changes_under_the_prefix()
     {
         await _server.PutAsync("/v1/kv/a/1", "x");
         Reply first = await _server.GetAsync("/v1/internal/ui/keys?prefix=a/");
@@ -64,7 +64,7 @@ public sealed class KeyPageTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Keys_that_a_token_may_not_read_are_not_there()
+    public async Task Keys_that_a_token_may_not_read_are_filtered_out()
     {
         foreach (string key in new[] { "a/1", "b/2", "b/3", "c/4" }) await _server.PutAsync("/v1/kv/" + key, "secret");
         Authorizer rights = Rights.Of("key_prefix \"\" { policy = \"read\" }\nkey_prefix \"b/\" { policy = \"deny\" }");
@@ -76,9 +76,9 @@ public sealed class KeyPageTests : IAsyncLifetime
         Assert.Equal(("c/", true), (Encoding.UTF8.GetString(second.Keys![0].Span), second.Next.IsEmpty));
     }
 
-    /// <summary>Whatever the keys are, the parts together are the folder as the standard call lists it.</summary>
+    /// <summary>For any set of keys, the concatenated pages equal the standard key listing.</summary>
     [Fact]
-    public void Parts_make_up_the_whole()
+    public void Pages_add_up_to_the_full_listing()
     {
         var random = new Random(4711);
         for (int round = 0; round < 200; round++)
@@ -111,7 +111,7 @@ public sealed class KeyPageTests : IAsyncLifetime
     [InlineData("Straße", "SSE", false)]
     [InlineData("Straße", "aße", true)]
     [InlineData("[", "{", false)]
-    public void Word_is_found_in_whatever_case(string text, string word, bool expected) =>
+    public void Search_is_ascii_case_insensitive(string text, string word, bool expected) =>
         Assert.Equal(expected, KeyPages.Contains(Encoding.UTF8.GetBytes(text), Encoding.UTF8.GetBytes(word)));
 
     private static byte[] RandomKey(Random random)

@@ -54,7 +54,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Raw_read_is_the_value_alone()
+    public async Task Raw_read_returns_only_the_value()
     {
         await _server.PutAsync("/v1/kv/raw", "<b>");
         Reply raw = await _server.GetAsync("/v1/kv/raw?raw");
@@ -80,7 +80,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lists_go_by_prefix_in_byte_order()
+    public async Task Lists_match_by_prefix_in_byte_order()
     {
         foreach (string key in new[] { "web/b", "web/a/1", "web/a/2", "web", "db/x", "web/c/d/e" }) await _server.PutAsync("/v1/kv/" + key, key);
         Reply list = await _server.GetAsync("/v1/kv/web?recurse");
@@ -97,7 +97,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Compare_and_set_wants_the_stored_index()
+    public async Task Cas_requires_the_stored_index()
     {
         Assert.Equal("true", (await _server.PutAsync("/v1/kv/cas?cas=0", "1")).Body);
         Assert.Equal("false", (await _server.PutAsync("/v1/kv/cas?cas=0", "2")).Body);
@@ -113,7 +113,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deleting_what_is_not_there_succeeds()
+    public async Task Deleting_a_missing_key_succeeds()
     {
         Assert.Equal("true", (await _server.DeleteAsync("/v1/kv/none")).Body);
         Assert.Equal("true", (await _server.DeleteAsync("/v1/kv/none?recurse")).Body);
@@ -141,7 +141,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lock_delay_refuses_before_the_log()
+    public async Task Lock_delay_rejects_an_acquire_without_a_raft_write()
     {
         string session = await _server.CreateSessionAsync("""{"LockDelay":"20s"}""");
         string other = await _server.CreateSessionAsync();
@@ -166,7 +166,7 @@ public sealed class KvTests : IAsyncLifetime
         Assert.Equal((500, text), Both(await _server.PutAsync("/v1/kv/k?" + query, "v")));
 
     [Fact]
-    public async Task Bad_request_texts()
+    public async Task Bad_request_messages()
     {
         Assert.Equal((400, "Missing key name"), Both(await _server.GetAsync("/v1/kv/")));
         Assert.Equal((400, "Missing key name"), Both(await _server.PutAsync("/v1/kv/", "v")));
@@ -191,7 +191,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Value_above_the_limit_is_refused_by_its_declared_length()
+    public async Task Value_above_the_limit_is_rejected_by_its_content_length()
     {
         const string Text = "Request body(524289 bytes) too large, max size: 524288 bytes. See https://www.consul.io/docs/agent/options.html#kv_max_value_size.";
         Assert.Equal((413, Text), Both(await _server.PutAsync("/v1/kv/big", new byte[524289])));
@@ -202,7 +202,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Limit_counts_for_a_value_of_undeclared_length()
+    public async Task Limit_applies_to_a_chunked_value()
     {
         var head = "PUT /v1/kv/chunked HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n";
         string chunk = "80000\r\n" + new string('z', 0x80000) + "\r\n";
@@ -213,7 +213,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reads_are_compressed_when_the_client_can()
+    public async Task Reads_are_compressed_when_the_client_accepts_gzip()
     {
         await _server.PutAsync("/v1/kv/zip", new string('q', 5000));
         Reply zipped = await _server.GetAsync("/v1/kv/zip", ("Accept-Encoding", "gzip"));
@@ -222,7 +222,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_leader_calls_fail_after_the_hold_time()
+    public async Task Without_a_leader_rpcs_fail_after_the_hold_timeout()
     {
         await _server.PutAsync("/v1/kv/k", "v");
         await _server.GetAsync("/v1/kv/k?stale");
@@ -239,7 +239,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Held_call_goes_on_when_this_server_becomes_leader()
+    public async Task Waiting_rpc_proceeds_when_this_server_becomes_leader()
     {
         await using TestServer server = await TestServer.StartAsync(options: new Consul.Fast.Daemon.Server.ServerOptions { RpcHoldTimeout = TimeSpan.FromSeconds(30) });
         server.Raft.Role = Consul.Fast.Consensus.RaftRole.Candidate;
@@ -263,7 +263,7 @@ public sealed class KvTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Default_read_waits_until_a_new_leader_has_applied_what_came_before()
+    public async Task Default_read_waits_until_a_new_leader_has_applied_earlier_entries()
     {
         await using TestServer server = await TestServer.StartAsync(options: new Consul.Fast.Daemon.Server.ServerOptions { RpcHoldTimeout = TimeSpan.FromSeconds(30) });
         await server.PutAsync("/v1/kv/k", "v");

@@ -6,7 +6,7 @@ using Consul.Fast.Gossip.Node;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>How a server gets out of its cluster before it stops.</summary>
+/// <summary>Tests how a server leaves its cluster before it stops.</summary>
 public sealed class LeaveSequenceTests
 {
     private readonly StubConsensus _raft = new() { Configuration = (Of("a", "b", "c"), 1) };
@@ -14,7 +14,7 @@ public sealed class LeaveSequenceTests
     private readonly LogLines _log = new();
 
     [Fact]
-    public async Task Leader_hands_over_and_waits_until_it_is_out()
+    public async Task Leader_transfers_leadership_and_waits_for_its_removal()
     {
         _raft.Lead(true);
         LeaveSequence leave = Leave();
@@ -28,7 +28,7 @@ public sealed class LeaveSequenceTests
     }
 
     [Fact]
-    public async Task Leader_that_nobody_follows_takes_itself_out()
+    public async Task Leader_removes_itself_when_the_transfer_fails()
     {
         _raft.Lead(true);
         _raft.TransferError = "cannot find peer";
@@ -40,7 +40,7 @@ public sealed class LeaveSequenceTests
     }
 
     [Fact]
-    public async Task Leadership_is_not_handed_to_servers_that_do_not_know_how()
+    public async Task Leadership_is_not_transferred_when_a_server_is_too_old()
     {
         _servers.OnMemberEvent(new MemberEvent(MemberEventKind.Join, TestMembers.ServerMember("old", ("build", "1.5.3:"))));
         _raft.Lead(true);
@@ -62,7 +62,7 @@ public sealed class LeaveSequenceTests
     }
 
     [Fact]
-    public async Task Follower_that_is_not_taken_out_says_so()
+    public async Task Follower_that_is_not_removed_logs_a_warning()
     {
         LeaveSequence leave = Leave();
         await leave.HandOverAsync();

@@ -6,7 +6,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>Where a read runs that is begun on a thread of connections.</summary>
+/// <summary>Tests which thread runs a read that starts on a connection thread.</summary>
 public sealed class LongReadTests : IAsyncLifetime
 {
     private const int Many = 4 * ClusterState.FewRowsMax;
@@ -19,7 +19,7 @@ public sealed class LongReadTests : IAsyncLifetime
 
     [Theory]
     [MemberData(nameof(Reads))]
-    public async Task Only_a_read_that_is_short_or_told_to_stays(bool? isShort, bool stays, bool isConsistent, ulong index)
+    public async Task Only_short_or_pinned_reads_stay_on_the_calling_thread(bool? isShort, bool stays, bool isConsistent, ulong index)
     {
         var request = new DcSpecificRequest { StaysOnThread = stays, RequireConsistent = isConsistent, MinQueryIndex = index };
 
@@ -33,7 +33,7 @@ public sealed class LongReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lists_of_keys_leave_when_they_are_long()
+    public async Task Long_key_lists_move_to_the_thread_pool()
     {
         await _server.PutAsync("/v1/kv/few/a", "");
         await FillAsync(static i => $$$"""{"KV":{"Verb":"set","Key":"many/{{{i}}}"}}""");
@@ -46,11 +46,11 @@ public sealed class LongReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lists_of_the_catalog_leave_when_they_are_long()
+    public async Task Long_catalog_lists_move_to_the_thread_pool()
     {
         await FillAsync(static i => $$$$"""{"Service":{"Verb":"set","Node":"n1","Service":{"ID":"s{{{{i}}}}","Service":"{{{{(i == 0 ? "few" : "many")}}}}"}}}""");
 
-        // The second time, the state has the lists at hand.
+        // On the second pass, the state has the lists cached.
         for (int time = 0; time < 2; time++)
         {
             await AssertStaysAsync(HealthMethods.ServiceNodes, new ServiceSpecificRequest { ServiceName = "few" });
@@ -90,7 +90,9 @@ public sealed class LongReadTests : IAsyncLifetime
     private async Task AssertStaysAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request) =>
         Assert.True(await OnOwnThreadAsync(() => _server.Local.Bind(method)(request).AsTask().IsCompletedSuccessfully), method.Name);
 
-    /// <summary>Whoever makes a list allocates some bytes for each row.</summary>
+    /// <summary>
+    /// Asserts that the read is offloaded. Building the list on the calling thread would allocate several bytes per row there.
+    /// </summary>
     private async Task AssertLeavesAsync<TRequest, T>(ServiceMethod<TRequest, T> method, TRequest request)
     {
         (Task<RpcResult<T>> call, long bytes) = await OnOwnThreadAsync(() =>

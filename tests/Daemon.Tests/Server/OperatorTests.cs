@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>What operators reach over HTTP, in the words of a real server.</summary>
+/// <summary>Tests the operator HTTP endpoints. Expected messages match Consul's.</summary>
 public sealed class OperatorTests
 {
     private const string Configuration = "/v1/operator/autopilot/configuration";
@@ -45,7 +45,7 @@ public sealed class OperatorTests
     [InlineData("{\"CleanupDeadServers\":\"yes\"}", "json: cannot unmarshal string into Go struct field AutopilotConfiguration.CleanupDeadServers of type bool")]
     [InlineData("{\"RedundancyZoneTag\":5}", "json: cannot unmarshal number into Go struct field AutopilotConfiguration.RedundancyZoneTag of type string")]
     [InlineData("{\"ModifyIndex\":\"x\"}", "json: cannot unmarshal string into Go struct field AutopilotConfiguration.ModifyIndex of type uint64")]
-    public async Task Bad_settings_are_refused(string body, string reason)
+    public async Task Invalid_settings_are_rejected(string body, string reason)
     {
         await using TestServer server = await TestServer.StartAsync();
         Reply reply = await server.PutAsync(Configuration, body);
@@ -75,7 +75,7 @@ public sealed class OperatorTests
     [InlineData("cas=abc", "parsing \"abc\": invalid syntax")]
     [InlineData("cas=-1", "parsing \"-1\": invalid syntax")]
     [InlineData("cas=99999999999999999999", "parsing \"99999999999999999999\": value out of range")]
-    public async Task Index_of_a_conditional_change_must_be_one(string query, string reason)
+    public async Task Cas_index_must_be_a_valid_number(string query, string reason)
     {
         await using TestServer server = await TestServer.StartAsync();
         Reply reply = await server.PutAsync($"{Configuration}?{query}", "{}");
@@ -83,7 +83,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public async Task Conditional_change_tells_whether_it_applied()
+    public async Task Cas_update_returns_whether_it_was_applied()
     {
         await using TestServer server = await TestServer.StartAsync();
         Assert.Equal("false", (await server.PutAsync(Configuration + "?cas=0", "{}")).Body);
@@ -95,7 +95,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public async Task Other_datacenters_are_out_of_reach()
+    public async Task Unknown_datacenter_fails_with_no_path()
     {
         await using TestServer server = await TestServer.StartAsync();
         foreach (string path in (string[])[Configuration, "/v1/operator/autopilot/health", "/v1/operator/autopilot/state"])
@@ -105,7 +105,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public async Task Unhealthy_cluster_has_its_own_status()
+    public async Task Unhealthy_cluster_returns_429_for_health()
     {
         await using TestServer server = await TestServer.StartAsync();
         Reply reply = await server.GetAsync("/v1/operator/autopilot/health");
@@ -116,7 +116,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public async Task Health_is_shown_in_the_older_form()
+    public async Task Health_uses_the_legacy_format()
     {
         await using TestServer server = await TestServer.StartAsync();
         server.Autopilot.State = State(healthy: true);
@@ -163,7 +163,7 @@ public sealed class OperatorTests
     [InlineData("?address=%22x%0a", 500, "address \"\\\"x\\n\" was not found in the Raft configuration")]
     [InlineData("?address=" + FakeConsensus.LeaderAddress, 200, "")]
     [InlineData("?id=" + FakeConsensus.ServerId, 200, "")]
-    public async Task Server_is_taken_out_of_raft(string query, int status, string body)
+    public async Task Server_is_removed_from_raft(string query, int status, string body)
     {
         await using TestServer server = await TestServer.StartAsync();
         Reply reply = await server.DeleteAsync("/v1/operator/raft/peer" + query);
@@ -172,7 +172,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public async Task Refused_removal_says_why()
+    public async Task Rejected_removal_returns_the_reason()
     {
         await using TestServer server = await TestServer.StartAsync();
         server.Autopilot.Refusal = "need at least one voter in configuration: {[]}";
@@ -183,7 +183,7 @@ public sealed class OperatorTests
     }
 
     [Fact]
-    public async Task Calls_need_a_leader()
+    public async Task Requests_need_a_leader()
     {
         await using TestServer server = await TestServer.StartAsync();
         await StoreAsync(server);

@@ -28,7 +28,7 @@ public sealed class PackingStreamTests
     }
 
     [Fact]
-    public async Task A_reader_that_leaves_ends_the_packing()
+    public async Task Closing_the_reader_stops_archiving()
     {
         await using var state = new State(_bytes);
         await using (PackingStream archive = Pack(state, Size)) await archive.ReadExactlyAsync(new byte[100]);
@@ -36,7 +36,7 @@ public sealed class PackingStreamTests
     }
 
     [Fact]
-    public async Task A_fault_on_the_way_does_not_pass_for_the_end()
+    public async Task A_mid_stream_error_is_not_mistaken_for_eof()
     {
         await using var state = new State(_bytes);
         await using PackingStream archive = Pack(state, Size + 1);
@@ -51,7 +51,7 @@ public sealed class PackingStreamTests
     {
         private readonly TaskCompletionSource<long> _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        /// <summary>How much had been read.</summary>
+        /// <summary>The number of bytes that had been read when the stream was closed.</summary>
         public Task<long> ClosedAt => _closed.Task;
 
         protected override void Dispose(bool disposing)

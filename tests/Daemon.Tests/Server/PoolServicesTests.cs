@@ -7,7 +7,7 @@ using Consul.Fast.Daemon.Tests.Pools;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>What a server does with calls about its pools.</summary>
+/// <summary>Tests how a server handles the event and keyring RPCs for its gossip pools.</summary>
 public sealed class PoolServicesTests
 {
     private const string KeyText = "AAECAwQFBgcICQoLDA0ODw==";
@@ -29,7 +29,7 @@ public sealed class PoolServicesTests
     }
 
     [Fact]
-    public async Task Refused_event_says_why()
+    public async Task Rejected_event_returns_the_reason()
     {
         await using TestServer server = await TestServer.StartAsync();
         var service = new EventService(_lan, server.Gate);
@@ -42,7 +42,7 @@ public sealed class PoolServicesTests
     }
 
     [Fact]
-    public async Task Event_needs_a_leader_unless_any_server_will_do()
+    public async Task Event_needs_a_leader_unless_stale_is_allowed()
     {
         await using TestServer server = await TestServer.StartAsync();
         RpcServices services = server.PortServices;
@@ -59,7 +59,7 @@ public sealed class PoolServicesTests
     [InlineData("install", KeyText, "install " + KeyHex + " relay 3")]
     [InlineData("use", KeyText, "use " + KeyHex + " relay 3")]
     [InlineData("remove", KeyText, "remove " + KeyHex + " relay 3")]
-    // Judged by the members, not here.
+    // The key size is validated by the members, not by this service.
     [InlineData("install", "AAEC", "install 000102 relay 3")]
     public async Task Operation_goes_to_the_wan_pool_then_to_the_lan_pool(string operation, string key, string asked)
     {
@@ -88,7 +88,7 @@ public sealed class PoolServicesTests
     }
 
     [Fact]
-    public async Task Failures_of_members_are_told()
+    public async Task Member_failures_are_reported()
     {
         using var service = new KeyringService(_lan, _wan, "dc1");
         _wan.Report = FakePool.Of(3, 2, 0);
@@ -99,7 +99,7 @@ public sealed class PoolServicesTests
     }
 
     [Fact]
-    public async Task What_cannot_be_asked_is_refused()
+    public async Task Invalid_keyring_requests_are_rejected()
     {
         using var service = new KeyringService(_lan, _wan, "dc1");
         Assert.Equal("argument error: LocalOnly can only be used for List operations",
@@ -114,7 +114,7 @@ public sealed class PoolServicesTests
     }
 
     [Fact]
-    public async Task Pool_that_has_stopped_is_told()
+    public async Task Stopped_pool_returns_an_error()
     {
         await using TestServer server = await TestServer.StartAsync();
         _lan.Turn = Task.FromCanceled(new CancellationToken(canceled: true));
@@ -131,7 +131,7 @@ public sealed class PoolServicesTests
     }
 
     [Fact]
-    public async Task Changes_of_a_pool_take_turns()
+    public async Task Keyring_changes_of_a_pool_are_serialized()
     {
         using var service = new KeyringService(_lan, wan: null, "dc1");
         var turn = new TaskCompletionSource();

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>The routes below <c>/v1/query</c>; texts, statuses and forms are those of a real server.</summary>
+/// <summary>Tests the routes under <c>/v1/query</c>. Messages, status codes and response formats match Consul's.</summary>
 public sealed class PreparedQueryTests : IAsyncLifetime
 {
     private const string UnknownId = "adf4238a-882b-9ddc-4a9d-5b6758e4159e";
@@ -70,7 +70,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
         "raft apply failed: failed compiling template: Bad Template.Type 'bad'")]
     [InlineData("""{"Name":"q","Service":{"Service":"web","Failover":{"Targets":[{"Peer":"east"}]}}}""", 400,
         "Request decode failed: Targets names a peer, and there are no cluster peers")]
-    public async Task Wrong_definition_is_refused_with_the_cause(string body, int status, string text)
+    public async Task Invalid_definition_is_rejected_with_the_reason(string body, int status, string text)
     {
         Reply reply = await PostAsync(body);
         Assert.Equal((status, text), (reply.Status, reply.Body));
@@ -81,7 +81,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("""{"Targets":null}""", "null")]
     [InlineData("""{"Targets":[]}""", "null")]
     [InlineData("""{"Datacenters":["dc2"],"Targets":[{"Datacenter":"dc3"}]}""", """["dc2","dc3"]""")]
-    public async Task Targets_of_later_libraries_are_datacenters(string failover, string datacenters)
+    public async Task Failover_targets_from_newer_clients_map_to_datacenters(string failover, string datacenters)
     {
         await CreateAsync($$$"""{"Name":"q","Service":{"Service":"web","Failover":{{{failover}}}}}""");
         Assert.Equal(
@@ -96,7 +96,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("GET", "/v1/query/x", "failed prepared query lookup: index error: UUID must be 36 characters")]
     [InlineData("GET", "/v1/query/web/execute?limit=x", "Bad limit: strconv.Atoi: parsing \"x\": invalid syntax")]
     [InlineData("GET", "/v1/query/web/execute?connect=x", "Error parsing 'connect' value: strconv.ParseBool: parsing \"x\": invalid syntax")]
-    public async Task Fault_of_a_request_is_told(string method, string target, string text)
+    public async Task Request_error_is_reported(string method, string target, string text)
     {
         Reply reply = await _server.SendAsync(new HttpMethod(method), target, method == "PUT" ? """{"Name":"q","Service":{"Service":"web"}}"""u8.ToArray() : null);
         Assert.Equal((500, text), (reply.Status, reply.Body));
@@ -106,7 +106,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("/v1/query/web/execute", "GET")]
     [InlineData("/v1/query/web/explain", "GET")]
     [InlineData("/v1/query/web", "GET,PUT,DELETE")]
-    public async Task Methods_differ_by_the_end_of_the_path(string target, string methods)
+    public async Task Allowed_methods_depend_on_the_path_suffix(string target, string methods)
     {
         Reply refused = await _server.SendAsync(HttpMethod.Post, target, []);
         Assert.Equal((405, "method POST not allowed"), (refused.Status, refused.Body));
@@ -125,7 +125,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("""{"NodeMeta":{"node":"n1"}}""", "web1")]
     [InlineData("""{"ServiceMeta":{"id":"web2"}}""", "web2")]
     [InlineData("""{"NodeMeta":{"node":"n1"},"ServiceMeta":{"id":"web2"}}""", "")]
-    public async Task Only_wanted_instances_are_found(string service, string found)
+    public async Task Only_matching_instances_are_returned(string service, string found)
     {
         string wanted = service == "{}" ? """{"Service":"web"}""" : """{"Service":"web",""" + service[1..];
         await CreateAsync($$$"""{"Name":"q","Service":{{{wanted}}}}""");
@@ -135,7 +135,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answer_has_the_form_of_the_reference()
+    public async Task Response_format_matches_Consul()
     {
         await CreateAsync("""{"Name":"q","Service":{"Service":"none"},"DNS":{"TTL":"10s"}}""");
         Reply answer = await _server.GetAsync("/v1/query/q/execute");
@@ -148,7 +148,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Cached_answer_stands_for_a_while()
+    public async Task Cached_response_is_reused()
     {
         await CreateAsync("""{"Name":"q","Service":{"Service":"web"}}""");
         Reply first = await _server.GetAsync("/v1/query/q/execute?cached");
@@ -173,7 +173,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Template_answers_to_the_names_that_begin_with_its_own()
+    public async Task Template_matches_names_by_prefix()
     {
         await CreateAsync("""{"Name":"","Template":{"Type":"name_prefix_match"},"Service":{"Service":"${name.full}"}}""");
         await CreateAsync("""{"Name":"find-","Template":{"Type":"name_prefix_match","Regexp":"^find-(.+)-(.+)$"},"Service":{"Service":"${match(1)}","Tags":["${match(2)}"]}}""");
@@ -192,7 +192,7 @@ public sealed class PreparedQueryTests : IAsyncLifetime
     [InlineData("""{"NearestN":1,"Datacenters":["dc9","dc4","dc2"]}""", "dc2 dc4", 2, "dc4")]
     [InlineData("""{"Datacenters":["dc3","dc2"]}""", "dc3 dc2", 2, "dc2")]
     [InlineData("""{"Datacenters":["dc9"]}""", "", 0, "dc1")]
-    public async Task Other_datacenters_are_asked_until_one_has_instances(string failover, string asked, int failovers, string datacenter)
+    public async Task Failover_queries_datacenters_until_one_has_instances(string failover, string asked, int failovers, string datacenter)
     {
         _server.KnownDatacenters = ["dc1", "dc2", "dc3", "dc4"];
         var seen = new List<string>();

@@ -10,7 +10,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>Reads that only other agents ask for.</summary>
+/// <summary>Tests reads that only other agents request over RPC.</summary>
 public sealed class RpcReadTests : IAsyncLifetime
 {
     private TestServer _server = null!;
@@ -68,7 +68,7 @@ public sealed class RpcReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Over_the_mesh_proxies_and_native_instances_are_found_whatever_tags_are_asked_for()
+    public async Task Connect_query_returns_proxies_and_native_instances_and_ignores_tags()
     {
         await RegisterAsync(new NodeService { Service = "web" });
         await RegisterAsync(new NodeService { Id = "native", Service = "web", Connect = new ServiceConnect(true, null) });
@@ -92,7 +92,7 @@ public sealed class RpcReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nothing_is_reachable_through_a_gateway_that_nobody_configured()
+    public async Task Ingress_query_is_empty_without_a_configured_gateway()
     {
         await RegisterAsync(new NodeService { Service = "web", Tags = ["a"] });
         var ingress = new ServiceSpecificRequest { ServiceName = "web", Ingress = true };
@@ -105,7 +105,7 @@ public sealed class RpcReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Unchanged_lists_are_left_out_for_callers_that_allow_it()
+    public async Task Unchanged_lists_are_omitted_when_not_modified_is_allowed()
     {
         await RegisterAsync(new NodeService { Service = "web" });
         ulong index = (await _calls.CallAsync(CatalogMethods.ListNodes, new DcSpecificRequest())).Meta.Index;
@@ -125,7 +125,7 @@ public sealed class RpcReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task List_that_changed_while_it_was_waited_for_comes_whole()
+    public async Task List_that_changes_during_a_blocking_query_is_returned_in_full()
     {
         ulong index = (await _calls.CallAsync(CatalogMethods.ListNodes, new DcSpecificRequest())).Meta.Index;
         ValueTask<RpcResult<IReadOnlyList<Node>>> waiting = _calls.CallAsync(CatalogMethods.ListNodes, Waiting(index, TimeSpan.FromSeconds(60)));
@@ -155,7 +155,7 @@ public sealed class RpcReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Service_dump_takes_all_or_one_kind()
+    public async Task Service_dump_returns_all_kinds_or_one_kind()
     {
         await RegisterAsync(new NodeService { Service = "web", Port = 80 });
         await RegisterAsync(new NodeService
@@ -176,7 +176,7 @@ public sealed class RpcReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Waiting_dump_of_a_kind_wakes_for_that_kind_only()
+    public async Task Blocking_dump_of_a_kind_wakes_for_that_kind_only()
     {
         await RegisterAsync(new NodeService { Service = "web" });
         var request = new ServiceDumpRequest { UseServiceKind = true };
@@ -190,7 +190,7 @@ public sealed class RpcReadTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Status_tells_how_far_the_server_has_come()
+    public async Task Raft_stats_report_the_server_progress()
     {
         Assert.True((await _calls.CallAsync(StatusMethods.Ping, default)).Value);
         RaftStats leader = (await _calls.CallAsync(StatusMethods.RaftStats, default)).Value;

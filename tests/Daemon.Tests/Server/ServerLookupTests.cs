@@ -26,7 +26,7 @@ public sealed class ServerLookupTests
     }
 
     [Fact]
-    public void Address_of_the_new_protocol_stands_in_brackets()
+    public void Ipv6_address_is_bracketed()
     {
         Happens(MemberEventKind.Join, At("s1", "2001:db8::1"));
         Assert.Equal("[2001:db8::1]:8300", _lookup.AddressOf("s1-id"));
@@ -34,7 +34,7 @@ public sealed class ServerLookupTests
     }
 
     [Fact]
-    public void Only_servers_of_the_own_datacenter_and_no_segment_count()
+    public void Only_servers_in_the_local_datacenter_and_default_segment_are_tracked()
     {
         Happens(MemberEventKind.Join, TestMembers.ServerMember("s1", ("role", "node")));
         Happens(MemberEventKind.Join, TestMembers.ServerMember("s2", ("dc", "dc2")));
@@ -47,7 +47,7 @@ public sealed class ServerLookupTests
     [InlineData(MemberEventKind.Leave, MemberStatus.Left)]
     [InlineData(MemberEventKind.Reap, MemberStatus.Failed)]
     [InlineData(MemberEventKind.Update, MemberStatus.Left)]
-    public void Server_that_has_gone_is_forgotten(MemberEventKind kind, MemberStatus status)
+    public void Left_or_reaped_server_is_removed(MemberEventKind kind, MemberStatus status)
     {
         Member server = At("s1", "10.0.0.1");
         Happens(MemberEventKind.Join, server);
@@ -58,7 +58,7 @@ public sealed class ServerLookupTests
     }
 
     [Fact]
-    public void Failed_server_may_come_back_and_stays()
+    public void Failed_server_is_retained()
     {
         Member server = At("s1", "10.0.0.1");
         Happens(MemberEventKind.Join, server);
@@ -79,7 +79,7 @@ public sealed class ServerLookupTests
     [Theory]
     [InlineData("a", "b")]
     [InlineData("b", "a")]
-    public void Living_server_goes_before_a_failed_one_of_the_same_id_or_address(string old, string now)
+    public void Alive_server_takes_precedence_over_a_failed_one_with_its_id_or_address(string old, string now)
     {
         Member member = At(old, "10.0.0.1", ("id", "same"));
         Happens(MemberEventKind.Join, member);
@@ -91,7 +91,7 @@ public sealed class ServerLookupTests
     }
 
     [Fact]
-    public void Refresh_takes_over_the_whole_pool()
+    public void Refresh_replaces_all_servers_from_the_pool()
     {
         Happens(MemberEventKind.Join, At("gone", "10.0.0.8"));
         _lookup.Refresh(new FakePool
@@ -102,7 +102,7 @@ public sealed class ServerLookupTests
     }
 
     [Fact]
-    public void What_was_taken_does_not_change()
+    public void Returned_server_list_is_immutable()
     {
         Happens(MemberEventKind.Join, At("s1", "10.0.0.1"));
         IReadOnlyList<ServerTags> before = _lookup.All;

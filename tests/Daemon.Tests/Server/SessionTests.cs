@@ -32,7 +32,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Given_fields_win_and_unknown_ones_are_dropped()
+    public async Task Given_fields_override_defaults_and_unknown_fields_are_ignored()
     {
         string id = await _server.CreateSessionAsync(
             """{"id":"x","name":"lock","lockdelay":"0.001s","BEHAVIOR":"delete","ttl":"10s","NodeChecks":[],"Bogus":{"a":1}}""");
@@ -74,7 +74,7 @@ public sealed class SessionTests : IAsyncLifetime
     [InlineData("""{"NodeChecks":[],"Checks":["serfHealth"]}""", "[]")]
     [InlineData("""{"NodeChecks":[],"Checks":["unknown"]}""", "[]")]
     [InlineData("""{"Checks":["serfHealth","serfHealth"]}""", "[\"serfHealth\"]", "[\"serfHealth\",\"serfHealth\"]")]
-    public async Task Checks_under_both_names_settle_what_a_session_depends_on(string body, string nodeChecks, string? checks = null)
+    public async Task Checks_and_node_checks_together_determine_the_session_checks(string body, string nodeChecks, string? checks = null)
     {
         string id = await _server.CreateSessionAsync(body);
         JsonElement session = (await _server.GetAsync("/v1/session/info/" + id)).Json[0];
@@ -92,7 +92,7 @@ public sealed class SessionTests : IAsyncLifetime
     [InlineData("""{"NodeChecks":["nope"]}""", 500, "apply failed: Missing check 'nope' registration")]
     [InlineData("""{"TTL":5}""", 400, "Request decode failed: json: cannot unmarshal number into Go struct field Session.TTL of type string")]
     [InlineData("{", 400, "Request decode failed: unexpected EOF")]
-    public async Task Faults_of_creation(string body, int status, string text)
+    public async Task Create_errors(string body, int status, string text)
     {
         int proposals = _server.Raft.Proposals;
         Reply reply = await _server.PutAsync("/v1/session/create", body);
@@ -101,7 +101,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Critical_check_refuses()
+    public async Task Critical_check_prevents_creation()
     {
         var check = new HealthCheck { Node = "n1", CheckId = "hh", Name = "hh", Status = CheckStatus.Critical };
         await _server.Commands.ProposeAsync(new RegisterRequest { Node = "n1", Address = "127.0.0.1", Check = check });
@@ -110,7 +110,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Limits_follow_the_life_of_a_session()
+    public async Task Ttl_timers_follow_the_session_lifecycle()
     {
         string id = await _server.CreateSessionAsync("""{"TTL":"10s"}""");
         Assert.Equal([id], _server.Reset);
@@ -126,7 +126,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ending_session_releases_or_deletes_its_keys()
+    public async Task Destroyed_session_releases_or_deletes_its_keys()
     {
         string keeper = await _server.CreateSessionAsync("""{"LockDelay":0}""");
         string eraser = await _server.CreateSessionAsync("""{"Behavior":"delete"}""");
@@ -139,7 +139,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Faults_of_lookups()
+    public async Task Lookup_errors()
     {
         const string Malformed = "failed session lookup: index error: UUID must be 36 characters";
         Reply info = await _server.GetAsync("/v1/session/info/x");
@@ -158,7 +158,7 @@ public sealed class SessionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Body_of_undeclared_length_is_not_looked_at()
+    public async Task Chunked_body_is_ignored()
     {
         Http.RawAnswer answer = await _server.Http.ExchangeAsync(
             "PUT /v1/session/create HTTP/1.1\r\nHost: x\r\nConnection: close\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n{x}\r\n0\r\n\r\n"u8.ToArray());

@@ -17,7 +17,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task Saved_state_comes_back()
+    public async Task Saved_state_is_restored()
     {
         await _server.PutAsync("/v1/kv/kept", "1");
         string session = await _server.CreateSessionAsync();
@@ -35,7 +35,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Save_describes_the_archive()
+    public async Task Save_sets_the_content_type_and_query_headers()
     {
         using HttpResponseMessage response = await _server.Http.Client.GetAsync(new Uri("/v1/snapshot", UriKind.Relative));
         Assert.Equal("application/x-gzip", response.Content.Headers.ContentType!.ToString());
@@ -46,7 +46,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Archive_is_compressed_again_when_the_client_can()
+    public async Task Archive_is_compressed_again_when_the_client_accepts_gzip()
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/snapshot");
         request.Headers.Add("Accept-Encoding", "gzip");
@@ -59,7 +59,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Restore_wakes_all_waits()
+    public async Task Restore_wakes_all_blocking_queries()
     {
         await _server.PutAsync("/v1/kv/watched", "1");
         byte[] archive = await SaveAsync();
@@ -102,7 +102,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Damaged_archives_change_nothing()
+    public async Task Corrupt_archives_change_nothing()
     {
         await _server.PutAsync("/v1/kv/k", "1");
         byte[] archive = await SaveAsync();
@@ -122,7 +122,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Refusals()
+    public async Task Save_and_restore_errors()
     {
         byte[] archive = await SaveAsync();
         Assert.Equal(200, (await _server.GetAsync("/v1/snapshot?stale&consistent")).Status);
@@ -138,7 +138,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Temporary_files_that_cannot_be_made_are_told_in_the_known_words()
+    public async Task Temp_file_creation_failure_uses_Consul_wording()
     {
         byte[] archive = await SaveAsync();
         string missing = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
@@ -149,7 +149,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_damaged_snapshot_is_refused_before_anything_is_sent()
+    public async Task A_corrupt_snapshot_fails_before_anything_is_sent()
     {
         using var snapshots = new SnapshotService(
             _server, _server.Gate, new DamagedAtTheEnd(), Path.GetTempPath(), static _ => default, NullLogger.Instance);
@@ -157,7 +157,7 @@ public sealed class SnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Answer_names_what_was_left_out()
+    public async Task Restore_response_lists_skipped_records()
     {
         using ReadSnapshot saved = await SnapshotArchive.ReadAsync(new MemoryStream(await SaveAsync()), Path.GetTempPath());
         using var state = new MemoryStream();

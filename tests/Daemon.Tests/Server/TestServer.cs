@@ -38,7 +38,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Server;
 
 /// <summary>
-/// The RPC services over a real state and a consensus of one, behind the real routes of calls and the real HTTP interface.
+/// The RPC services on a real state store and a single-node fake consensus, behind the real RPC routing and the real HTTP API.
 /// </summary>
 internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposable
 {
@@ -98,38 +98,38 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
                 new RoutedSnapshots(route, archives, new GuardedSnapshots(_snapshots, Tokens), remoteArchives, limiter));
     }
 
-    /// <summary>What it answers itself.</summary>
+    /// <summary>The RPC methods that this server handles locally.</summary>
     public MethodTable Local { get; }
 
-    /// <summary>As the HTTP interface asks.</summary>
+    /// <summary>The RPC services as called by the HTTP API.</summary>
     public RpcServices Services { get; }
 
-    /// <summary>As other agents ask.</summary>
+    /// <summary>The RPC services as called by other agents.</summary>
     public RpcServices PortServices { get; }
 
     public FakePool Lan { get; } = new();
 
-    /// <summary>Tokens that no other datacenter knows.</summary>
+    /// <summary>Local tokens, which are unknown to other datacenters.</summary>
     public HashSet<string> LocalTokens { get; } = [];
 
-    /// <summary>The ways to other datacenters.</summary>
+    /// <summary>The routes to other datacenters.</summary>
     public FakeRoutes Datacenters { get; } = new();
 
-    /// <summary>Asks them.</summary>
+    /// <summary>Sends RPCs to other datacenters.</summary>
     public DatacenterCaller OtherDatacenters { get; }
 
-    /// <summary>Answers the prepared queries that go to other datacenters.</summary>
+    /// <summary>Handles the prepared queries that are sent to other datacenters.</summary>
     public Func<PreparedQueryExecuteRemoteRequest, RpcResult<PreparedQueryExecuteResponse>> Others { get; set; } =
         static _ => RpcResult<PreparedQueryExecuteResponse>.Fail("nobody there");
 
     public IReadOnlyList<string> KnownDatacenters { get; set; } = ["dc1"];
 
-    /// <summary>What callers may do: everything, unless there is access control.</summary>
+    /// <summary>Resolves callers' permissions. Allows everything unless ACLs are enabled.</summary>
     public ITokenResolver Tokens { get; } = OpenAccess.Instance;
 
     public DeliveryAuthorizer Delivery { get; }
 
-    /// <summary>Bounds what the HTTP interface asks.</summary>
+    /// <summary>Rate limits the RPCs made by the HTTP API.</summary>
     public RateLimiter OwnLimit { get; } = new(-1, 0);
 
     public MetricsRegistry Metrics { get; } = new(new TelemetryConfig(), "host");
@@ -148,7 +148,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public FakeAutopilot Autopilot { get; } = new();
 
-    /// <summary>Writes when a test says so.</summary>
+    /// <summary>The coordinate batcher, which writes only when a test flushes it.</summary>
     public CoordinateBatcher Coordinates { get; }
 
     public bool CoordinatesDisabled { get; set; }
@@ -161,7 +161,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public PrimaryRouting Acl { get; }
 
-    /// <summary>With access control only.</summary>
+    /// <summary>Null unless ACLs are enabled.</summary>
     public AclContext? AclContext { get; }
 
     public string NodeName { get; }
@@ -170,12 +170,12 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public bool IsLeaving { get; set; }
 
-    /// <summary>Sessions whose limit was started, in order.</summary>
+    /// <summary>The IDs of the sessions whose TTL timer was reset, in order.</summary>
     public List<string> Reset { get; } = [];
 
     public List<string> Cleared { get; } = [];
 
-    /// <summary>How often the leader's take-over was run again.</summary>
+    /// <summary>The number of times leadership was reasserted.</summary>
     public int Retaken { get; private set; }
 
     public HttpTestServer Http => _http;
@@ -206,8 +206,8 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         return server;
     }
 
-    /// <summary>Puts a server into the pool that takes calls at an address.</summary>
-    /// <returns>The address as Raft names it.</returns>
+    /// <summary>Adds a server to the pool that accepts RPCs at the given address.</summary>
+    /// <returns>The address in the format that Raft uses.</returns>
     public string Know(string name, IPEndPoint address)
     {
         string text = ServerLookup.AddressText(address);
@@ -225,10 +225,10 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         return text;
     }
 
-    /// <summary>Takes a server out of the pool.</summary>
+    /// <summary>Removes a server from the pool.</summary>
     public void Forget(string address) => _servers.Remove(address);
 
-    /// <summary>As at the beginning of a shutdown: what is held ends.</summary>
+    /// <summary>Simulates the start of a shutdown by cancelling the RPCs that are waiting for a leader.</summary>
     public Task StopHoldingAsync() => _stopping.CancelAsync();
 
     public ServerIdentity? FindServer(string raftId) => raftId == FakeConsensus.ServerId ? new ServerIdentity("n1", "3") : null;
@@ -254,7 +254,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         return new Reply((int)response.StatusCode, await response.Content.ReadAsStringAsync(), response.Headers, response.Content.Headers);
     }
 
-    /// <summary>Leaves the old form of intentions behind, as the first leader does.</summary>
+    /// <summary>Switches from legacy intentions to config entries, as the first leader does.</summary>
     public async Task MigrateIntentionsAsync()
     {
         var format = new SystemMetadataEntry(SystemMetadataEntry.IntentionFormat, SystemMetadataEntry.IntentionsAreConfigEntries);
@@ -262,7 +262,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
             await Commands.ProposeAsync(new SystemMetadataRequest { Op = SystemMetadataRequest.Upsert, Entry = format })));
     }
 
-    /// <summary>Creates a session and returns its id.</summary>
+    /// <summary>Creates a session and returns its ID.</summary>
     public async Task<string> CreateSessionAsync(string body = "{}")
     {
         Reply created = await PutAsync("/v1/session/create", body);
@@ -323,7 +323,7 @@ internal sealed record Reply(int Status, string Body, HttpResponseHeaders Header
 
     public string? Header(string name) => Headers.TryGetValues(name, out IEnumerable<string>? values) ? values.Single() : null;
 
-    /// <summary>The same, all values of it in one.</summary>
+    /// <summary>Returns all values of a response or content header joined by commas, or null if it is absent.</summary>
     public string? HeaderOf(string name) => Headers.TryGetValues(name, out IEnumerable<string>? values)
         || ContentHeaders.TryGetValues(name, out values) ? string.Join(',', values) : null;
 

@@ -29,7 +29,7 @@ public sealed class TxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reads_alone_need_no_log_and_carry_metadata()
+    public async Task Read_only_transaction_skips_the_log_and_returns_query_metadata()
     {
         await _server.PutAsync("/v1/kv/r/1", "x");
         await _server.PutAsync("/v1/kv/r/2", "y");
@@ -79,7 +79,7 @@ public sealed class TxnTests : IAsyncLifetime
     [InlineData(
         """{"Verb":"unlock","Key":"have","Session":"adf4238a-882b-9ddc-4a9d-5b6758e4159e"}""",
         "failed to unlock key \"have\", lock isn't held, or is held by another session")]
-    public async Task Fault_of_an_operation_discards_all(string operation, string what)
+    public async Task Failed_operation_rolls_back_the_transaction(string operation, string what)
     {
         await _server.PutAsync("/v1/kv/have", "1");
         ulong index = (await _server.GetAsync("/v1/kv/have")).Index;
@@ -98,7 +98,7 @@ public sealed class TxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Faults_before_the_log_hide_those_in_it()
+    public async Task Validation_errors_hide_apply_errors()
     {
         Reply reply = await _server.PutAsync("/v1/txn", """[{"KV":{"Verb":"cas","Key":"k","Index":5}},{"KV":{"Verb":"set","Key":""}},{"KV":{"Verb":"delete","Key":""}}]""");
         Assert.Equal("""{"Results":null,"Errors":[{"OpIndex":1,"What":"Must provide key"},{"OpIndex":2,"What":"Must provide key"}]}""", reply.Body);
@@ -150,7 +150,7 @@ public sealed class TxnTests : IAsyncLifetime
     [InlineData("""[{"Check":{"Check":{"Definition":{"HTTP":5}}}}]""", "number into Go struct field HealthCheck.Check.Check.Definition of type string")]
     [InlineData("""[{"Node":"x"}]""", "string into Go struct field TxnOp.Node of type api.NodeTxnOp")]
     [InlineData("\"x\"", "string into Go value of type api.TxnOps")]
-    public async Task Wrong_type_is_told_with_the_way_to_it(string body, string expected)
+    public async Task Wrong_type_is_reported_with_its_field_path(string body, string expected)
     {
         Reply reply = await _server.PutAsync("/v1/txn", body);
         Assert.Equal((400, $"Failed to parse body: json: cannot unmarshal {expected}"), (reply.Status, reply.Body));
@@ -168,7 +168,7 @@ public sealed class TxnTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Node_without_a_datacenter_is_in_that_of_the_agent()
+    public async Task Node_datacenter_defaults_to_the_agent_datacenter()
     {
         Reply reply = await _server.PutAsync("/v1/txn", """[{"Node":{"Verb":"set","Node":{"Node":"t1","Address":"10.0.0.1"}}}]""");
         Assert.Equal("dc1", reply.Json.GetProperty("Results")[0].GetProperty("Node").GetProperty("Datacenter").GetString());
@@ -191,7 +191,7 @@ public sealed class TxnTests : IAsyncLifetime
     [InlineData("""{"Service":{"Verb":"b","Node":"n1","Service":{"Service":"x"}}}""", "unknown Service verb \"b\"")]
     [InlineData("""{"Check":{"Verb":"cas","Check":{"Node":"none","CheckID":"c"}}}""", "Missing node registration")]
     [InlineData("""{"Check":{"Verb":"cas","Check":{"Node":"none","CheckID":"c","ModifyIndex":7}}}""", "failed to set check \"c\" on node \"none\", index is stale")]
-    public async Task Fault_of_a_catalog_operation(string operation, string what)
+    public async Task Catalog_operation_error_is_reported(string operation, string what)
     {
         Reply reply = await _server.PutAsync("/v1/txn", $"[{operation}]");
         Assert.Equal((409, what), (reply.Status, reply.Json.GetProperty("Errors")[0].GetProperty("What").GetString()));
@@ -240,14 +240,14 @@ public sealed class TxnTests : IAsyncLifetime
     [InlineData("wait=abc", "Invalid wait time")]
     [InlineData("index=abc&wait=abc", "Invalid wait time")]
     [InlineData("index=abc&stale&consistent", "Cannot specify ?stale with ?consistent, conflicting semantics.")]
-    public async Task Parameters_are_checked_for_reads_alone(string query, string text)
+    public async Task Query_options_are_validated_only_for_reads(string query, string text)
     {
         Assert.Equal((400, text), Both(await _server.PutAsync("/v1/txn?" + query, """[{"KV":{"Verb":"get-tree","Key":"k"}}]""")));
         Assert.Equal(200, (await _server.PutAsync("/v1/txn?" + query, """[{"KV":{"Verb":"set","Key":"k"}}]""")).Status);
     }
 
     [Fact]
-    public async Task Type_of_a_check_is_dropped_and_its_namespace_without_effect()
+    public async Task Check_type_and_namespace_are_ignored()
     {
         Reply reply = await _server.PutAsync(
             "/v1/txn", """[{"Check":{"Verb":"set","Check":{"Node":"n1","CheckID":"c","Type":"http","Namespace":"x","Definition":{"TTL":"5s"}}}}]""");

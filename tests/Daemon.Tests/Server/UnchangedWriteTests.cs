@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server;
 
-/// <summary>Writes that change nothing are answered by the leader alone, once it knows that it leads.</summary>
+/// <summary>Checks that the leader replies to no-op writes without a log entry, once it has verified its leadership.</summary>
 public sealed class UnchangedWriteTests : IAsyncLifetime
 {
     private TestServer _server = null!;
@@ -22,7 +22,7 @@ public sealed class UnchangedWriteTests : IAsyncLifetime
     public async Task DisposeAsync() => await _server.DisposeAsync();
 
     [Fact]
-    public async Task They_need_no_place_in_the_log()
+    public async Task No_op_writes_skip_the_log()
     {
         int before = _server.Raft.Proposals;
         Assert.Equal(new ProposalResult(0, null, null), await _commands.ProposeAsync(Write("1")));

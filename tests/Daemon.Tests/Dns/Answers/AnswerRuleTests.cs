@@ -35,7 +35,7 @@ public sealed class AnswerRuleTests
     [InlineData(512, false, 3, 3, "qr aa tc rd")]
     [InlineData(600, false, Many, 12, "qr aa rd")]
     [InlineData(null, true, Many, Many, "qr aa rd")]
-    public async Task Clients_with_a_small_buffer_get_truncated_responses(int? payload, bool isStream, int addresses, int services, string flags)
+    public async Task Small_client_buffers_truncate_responses(int? payload, bool isStream, int addresses, int services, string flags)
     {
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { EnableTruncate = true }, isEmpty: true);
         await RegisterMany(lab);

@@ -10,7 +10,9 @@ using static Consul.Fast.Daemon.Tests.Leader.AutopilotBed;
 
 namespace Consul.Fast.Daemon.Tests.Server.Admission;
 
-/// <summary>Which servers without a cluster ID a leader adds, and whose Raft requests a server accepts. Server 1 is the local one.</summary>
+/// <summary>
+/// Tests which servers without a cluster ID the leader adds, and which peers' Raft requests a server accepts. Server 1 is the local server.
+/// </summary>
 public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
 {
     private const string Foreign = "because it has Raft state of another cluster";
@@ -42,7 +44,7 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         string? error = await AdmitAsync(2);
         if (isAdmitted) Assert.Null(error);
         else Assert.Contains(Foreign, error, StringComparison.Ordinal);
-        // A cluster without a leader serves nothing, so it is no reason to stop serving.
+        // The other cluster has no leader and serves no requests, so there is no reason to fence this server.
         Assert.Null(_fence.Reason);
     }
 
@@ -56,7 +58,7 @@ public sealed class ServerAdmissionTests : AsyncDisposableTest, IServerProbe
         Assert.Null(await AdmitAsync(2));
         _leader = AddressOf(9);
         Assert.Contains(Foreign, await AdmitAsync(2), StringComparison.Ordinal);
-        // Only a server that is alone yields.
+        // Only a single-server cluster fences itself.
         Assert.Null(_fence.Reason);
     }
 

@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Server.Backup;
 
 namespace Consul.Fast.Daemon.Tests.Server.Backup;
 
-/// <summary>Which scheduled snapshots stay.</summary>
+/// <summary>Tests the retention of scheduled snapshots.</summary>
 public sealed class BackupFileTests
 {
     private static readonly DateTime s_now = new(2026, 12, 24, 20, 0, 0, DateTimeKind.Utc);
@@ -13,15 +13,15 @@ public sealed class BackupFileTests
     [InlineData(1, 0, "bcd")]
     [InlineData(0, 5, "cd")]
     [InlineData(2, 5, "cd")]
-    [InlineData(0, 1, "bcd")] // the newest stays, however old it is
-    public void Old_ones_and_surplus_ones_go(int retain, int hours, string gone)
+    [InlineData(0, 1, "bcd")] // the newest snapshot is always retained
+    public void Expired_and_excess_snapshots_are_pruned(int retain, int hours, string gone)
     {
         (string, DateTime)[] files = [("a", s_now.AddHours(-2)), ("b", s_now.AddHours(-4)), ("c", s_now.AddHours(-6)), ("d", s_now.AddHours(-8))];
         Assert.Equal(gone, string.Concat(BackupFiles.Outdated(files, retain, TimeSpan.FromHours(hours), s_now)));
     }
 
     [Fact]
-    public void Only_files_of_the_same_server_count()
+    public void Only_files_of_the_same_server_are_listed()
     {
         DirectoryInfo folder = Directory.CreateTempSubdirectory("consul-fast-backups-");
         try

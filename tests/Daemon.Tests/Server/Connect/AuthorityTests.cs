@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Server.Connect;
 
-/// <summary>The certificate authority of a primary datacenter, over a real state.</summary>
+/// <summary>Tests the CA of a primary datacenter on a real state store.</summary>
 public sealed class AuthorityTests : IAsyncLifetime
 {
     private TestServer _server = null!;
@@ -61,7 +61,7 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Next_leader_finds_everything()
+    public async Task Next_leader_reuses_the_stored_ca_state()
     {
         await _authority.StopAsync();
         int written = _server.Raft.Proposals;
@@ -84,7 +84,7 @@ public sealed class AuthorityTests : IAsyncLifetime
     [Theory]
     [InlineData("other.consul", "dc1", "SPIFFE ID in CSR from a different trust domain: other.consul, we are ")]
     [InlineData("", "dc2", "SPIFFE ID in CSR from a different datacenter: dc2, we are dc1")]
-    public async Task Foreign_names_are_refused(string domain, string datacenter, string expected)
+    public async Task Foreign_spiffe_ids_are_rejected(string domain, string datacenter, string expected)
     {
         RpcResult<IssuedCert> signed = await SignAsync(new SpiffeService(domain.Length > 0 ? domain : TrustDomain, datacenter, "web"));
         Assert.StartsWith(expected, signed.Error, StringComparison.Ordinal);
@@ -98,7 +98,7 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rotation_keeps_old_and_new_certificates_good()
+    public async Task Rotation_keeps_old_and_new_certificates_valid()
     {
         CARoot old = _server.Store.Current.ActiveCaRoot!;
         IssuedCert before = await SignAsync("web");
@@ -110,13 +110,13 @@ public sealed class AuthorityTests : IAsyncLifetime
         IssuedCert after = await SignAsync("web");
         Assert.True(Holds(before, old) && Holds(after, active) && Holds(after, old));
         Assert.False(Holds(before, active));
-        // The key of the old root is gone, and that of the new one is shown to nobody but in the configuration.
+        // The old root's key is deleted, and the new root's key is exposed only in the CA configuration.
         Assert.Single(Commands(), static request => request.Op == CARequest.DeleteProviderState);
         Assert.DoesNotContain("PRIVATE", (await _server.GetAsync("/v1/connect/ca/roots")).Body, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Forced_rotation_is_not_vouched_for()
+    public async Task Forced_rotation_is_not_cross_signed()
     {
         CARoot old = _server.Store.Current.ActiveCaRoot!;
         Assert.Equal((200, ""), await ConfigureAsync($$$"""{"Provider":"consul","Config":{"PrivateKey":{{{NewKey()}}}},"force_without_cross_signing":true}"""));
@@ -125,7 +125,7 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lifetimes_change_without_a_new_root()
+    public async Task Ttls_change_without_a_new_root()
     {
         CARoot root = _server.Store.Current.ActiveCaRoot!;
         Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"LeafCertTTL":"36h"}}"""));
@@ -136,7 +136,7 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lost_race_leaves_the_keys_that_sign()
+    public async Task Failed_cas_keeps_the_signing_keys()
     {
         Assert.Equal(
             (500, "ModifyIndex did not match existing"),
@@ -145,7 +145,7 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Crowd_is_told_to_come_again()
+    public async Task Csrs_over_the_rate_limit_are_rejected()
     {
         Assert.Equal((200, ""), await ConfigureAsync("""{"Provider":"consul","Config":{"CSRMaxPerSecond":0.5}}"""));
         Assert.Equal("web", (await SignAsync("web")).Service);
@@ -153,7 +153,7 @@ public sealed class AuthorityTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Roots_are_read_as_certificates_alone()
+    public async Task Roots_can_be_read_as_plain_pem()
     {
         Reply reply = await _server.GetAsync("/v1/connect/ca/roots?pem=true");
         Assert.Equal(_server.Store.Current.ActiveCaRoot!.RootCert, reply.Body);

@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Server.Connect;
 
 namespace Consul.Fast.Daemon.Tests.Server.Connect;
 
-/// <summary>Certificates as services get them from their agent, in recorded order of events.</summary>
+/// <summary>Tests the leaf certificates that services get from their agent, following the recorded order of events.</summary>
 public sealed class LeafTests : IAsyncLifetime
 {
     private const string Web = "/v1/agent/connect/ca/leaf/web";
@@ -27,7 +27,7 @@ public sealed class LeafTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Leaf_has_its_key_and_stays_the_same()
+    public async Task Leaf_includes_its_key_and_is_cached()
     {
         Reply first = await _server.GetAsync(Web);
         Assert.Equal(
@@ -43,7 +43,7 @@ public sealed class LeafTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Waiting_ends_with_the_same_leaf()
+    public async Task Blocking_query_times_out_with_the_same_leaf()
     {
         Reply first = await _server.GetAsync(Web);
         long start = Stopwatch.GetTimestamp();
@@ -53,17 +53,17 @@ public sealed class LeafTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Rotation_replaces_the_leaf_at_once_for_who_asks()
+    public async Task Rotation_replaces_the_leaf_immediately_on_request()
     {
         Reply before = await _server.GetAsync(Web);
         await RotateAsync();
-        // The roots are followed, which takes a moment.
+        // The agent watches the roots, so it takes a moment to notice the rotation.
         await Eventually(async () => (await _server.GetAsync(Web)).Index > before.Index);
         Assert.Equal(2, (await _server.GetAsync(Web)).Json.GetProperty("CertPEM").GetString()!.Split("-----BEGIN").Length - 1);
     }
 
     [Fact]
-    public async Task Who_waits_keeps_the_leaf_in_order()
+    public async Task Blocking_query_keeps_the_cached_leaf_fresh()
     {
         Reply first = await _server.GetAsync(Web);
         Task<Reply> waiting = _server.GetAsync($"{Web}?index={first.Index}&wait=3s");
@@ -76,7 +76,7 @@ public sealed class LeafTests : IAsyncLifetime
     [InlineData("", "URI must be either service or agent")]
     [InlineData("web?dc=dc9", "No path to datacenter")]
     [InlineData("A%2Fb_C.%C3%A9", "SPIFFE ID is not in the expected format: spiffe://{0}/ns/default/dc/dc1/svc/A/b_C.%C3%A9")]
-    public async Task Recorded_refusals(string name, string expected)
+    public async Task Errors_match_the_recording(string name, string expected)
     {
         Reply reply = await _server.GetAsync("/v1/agent/connect/ca/leaf/" + name);
         string domain = new SpiffeSigning(_server.Store.Current.CaConfiguration(null)!.ClusterId).Host;
@@ -84,7 +84,7 @@ public sealed class LeafTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Roots_are_kept()
+    public async Task Roots_are_cached()
     {
         Reply reply = await _server.GetAsync("/v1/agent/connect/ca/roots");
         Assert.Equal("MISS", reply.Header("X-Cache"));

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>A server of one datacenter that is asked for another one, which has a state of its own.</summary>
+/// <summary>Tests forwarding from a server in one datacenter to another datacenter, which has its own state.</summary>
 public sealed class DatacenterTests : IAsyncLifetime
 {
     private TestServer _here = null!;
@@ -29,7 +29,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Calls_for_another_datacenter_are_answered_there()
+    public async Task Rpcs_for_another_datacenter_are_forwarded()
     {
         Reach("s1", _port.Address);
         Assert.Equal((200, "true"), Both(await _here.PutAsync("/v1/kv/a?dc=dc2&flags=7", "one")));
@@ -52,13 +52,13 @@ public sealed class DatacenterTests : IAsyncLifetime
 
         Reply transaction = await _here.PutAsync("/v1/txn?dc=dc2", """[{"KV":{"Verb":"get","Key":"a"}}]""");
         Assert.Equal((await _there.PutAsync("/v1/txn", """[{"KV":{"Verb":"get","Key":"a"}}]""")).Body, transaction.Body);
-        // The registration of its own node alone.
+        // The only local write is the registration of this server's node.
         Assert.Equal(1, _here.Raft.Proposals);
         Assert.Empty(_here.Datacenters.Failed);
     }
 
     [Fact]
-    public async Task Waiting_happens_in_the_other_datacenter()
+    public async Task Blocking_query_blocks_in_the_remote_datacenter()
     {
         Reach("s1", _port.Address);
         await _there.PutAsync("/v1/kv/a", "1");
@@ -70,7 +70,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Unknown_and_unreachable_datacenters_are_told_apart()
+    public async Task Unknown_and_unreachable_datacenters_have_different_errors()
     {
         Assert.Equal((500, "No path to datacenter"), Both(await _here.GetAsync("/v1/kv/a?dc=dc9")));
         Reach("s1", _port.Address);
@@ -79,9 +79,9 @@ public sealed class DatacenterTests : IAsyncLifetime
         Assert.Equal((500, "No path to datacenter"), Both(await _here.GetAsync("/v1/snapshot?dc=dc2")));
     }
 
-    /// <summary>Nobody has seen the request, so that a write is as safe to send on as a read.</summary>
+    /// <summary>No server received the request, so a write is as safe to retry as a read.</summary>
     [Fact]
-    public async Task Call_that_did_not_leave_goes_to_the_next_server()
+    public async Task Unsent_rpc_is_retried_on_the_next_server()
     {
         Reach("dead", await ClosedAsync());
         Reach("s1", _port.Address);
@@ -91,7 +91,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task When_no_server_can_be_connected_to_the_last_cause_is_told()
+    public async Task Last_error_is_returned_when_no_server_is_reachable()
     {
         Reach("dead", await ClosedAsync());
         Reach("gone", await ClosedAsync());
@@ -102,7 +102,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Read_whose_connection_breaks_is_asked_of_the_next_server_and_a_write_never()
+    public async Task Broken_connection_retries_a_read_on_the_next_server_but_never_a_write()
     {
         int writes = 0;
         var never = new TaskCompletionSource<RpcResult<bool>>();
@@ -137,7 +137,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Server_without_leader_is_passed_over_next_time()
+    public async Task Server_without_a_leader_is_skipped_next_time()
     {
         Reach("s1", _port.Address);
         await _there.PutAsync("/v1/kv/a", "old");
@@ -149,7 +149,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Archives_pass_through_in_both_directions()
+    public async Task Snapshots_are_forwarded_in_both_directions()
     {
         Reach("dead", await ClosedAsync());
         Reach("s1", _port.Address);
@@ -165,7 +165,7 @@ public sealed class DatacenterTests : IAsyncLifetime
 
     private void Reach(string node, IPEndPoint address) => _here.Datacenters.Add("dc2", node, address);
 
-    /// <summary>An address where nobody listens any more.</summary>
+    /// <summary>Returns the address of a closed port.</summary>
     private async Task<IPEndPoint> ClosedAsync()
     {
         await using TestPort port = TestPort.Open(_there);

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>Archives that are saved and restored through a follower.</summary>
+/// <summary>Tests saving and restoring snapshots through a follower.</summary>
 public sealed class ForwardedSnapshotTests : IAsyncLifetime
 {
     private TestServer _leader = null!;
@@ -45,7 +45,7 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Large_archive_passes_through_in_both_directions()
+    public async Task Large_snapshot_is_forwarded_in_both_directions()
     {
         byte[] noise = new byte[400_000];
         new Random(1).NextBytes(noise);
@@ -59,7 +59,7 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Stale_archive_is_the_followers_own()
+    public async Task Stale_snapshot_is_taken_on_the_follower()
     {
         await _leader.PutAsync("/v1/kv/only-there", "1");
         (byte[] archive, HttpResponseMessage response) = await SaveAsync("?stale");
@@ -68,9 +68,9 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
         Assert.Equal(404, (await _leader.GetAsync("/v1/kv/only-there")).Status);
     }
 
-    /// <summary>Its state may be one of long ago, or none; without a leader it is all there is.</summary>
+    /// <summary>The server's own state may be very old or empty, so it is used only when there is no leader.</summary>
     [Fact]
-    public async Task Stale_archive_of_a_server_that_was_never_up_to_date_is_the_leaders()
+    public async Task Stale_snapshot_comes_from_the_leader_if_the_server_never_caught_up()
     {
         await using TestServer started = await TestServer.StartAsync(name: "n3");
         await started.PutAsync("/v1/kv/old", "1");
@@ -88,7 +88,7 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Errors_of_the_leader_come_as_they_are()
+    public async Task Leader_errors_are_returned_unchanged()
     {
         Reply refused = await _follower.PutAsync("/v1/snapshot", Encoding.ASCII.GetBytes("no archive"));
         Assert.Equal(500, refused.Status);
@@ -99,7 +99,7 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Nothing_is_held_while_there_is_no_leader()
+    public async Task Snapshot_requests_do_not_wait_for_a_leader()
     {
         var time = new JumpingTime();
         await using TestServer server = await TestServer.StartAsync(time: time, name: "n2");

@@ -9,7 +9,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>Two servers with a state each, so that it shows which of them answered: a follower and the leader it knows.</summary>
+/// <summary>
+/// Tests a follower and its known leader. Each has a separate state, so a response shows which server handled the request.
+/// </summary>
 public sealed class ForwardingTests : IAsyncLifetime
 {
     private TestServer _leader = null!;
@@ -34,7 +36,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Writes_and_reads_through_the_follower_are_the_leaders()
+    public async Task Writes_and_reads_are_forwarded_to_the_leader()
     {
         Assert.Equal((200, "true"), Both(await _follower.PutAsync("/v1/kv/a?flags=7", "one")));
         Assert.Equal("one", (await _leader.GetAsync("/v1/kv/a?raw")).Body);
@@ -61,7 +63,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Sessions_live_at_the_leader()
+    public async Task Session_timers_run_on_the_leader()
     {
         string session = await _follower.CreateSessionAsync("""{"TTL":"10s"}""");
         Assert.Equal([session], _leader.Reset);
@@ -84,7 +86,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Errors_of_the_leader_come_with_one_prefix_for_each_server_on_the_way()
+    public async Task Leader_errors_get_one_prefix_per_forwarding_hop()
     {
         Reply created = await _follower.PutAsync("/v1/session/create", """{"Node":"nobody"}""");
         Assert.Equal((500, "rpc error making call: apply failed: Missing node registration"), Both(created));
@@ -123,7 +125,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Stale_reads_are_answered_here_and_say_how_old_they_may_be()
+    public async Task Stale_reads_are_served_locally_and_report_last_contact()
     {
         await _leader.PutAsync("/v1/kv/a", "new");
         Assert.Equal(404, (await _follower.GetAsync("/v1/kv/a?stale")).Status);
@@ -153,7 +155,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     [InlineData("/v1/session/node/a")]
     [InlineData("/v1/session/info/11111111-2222-3333-4444-555555555555")]
     [InlineData("/v1/coordinate/nodes")]
-    public async Task Answer_that_is_too_old_is_asked_of_the_leader(string path)
+    public async Task Read_older_than_max_stale_is_forwarded_to_the_leader(string path)
     {
         _follower.Raft.LastContact = FakeConsensus.Ago(seconds: 3);
         string and = path.Contains('?') ? "&" : "?";
@@ -166,7 +168,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Configured_staleness_is_kept_as_well()
+    public async Task Discovery_max_stale_is_honored()
     {
         _follower.Http.Server.Reload(new Daemon.Http.HttpOptions
         {
@@ -191,7 +193,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Watch_through_the_follower_sleeps_at_the_leader()
+    public async Task Watch_through_the_follower_blocks_on_the_leader()
     {
         await _follower.PutAsync("/v1/kv/a", "1");
         ulong index = (await _follower.GetAsync("/v1/kv/a")).Index;
@@ -204,7 +206,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Watch_of_a_client_that_went_is_given_up()
+    public async Task Watch_of_a_disconnected_client_is_cancelled()
     {
         await _follower.PutAsync("/v1/kv/a", "1");
         ulong index = (await _follower.GetAsync("/v1/kv/a")).Index;
@@ -221,14 +223,14 @@ public sealed class ForwardingTests : IAsyncLifetime
         await gone.CancelAsync();
         RpcResult<DirEntry?> ended = await watch.AsTask().WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal("rpc error making call: context canceled", ended.Error);
-        // As in Consul, the leader finds out when the watches fire: it does not answer a stream that is gone.
+        // As in Consul, the leader notices only when the watches fire. It does not reply on a closed stream.
         await _follower.PutAsync("/v1/kv/a", "2");
         await Eventually.TrueAsync(() => _leader.Store.Watches.Sleeping == 0 && _port.InFlight == 0, "the watches are over");
         Assert.Equal("2", (await _follower.GetAsync("/v1/kv/a?raw")).Body);
     }
 
     [Fact]
-    public async Task Status_is_what_the_follower_knows()
+    public async Task Status_is_served_from_the_follower_state()
     {
         Assert.Equal($"\"{_follower.Raft.KnownLeader}\"", (await _follower.GetAsync("/v1/status/leader")).Body);
         Assert.Equal($"[\"{FakeConsensus.LeaderAddress}\"]", (await _follower.GetAsync("/v1/status/peers")).Body);
