@@ -6,19 +6,21 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>A service mesh kept through a real leader, while servers of ours follow, are sent snapshots, start again, and lead.</summary>
+/// <summary>
+/// Writes service mesh state through a Consul leader while Consul.Fast servers follow, install snapshots, restart and become leader.
+/// </summary>
 public sealed class MixedMeshTests
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
 
-    /// <summary>Records that each server has alike at rest; coordinates go on changing.</summary>
+    /// <summary>Record types that are identical on all servers of an idle cluster. Coordinates keep changing.</summary>
     private static readonly CommandType[] s_compared =
     [
         CommandType.Intention, CommandType.ConnectCa, CommandType.ConnectCaProviderState, CommandType.ConnectCaConfig,
         CommandType.ConfigEntry, CommandType.FederationState, CommandType.SystemMetadata, CommandType.Index,
     ];
 
-    /// <summary>In an order in which each may be written.</summary>
+    /// <summary>Config entries, in dependency order.</summary>
     private static readonly string[] s_entries =
     [
         """{"Kind":"proxy-defaults","Name":"global","Config":{"protocol":"http","local_connect_timeout_ms":3000,"deep":{"list":[1,"a",true]}}}""",
@@ -34,7 +36,7 @@ public sealed class MixedMeshTests
     ];
 
     [PeerFact(ConsulAgent.Name)]
-    public async Task Everything_of_the_mesh_is_followed_snapshotted_and_led()
+    public async Task Mesh_state_survives_replication_snapshots_and_failover()
     {
         List<MixedServer> servers = [];
         try
@@ -61,7 +63,7 @@ public sealed class MixedMeshTests
             async () =>
             {
                 MixedServer first = await MixedClusterTests.LeaderAsync(servers);
-                // Its shorter time-outs make the real server the likely winner, no more.
+                // The Consul server's shorter timeouts make it likely, but not certain, to win the election.
                 if (first.IsOurs) await first.Api.Send(HttpMethod.Post, "/v1/operator/raft/transfer-leader", []);
                 return !first.IsOurs;
             },
@@ -72,19 +74,19 @@ public sealed class MixedMeshTests
         await WriteMeshAsync(real, "one");
         await SameAsync(servers);
 
-        // One starts again with its log and snapshots, the other gets a snapshot from the real leader.
+        // One server restarts from its own log and snapshots; the other installs a snapshot from the Consul leader.
         await servers[1].KillAsync();
         servers[1].Restart(wiped: false);
         await SameAsync(servers);
 
-        // A dead server loses its vote, and the leader needs another one than its own.
+        // A dead server loses its vote, and the leader needs one vote besides its own.
         await MixedClusterTests.AllVoteAsync(servers);
         await servers[2].KillAsync();
         await WriteMeshAsync(real, "two");
         servers[2].Restart(wiped: true);
         await SameAsync(servers);
 
-        // One of ours leads, and the real server gets a snapshot from it.
+        // A Consul.Fast server becomes leader and sends the Consul server a snapshot.
         await MixedClusterTests.AllVoteAsync(servers);
         await real.KillAsync();
         MixedServer leader = await MixedClusterTests.LeaderAsync(servers);
@@ -94,7 +96,7 @@ public sealed class MixedMeshTests
         await SameAsync(servers);
     }
 
-    /// <summary>Changes of each kind through a real leader, some of them refused by the state machine.</summary>
+    /// <summary>Writes each kind of mesh change through a Consul leader. The state machine rejects some of them.</summary>
     private static async Task WriteMeshAsync(MixedServer real, string name)
     {
         await PutAsync(real, "/v1/agent/service/register", $$$$$$"""
@@ -108,9 +110,9 @@ public sealed class MixedMeshTests
         Assert.Contains("\"ID\"", old.Expect(200).Text);
         Assert.Equal(500, (await real.Api.Put("/v1/config", """{"Kind":"service-splitter","Name":"db","Splits":[{"Weight":100}]}""")).Status);
         Assert.Equal(500, (await real.Api.Delete("/v1/config/service-resolver/web")).Status);
-        // Not of the service itself: Consul 1.10.8 does not answer for a leaf that a sidecar waits for.
+        // Use another service name: Consul 1.10.8 does not respond for a leaf certificate that a sidecar is waiting for.
         (await real.Api.Get($"/v1/agent/connect/ca/leaf/{name}-native")).Expect(200);
-        // Another kind of key makes another root.
+        // Changing the key type rotates the root certificate.
         await PutAsync(real, "/v1/connect/ca/configuration", $$$"""
             {"Provider":"consul","Config":{"LeafCertTTL":"{{{(name == "one" ? 24 : 36)}}}h","PrivateKeyType":"rsa","PrivateKeyBits":2048}}
             """);
@@ -120,7 +122,7 @@ public sealed class MixedMeshTests
     private static Task PutAsync(MixedServer server, string path, string body) =>
         Until.True(() => server.PutAsync(path, body), $"{server.Name} takes {body}", s_deadline);
 
-    /// <summary>Waits until the snapshots that each server makes of its own state hold the same.</summary>
+    /// <summary>Waits until the snapshots that the servers take of their local state contain the same records.</summary>
     private static async Task SameAsync(List<MixedServer> servers)
     {
         var seen = new List<string[]>();

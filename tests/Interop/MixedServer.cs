@@ -5,10 +5,10 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>A server of a mixed cluster, ours or a real Consul.</summary>
+/// <summary>A server in a mixed cluster: either Consul.Fast or HashiCorp Consul.</summary>
 internal sealed class MixedServer : IDisposable
 {
-    /// <summary>The flag by which an agent does not take members on a busy machine for dead.</summary>
+    /// <summary>Flag that relaxes gossip timeouts so that members on a busy machine are not marked as failed.</summary>
     public const string Patient = """-hcl=gossip_lan { probe_interval = "2s" probe_timeout = "1s" suspicion_mult = 6 }""";
 
     private readonly Agent? _ours;
@@ -41,9 +41,9 @@ internal sealed class MixedServer : IDisposable
 
     private string DataDir => _ours?.DataDir ?? _theirs!.DataDir;
 
-    /// <param name="join">Where it finds the others; null for the first.</param>
-    /// <param name="multiplier">Of Raft's time-outs: the server with the smaller one stands for election first.</param>
-    /// <param name="more">Further flags.</param>
+    /// <param name="join">The address to join; null for the first server.</param>
+    /// <param name="multiplier">The Raft timeout multiplier. The server with the lowest value starts an election first.</param>
+    /// <param name="more">Additional flags.</param>
     public static MixedServer Launch(string name, bool ours, string? join, int multiplier, params string[] more)
     {
         string scale = multiplier.ToString(CultureInfo.InvariantCulture);
@@ -84,7 +84,7 @@ internal sealed class MixedServer : IDisposable
             null);
     }
 
-    /// <summary>An agent with these flags alone, which may be a client too.</summary>
+    /// <summary>Launches an agent with only the given flags. The agent may be a client.</summary>
     public static MixedServer LaunchWith(string name, bool ours, params string[] flags) =>
         ours ? new(name, ClosedCluster.Launch(name, flags), null) : new(name, null, ConsulAgent.Launch(name, [Patient, .. flags]));
 
@@ -95,7 +95,7 @@ internal sealed class MixedServer : IDisposable
         else _theirs!.Kill();
     }
 
-    /// <summary>Starts it again, with what Raft had on disk or without.</summary>
+    /// <summary>Restarts the server, optionally deleting its Raft data first.</summary>
     public void Restart(bool wiped)
     {
         if (wiped) Directory.Delete(Path.Combine(DataDir, "raft"), recursive: true);
@@ -104,13 +104,13 @@ internal sealed class MixedServer : IDisposable
         Runs = true;
     }
 
-    /// <summary>Whether the text of an address is this server's.</summary>
+    /// <summary>Returns whether the JSON-quoted address belongs to this server.</summary>
     public bool IsAt(string address) => address.EndsWith($":{ServerPort.ToString(CultureInfo.InvariantCulture)}\"", StringComparison.Ordinal);
 
-    /// <summary>The text of an answer, empty when there is none.</summary>
+    /// <summary>Returns the response body as text, or an empty string if the request fails.</summary>
     public async Task<string> AskAsync(string path) => await FetchAsync(path) is { } body ? System.Text.Encoding.UTF8.GetString(body) : "";
 
-    /// <summary>The body of an answer, null when there is none.</summary>
+    /// <summary>Returns the response body, or null if the request fails.</summary>
     public async Task<byte[]?> FetchAsync(string path)
     {
         try
@@ -136,7 +136,7 @@ internal sealed class MixedServer : IDisposable
         }
     }
 
-    /// <summary>An answer with the members of objects in one order.</summary>
+    /// <summary>Returns the JSON response with object properties sorted by name.</summary>
     public async Task<string> ContentAsync(string path)
     {
         string text = await AskAsync(path);

@@ -4,8 +4,8 @@ using System.Net;
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>
-/// A network of this machine's own: a bridge whose side in this process is home to our nodes, and an island, a network
-/// namespace on a cable that can be pulled. Only the superuser can make one. Names and addresses carry the process id.
+/// A virtual network on this machine: a bridge that carries the addresses of the in-process nodes, plus islands, which are network
+/// namespaces attached by a veth link that can be taken down. Requires root. Names and addresses include the process ID.
 /// </summary>
 internal sealed class NetworkLab : IDisposable
 {
@@ -20,8 +20,10 @@ internal sealed class NetworkLab : IDisposable
         _subnet = $"10.213.{id % 256}";
     }
 
-    /// <param name="homes">Addresses of this process: 1, 2, and so on.</param>
-    /// <exception cref="InvalidOperationException">There is no superuser here, or no ip command, or the kernel refuses.</exception>
+    /// <param name="homes">The number of addresses for this process. Host numbers start at 1.</param>
+    /// <exception cref="InvalidOperationException">
+    /// The user is not root, the ip command is missing, or the kernel rejects the setup.
+    /// </exception>
     public static NetworkLab Create(int homes)
     {
         if (Environment.UserName != "root")
@@ -47,8 +49,8 @@ internal sealed class NetworkLab : IDisposable
 
     public IPAddress Address(int host) => IPAddress.Parse($"{_subnet}.{host}");
 
-    /// <summary>Makes an island with these addresses.</summary>
-    /// <returns>Name of its network namespace.</returns>
+    /// <summary>Creates an island with the given range of addresses.</summary>
+    /// <returns>The name of the island's network namespace.</returns>
     public string AddIsland(int firstHost, int hosts)
     {
         string island = $"{_bridge}x{_islands.Count}";
@@ -68,7 +70,7 @@ internal sealed class NetworkLab : IDisposable
 
     public void Dispose()
     {
-        // The cable goes with the namespace.
+        // Deleting the namespace also deletes its veth link.
         foreach (string island in _islands) TryIp(out _, "netns", "del", island);
         TryIp(out _, "link", "del", _bridge);
     }

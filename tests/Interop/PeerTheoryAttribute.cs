@@ -1,8 +1,8 @@
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>
-/// A test with a foreign program. Without that program it is skipped with the reason, unless <c>CONSUL_FAST_REQUIRE_PEERS=1</c>
-/// says that the program has to be there; then the test runs and fails.
+/// Marks a theory that needs a third-party program. If the program is missing, the test is skipped with a reason, unless
+/// <c>CONSUL_FAST_REQUIRE_PEERS=1</c> is set, in which case it runs and fails.
 /// </summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class PeerTheoryAttribute : TheoryAttribute
@@ -16,7 +16,7 @@ public sealed class PeerTheoryAttribute : TheoryAttribute
     public string Peer { get; }
 }
 
-/// <summary>The same for a single case.</summary>
+/// <summary>Marks a fact that needs a third-party program. Skipped under the same conditions as <c>PeerTheoryAttribute</c>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class PeerFactAttribute : FactAttribute
 {

@@ -3,7 +3,7 @@ using Consul.Fast.Interop.Tests.State;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Which foreign programs this machine has.</summary>
+/// <summary>Detects which third-party programs are installed on this machine.</summary>
 internal static class Peers
 {
     private const string Variable = "CONSUL_FAST_REQUIRE_PEERS";
@@ -11,11 +11,14 @@ internal static class Peers
     /// <summary>True when a missing peer is a failure.</summary>
     public static bool Required => Environment.GetEnvironmentVariable(Variable) == "1";
 
-    /// <summary>Why a test with a peer is skipped; null when it runs. No machine has to have a Consul agent or its source.</summary>
+    /// <summary>
+    /// Returns the reason to skip a test that needs the peer, or null if the test runs. A Consul agent and Consul's source are always
+    /// optional.
+    /// </summary>
     public static string? SkipReason(string peer) =>
         Required && peer is not (ConsulAgent.Name or ConsulAgent.Older or PeerStateMachine.Name or EarlierVersion.Name) ? null : Missing(peer);
 
-    /// <summary>Why a peer cannot be used; null when it can.</summary>
+    /// <summary>Returns the reason a peer is unavailable, or null if it is available.</summary>
     public static string? Missing(string peer) => peer switch
     {
         PythonConsul.Name => PythonConsul.Missing,

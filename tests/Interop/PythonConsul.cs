@@ -3,17 +3,17 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>The python-consul client library of Debian, run by the system's Python.</summary>
+/// <summary>Debian's python-consul client library, run with the system Python.</summary>
 internal static class PythonConsul
 {
     public const string Name = "python3-consul";
     private const string Python = "/usr/bin/python3";
     private static readonly Lazy<string?> s_missing = new(FindMissing);
 
-    /// <summary>Why the library cannot be used; null when it can.</summary>
+    /// <summary>The reason the library is unavailable, or null if it is available.</summary>
     public static string? Missing => s_missing.Value;
 
-    /// <summary>Runs one scenario of <c>Python/python_consul.py</c>; the text is what it printed.</summary>
+    /// <summary>Runs one scenario of <c>Python/python_consul.py</c> and returns its exit code and output.</summary>
     public static (int Exit, string Text) Run(int port, string scenario) =>
         Call(Path.Combine(AppContext.BaseDirectory, "Python", "python_consul.py"), $"{port}", scenario);
 

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>A client library written for Consul, against this agent.</summary>
+/// <summary>Runs the python-consul client library against the Consul.Fast agent.</summary>
 public sealed class PythonConsulTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     [PeerTheory(PythonConsul.Name)]

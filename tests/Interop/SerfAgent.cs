@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>An agent of Debian's serf, killed at the end.</summary>
+/// <summary>A Serf agent from Debian's package. Killed on dispose.</summary>
 internal sealed class SerfAgent : IAsyncDisposable
 {
     public const string Name = "serf";
@@ -25,21 +25,21 @@ internal sealed class SerfAgent : IAsyncDisposable
         EventFile = eventFile;
     }
 
-    /// <summary>Why serf cannot be used; null when it can.</summary>
+    /// <summary>The reason Serf is unavailable, or null if it is available.</summary>
     public static string? Missing => File.Exists(Program) ? null : $"{Program} is not installed";
 
     public IPEndPoint Address { get; }
 
-    /// <summary>What it logged.</summary>
+    /// <summary>The agent's log output.</summary>
     public string Output => _output.Text;
 
-    /// <summary>One user event a line.</summary>
+    /// <summary>The file that records received user events, one per line.</summary>
     private string EventFile { get; }
 
     public static Task<SerfAgent> StartAsync(string node, params string[] more) =>
         StartAsync(node, new IPEndPoint(IPAddress.Loopback, Ports.Free()), null, more);
 
-    /// <param name="island">Network namespace it lives in; null for the one of this process.</param>
+    /// <param name="island">The network namespace to run in; null for this process's namespace.</param>
     public static async Task<SerfAgent> StartAsync(string node, IPEndPoint address, string? island, params string[] more)
     {
         string rpc = $"{address.Address}:{Ports.Free()}";
@@ -67,7 +67,7 @@ internal sealed class SerfAgent : IAsyncDisposable
 
     public bool SawEvent(string name) => File.Exists(EventFile) && File.ReadAllText(EventFile).Contains(name, StringComparison.Ordinal);
 
-    /// <summary>Runs a command of the program against the agent.</summary>
+    /// <summary>Runs a Serf CLI command against the agent.</summary>
     public (int Exit, string Text) Call(string command, params string[] words)
     {
         using Process process = Start(_island, [command, $"-rpc-addr={_rpc}", .. words]);
@@ -77,11 +77,13 @@ internal sealed class SerfAgent : IAsyncDisposable
         return (process.ExitCode, text.Result + error.Result);
     }
 
-    /// <summary>The line of a member: name, address, status and tags; empty when it is unknown.</summary>
+    /// <summary>
+    /// Returns a member's line of <c>serf members</c> (name, address, status and tags), or an empty string if the member is unknown.
+    /// </summary>
     public string Member(string node) =>
         Call("members").Text.Split('\n').FirstOrDefault(line => line.StartsWith(node + " ", StringComparison.Ordinal)) ?? "";
 
-    /// <summary>Status by name, in serf's words.</summary>
+    /// <summary>Returns each member's status by name, as Serf prints it.</summary>
     public Dictionary<string, string> Statuses() => Call("members").Text.Split('\n', StringSplitOptions.RemoveEmptyEntries)
         .Select(static line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         .Where(static words => words.Length >= 3)

@@ -9,7 +9,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Ten serf agents and five of our nodes in one pool, through what happens to pools.</summary>
+/// <summary>Runs ten Serf agents and five Consul.Fast nodes in one gossip pool through failures and partitions.</summary>
 [StartsFirst]
 public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, IDisposable
 {
@@ -17,7 +17,7 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
     private const int Theirs = 10;
     private const int Port = 7946;
 
-    /// <summary>The first half of the agents lives on the first island, the other on the second, whose cable is pulled.</summary>
+    /// <summary>Half of the agents run on each island. The second island is the one that gets partitioned.</summary>
     private const int PerIsland = Theirs / 2;
 
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
@@ -34,7 +34,7 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
         foreach (SerfAgent agent in _agents) await agent.DisposeAsync();
     }
 
-    /// <summary>Last of all.</summary>
+    /// <summary>Removes the network after the nodes and agents have stopped.</summary>
     public void Dispose() => _lab?.Dispose();
 
     [PeerFact(SerfAgent.Name)]
@@ -58,7 +58,7 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
         NetworkLab.Cut(islands[1]);
         string[] cutOff = [.. living.Where(static name => name[0] == 's' && name[1] - '0' >= PerIsland)];
         await SeenAsync("the island is missed", _nodes, alive[..PerIsland], cutOff, "failed");
-        // Each of the few there doubts itself first, and takes its time for the last of the others.
+        // Nodes in the small partition first lower their own health score, so they are slow to mark all other members as failed.
         await Until.True(() => alive[PerIsland..].All(MissesOthers), "the island misses the others", s_limit);
 
         NetworkLab.Heal(islands[1]);
@@ -71,7 +71,7 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
         await SeenAsync("a departure is no failure", _nodes[..^1], alive, ["o4"], "left");
     }
 
-    /// <summary>Starts all; serf agents join one of our nodes, and our other nodes join serf agents.</summary>
+    /// <summary>Starts all members. The Serf agents join one Consul.Fast node, and the other Consul.Fast nodes join Serf agents.</summary>
     /// <returns>The islands.</returns>
     private async Task<string[]> StartAsync()
     {
@@ -107,7 +107,7 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
         return islands;
     }
 
-    /// <summary>Waits until all observers see all names in a status.</summary>
+    /// <summary>Waits until every given node and agent reports all the named members with the given status.</summary>
     private async Task SeenAsync(
         string what, IReadOnlyCollection<GossipNode> nodes, IReadOnlyCollection<SerfAgent> agents, IEnumerable<string> names, string status)
     {

@@ -10,19 +10,19 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Our node and a real Serf agent in one pool.</summary>
+/// <summary>Runs a Consul.Fast node and a real Serf agent in one gossip pool.</summary>
 public sealed class SerfTests(ITestOutputHelper output)
 {
     private readonly TestLog _log = new(output);
 
-    /// <summary>We join, and they join, at the same time: most of it is waiting.</summary>
+    /// <summary>Tests both join directions concurrently, because most of the time is spent waiting.</summary>
     [PeerTheory(SerfAgent.Name)]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Pool_lives(bool encrypted) => Task.WhenAll(LiveAsync(encrypted, theyJoin: false), LiveAsync(encrypted, theyJoin: true));
+    public Task Mixed_pool_exchanges_tags_events_and_queries(bool encrypted) => Task.WhenAll(LiveAsync(encrypted, theyJoin: false), LiveAsync(encrypted, theyJoin: true));
 
     [PeerFact(SerfAgent.Name)]
-    public Task Our_end_is_seen() => Task.WhenAll(EndAsync(leave: true, "left"), EndAsync(leave: false, "failed"));
+    public Task Serf_detects_our_leave_and_failure() => Task.WhenAll(EndAsync(leave: true, "left"), EndAsync(leave: false, "failed"));
 
     private async Task LiveAsync(bool encrypted, bool theyJoin)
     {
@@ -63,7 +63,7 @@ public sealed class SerfTests(ITestOutputHelper output)
             Name = "ours",
             Bind = new IPEndPoint(IPAddress.Loopback, 0),
             Tags = [new("flavour", "fast")],
-            // Of the local profile, but news that gets lost would wait for the next exchange of states.
+            // The local profile with more retransmits; otherwise a lost update would wait for the next push/pull.
             Swim = SwimOptions.Local with { RetransmitMult = 4 },
             Serf = SerfOptions.Default,
             Keyring = keyring,

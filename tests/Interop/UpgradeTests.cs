@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Servers of an earlier version are replaced one after the other while clients write.</summary>
+/// <summary>Performs a rolling upgrade from an earlier version while clients write.</summary>
 public sealed class UpgradeTests
 {
     private const string Config = """
@@ -18,7 +18,7 @@ public sealed class UpgradeTests
     [PeerTheory(EarlierVersion.Name)]
     [InlineData("f527340")]
     [InlineData("35de41bc")]
-    public async Task Nothing_is_lost_while_one_server_after_the_other_is_upgraded(string release)
+    public async Task Rolling_upgrade_loses_no_acknowledged_writes(string release)
     {
         List<Agent> servers = [];
         using var stop = new CancellationTokenSource();
@@ -37,7 +37,7 @@ public sealed class UpgradeTests
                 await Until.True(() => written.Count > before + 50, "the others take writes", s_deadline);
                 server.Program = ProgramFile.FullPath;
                 server.Start();
-                // The autopilot needs a moment to notice that a server is away.
+                // Autopilot takes a moment to notice that a server is down.
                 await Until.True(server.Api.HasLeader, "it follows the leader", s_deadline);
                 await HealthyAsync(servers);
             }
@@ -75,7 +75,7 @@ public sealed class UpgradeTests
         });
     }
 
-    /// <summary>All have a vote and keep up, as the manual says to wait for.</summary>
+    /// <summary>Waits until all servers are healthy voters, as the upgrade instructions require.</summary>
     private static Task HealthyAsync(List<Agent> servers) => Until.True(
         async () => await AskAsync(servers[0], "/v1/operator/autopilot/state") is { Status: 200 } state
             && state.Json.GetProperty("Healthy").GetBoolean() && state.Json.GetProperty("Voters").GetArrayLength() == 3,
@@ -86,7 +86,7 @@ public sealed class UpgradeTests
         (await server.Api.Get("/v1/operator/raft/configuration")).Expect(200).Json.GetProperty("Servers").EnumerateArray()
             .ToDictionary(static each => each.GetProperty("Node").GetString()!, static each => each.GetProperty("ID").GetString()!);
 
-    /// <summary>Writes new keys, and notes those that were acknowledged. Failures are the client's to repeat.</summary>
+    /// <summary>Writes new keys and records the acknowledged ones. Failures are ignored, since clients are expected to retry.</summary>
     private static async Task WriteAsync(Agent server, string prefix, ConcurrentDictionary<string, string> written, CancellationToken stop)
     {
         for (int number = 0; !stop.IsCancellationRequested; number++)

@@ -1,10 +1,10 @@
 namespace Consul.Fast.Net.Tests;
 
-/// <summary>Errors that the file system really gives.</summary>
+/// <summary>Tests the messages for real file system errors.</summary>
 public sealed class FileErrorTextTests
 {
     [Fact]
-    public void Errors_of_the_system_have_the_known_words()
+    public void System_errors_have_the_standard_messages()
     {
         Assert.Equal("no such file or directory", TextOf(static () => File.ReadAllBytes("/nowhere/file")));
         Assert.Equal("permission denied", TextOf(static () => File.ReadAllBytes("/tmp")));
@@ -13,7 +13,7 @@ public sealed class FileErrorTextTests
     }
 
     [Fact]
-    public void Errors_of_the_program_keep_their_text()
+    public void Application_errors_keep_their_message()
     {
         Assert.Equal("the log is damaged", FileErrorText.Of(new IOException("the log is damaged")));
         Assert.Equal("the log is damaged", FileErrorText.Of(new InvalidDataException("the log is damaged")));

@@ -2,11 +2,11 @@ using Xunit.Sdk;
 
 namespace Consul.Fast.Net.Tests;
 
-/// <summary>The tests of memory are only worth something if they can fail.</summary>
+/// <summary>Checks that memory tests, which run in a child process, are able to fail.</summary>
 public sealed class OwnProcessTests
 {
     [Fact]
-    public async Task Failure_inside_is_one_outside()
+    public async Task Child_process_failure_fails_the_test()
     {
         TrueException failure = await Assert.ThrowsAsync<TrueException>(static () => OwnProcess.RunAsync(static async () =>
         {
@@ -20,5 +20,5 @@ public sealed class OwnProcessTests
     }
 
     [Fact]
-    public void Common_process_is_not_measured() => Assert.Throws<InvalidOperationException>(static () => OwnProcess.Held());
+    public void Measuring_the_shared_process_throws() => Assert.Throws<InvalidOperationException>(static () => OwnProcess.Held());
 }

@@ -50,7 +50,7 @@ public sealed class TimerWheelTests : IDisposable
     }
 
     [Fact]
-    public async Task Deadlines_beyond_one_turn_of_the_wheel_are_kept_apart()
+    public async Task Deadlines_beyond_one_wheel_rotation_do_not_fire_early()
     {
         var near = new Probe();
         var far = new Probe();

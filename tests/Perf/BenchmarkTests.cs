@@ -6,8 +6,8 @@ using Consul.Fast.Perf.Micro;
 namespace Consul.Fast.Perf.Tests;
 
 /// <summary>
-/// Every benchmark runs, so that none can rot, and allocates no more than <c>perf/baselines</c> says. Bytes are the same on
-/// every machine, so they are a gate; times are not.
+/// Runs every benchmark to keep it working, and checks that it allocates no more than its entry in <c>perf/baselines</c>. Allocations are
+/// the same on every machine, so they are enforced; timings are not.
 /// </summary>
 public sealed class BenchmarkTests
 {
@@ -15,7 +15,7 @@ public sealed class BenchmarkTests
     private const int Runs = 1_000;
     private const double Tolerance = 1.1;
 
-    /// <summary>A garbage collection of a table's cache, or a buffer that grows, may fall into the measurement.</summary>
+    /// <summary>Allows for a GC of a table's cache, or a buffer resize, during the measurement.</summary>
     private const int Slack = 2;
 
     public static TheoryData<string, string> Benchmarks()
@@ -31,7 +31,7 @@ public sealed class BenchmarkTests
 
     [Theory]
     [MemberData(nameof(Benchmarks))]
-    public void Benchmark_runs_within_its_allocation(string type, string name)
+    public void Benchmark_stays_within_its_allocation_baseline(string type, string name)
     {
         Type benchmarks = typeof(MsgPackBenchmarks).Assembly.GetTypes().Single(candidate => candidate.Name == type);
         object instance = Activator.CreateInstance(benchmarks)!;

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Tests;
 
-/// <summary>Measures what code allocates.</summary>
+/// <summary>Measures memory allocations.</summary>
 internal static class Allocations
 {
     private const int RunsMax = 10;
 
     /// <summary>
-    /// Bytes allocated on the calling thread in the quietest of some runs. The runtime allocates a little on any thread now and then, when it loads a type or
-    /// compiles a method anew; what the code allocates, it allocates in every run.
+    /// Returns the minimum number of bytes allocated on the calling thread over several runs. The runtime occasionally allocates on any
+    /// thread when it loads a type or recompiles a method, whereas the code under test allocates in every run.
     /// </summary>
     public static long Least(Action run)
     {

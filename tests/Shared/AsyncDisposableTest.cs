@@ -1,6 +1,6 @@
 namespace Consul.Fast.Tests;
 
-/// <summary>A class of tests that cleans up asynchronously. xunit 2 does not call <see cref="IAsyncDisposable"/> by itself.</summary>
+/// <summary>Base class for tests with asynchronous cleanup. xunit 2 does not call <see cref="IAsyncDisposable"/> by itself.</summary>
 public abstract class AsyncDisposableTest : IAsyncDisposable, IAsyncLifetime
 {
     public abstract ValueTask DisposeAsync();

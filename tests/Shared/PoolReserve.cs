@@ -3,8 +3,9 @@ using System.Runtime.CompilerServices;
 namespace Consul.Fast.Tests;
 
 /// <summary>
-/// The test runner blocks threads of the pool for its whole run, and so do fakes that hold a call. With the usual minimum of one
-/// thread for each core, none is left on two cores, and the pool takes half a second or more to add one: longer than a leader's lease.
+/// Raises the thread pool minimum. The test runner blocks pool threads for the whole run, as do fakes that stall a call. With the default
+/// of one thread per core, none is left on two cores, and the pool takes half a second or more to add one, which is longer than the leader
+/// lease.
 /// </summary>
 internal static class PoolReserve
 {

@@ -3,8 +3,8 @@ using CsCheck;
 namespace Consul.Fast.Tests;
 
 /// <summary>
-/// Tries a property with many inputs of a generator: the same ones in every run, so that a change is blamed for nothing but itself.
-/// The environment variable <c>CONSUL_FAST_TEST_SEED</c> gives others.
+/// Checks a property against many generated inputs. The seed is fixed, so a failure is always caused by a code change. Set
+/// <c>CONSUL_FAST_TEST_SEED</c> to use another seed.
 /// </summary>
 internal static class Samples
 {
@@ -43,7 +43,7 @@ internal static class Samples
             }
             catch (Exception)
             {
-                // Looks for a smaller input, and names it.
+                // Shrinks the failing input and reports it.
                 inputs.Sample(property, seed: state, iter: ShrinkRounds, threads: 1);
                 throw;
             }

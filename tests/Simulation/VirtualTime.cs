@@ -1,6 +1,6 @@
 namespace Consul.Fast.Simulation.Tests;
 
-/// <summary>A clock that jumps from event to event. Events at the same time run in the order they were planned.</summary>
+/// <summary>A discrete-event clock. Events due at the same time run in the order they were scheduled.</summary>
 internal sealed class VirtualTime
 {
     private readonly PriorityQueue<Action, (TimeSpan At, long Order)> _events = new();

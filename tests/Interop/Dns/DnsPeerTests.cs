@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Dns;
 
-/// <summary>The same catalog in our agent and in a real Consul, and the same questions to both.</summary>
+/// <summary>Loads the same catalog into Consul.Fast and HashiCorp Consul and compares their DNS responses.</summary>
 public sealed class DnsPeerTests
 {
     private const string Config = """
@@ -11,7 +11,7 @@ public sealed class DnsPeerTests
         """;
 
     [PeerFact(ConsulAgent.Name)]
-    public async Task Both_answer_the_same()
+    public async Task Responses_match_Consul()
     {
         int port = Ports.Free();
         string file = Path.Combine(Leftovers.NewFolder("dns"), "dns.json");
@@ -49,7 +49,9 @@ public sealed class DnsPeerTests
         Assert.Equal(expected.ToString(), actual.ToString());
     }
 
-    /// <summary>Both send the records of a section in any order, and choose at will what to leave out of an answer that is too long.</summary>
+    /// <summary>
+    /// Normalizes a response. Both agents order the records of a section randomly and drop arbitrary records when truncating.
+    /// </summary>
     private static string Sorted(DnsMessage answer)
     {
         bool isCut = answer.Flags.Contains("tc", StringComparison.Ordinal);

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Dns;
 
-/// <summary>Programs of Debian that ask or pass on DNS questions.</summary>
+/// <summary>Debian programs that send or forward DNS queries.</summary>
 internal sealed class DnsProgram : IDisposable
 {
     public const string Dig = "bind9-dnsutils";
@@ -30,19 +30,19 @@ internal sealed class DnsProgram : IDisposable
 
     public ProcessOutput Output { get; }
 
-    /// <summary>Why a program cannot be used; null when it can. Asked with the name of its package.</summary>
+    /// <summary>Returns the reason the package's program is unavailable, or null if it is available.</summary>
     public static string? Missing(string package) =>
         !s_files.TryGetValue(package, out string? file) ? $"unknown peer {package}" : File.Exists(file) ? null : $"{package} is not installed";
 
-    /// <summary>Starts a server, which ends with the object.</summary>
-    /// <param name="folder">What it writes to.</param>
+    /// <summary>Starts a server, which is killed on dispose.</summary>
+    /// <param name="folder">The directory the server writes to.</param>
     public static DnsProgram Start(string package, string folder, params string[] words) => new(package, folder, words);
 
-    /// <summary>Runs <c>dig</c> against a port of loopback.</summary>
+    /// <summary>Runs <c>dig</c> against a loopback port.</summary>
     public static Task<string> DigAsync(int port, params string[] words) =>
         RunAsync(s_files[Dig], ["@127.0.0.1", "-p", $"{port}", "+timeout=5", "+tries=3", .. words]);
 
-    /// <summary>What a program prints until it ends.</summary>
+    /// <summary>Runs a program to completion and returns its output.</summary>
     public static async Task<string> RunAsync(string file, params string[] words)
     {
         using Process process = Process.Start(new ProcessStartInfo(file, words) { RedirectStandardOutput = true, RedirectStandardError = true })!;

@@ -4,10 +4,10 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Dns;
 
-/// <summary>Programs that find services by asking our agent, directly or through a resolver.</summary>
+/// <summary>Tests programs that discover services through the agent's DNS interface, directly or through a resolver.</summary>
 public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
-    /// <summary>Runs in namespaces of its own, where the agent has port 53 and is the only name server.</summary>
+    /// <summary>Runs in separate namespaces, where the agent listens on port 53 and is the only name server.</summary>
     private const string GetentScript = """
         set -e
         ip link set lo up
@@ -26,7 +26,7 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
     private Agent Agent => shared.Agent;
 
     [PeerFact(DnsProgram.Dig)]
-    public async Task Dig_gets_answers()
+    public async Task Dig_resolves_services()
     {
         await Register("dug", "192.0.2.1", 81);
         Assert.Equal("192.0.2.1\n", await DnsProgram.DigAsync(Agent.DnsPort, "dug.service.consul", "+short"));
@@ -39,7 +39,7 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
     }
 
     [PeerFact(DnsProgram.Dnsmasq)]
-    public async Task Dnsmasq_passes_questions_on()
+    public async Task Dnsmasq_forwards_queries()
     {
         await Register("masked", "192.0.2.2", 82);
         int port = Ports.Free();
@@ -50,7 +50,7 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
     }
 
     [PeerFact(DnsProgram.Unbound)]
-    public async Task Unbound_passes_questions_on()
+    public async Task Unbound_forwards_queries()
     {
         await Register("bound", "192.0.2.3", 83);
         int port = Ports.Free();
@@ -78,7 +78,7 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
     }
 
     [PeerFact(DnsProgram.Dig)]
-    public async Task The_system_finds_services_by_name()
+    public async Task System_resolver_resolves_services()
     {
         string folder = Leftovers.NewFolder("getent");
         await File.WriteAllTextAsync(Path.Combine(folder, "resolv.conf"), "nameserver 127.0.0.1\nsearch consul\n");
@@ -88,7 +88,7 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
         Assert.Matches(@"192\.0\.2\.7 +web\.service\.dc1\.consul", output);
     }
 
-    /// <summary>Servers of the balancer come and go with the instances of the service.</summary>
+    /// <summary>HAProxy adds and removes backend servers as service instances are registered and deregistered.</summary>
     [PeerFact(DnsProgram.HaProxy)]
     public async Task HaProxy_follows_a_service()
     {
@@ -136,7 +136,7 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
         }
     }
 
-    /// <summary>Addresses and ports of the balancer's servers, sorted.</summary>
+    /// <summary>Returns the sorted addresses and ports of HAProxy's backend servers.</summary>
     private static async Task<string> ServersAsync(string path)
     {
         if (!File.Exists(path)) return "";
@@ -145,7 +145,7 @@ public sealed class ResolverTests(SharedAgent shared) : IClassFixture<SharedAgen
         await using var stream = new NetworkStream(socket);
         await stream.WriteAsync("show servers state web\n"u8.ToArray());
         using var reader = new StreamReader(stream, Encoding.UTF8);
-        // Fifth the address, nineteenth the port; a server that has none yet is not shown.
+        // Column 5 is the address and column 19 the port. Servers without an address are skipped.
         IEnumerable<string[]> rows = (await reader.ReadToEndAsync()).Split('\n').Where(static line => line.Contains(" web ", StringComparison.Ordinal))
             .Select(static line => line.Split(' '));
         return string.Join(' ', rows.Where(static row => row[4].StartsWith("192.", StringComparison.Ordinal)).Select(static row => $"{row[4]}:{row[18]}").Order());

@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Raft;
 
-/// <summary>A <c>Go/raftpeer</c>: a server on the library that Consul's servers use.</summary>
+/// <summary>A <c>Go/raftpeer</c> process: a server built on the Raft library that Consul uses.</summary>
 internal sealed class GoRaftPeer : IRaftPeer
 {
     private readonly string _folder;
@@ -83,7 +83,7 @@ internal sealed class GoRaftPeer : IRaftPeer
         if (await TryAsync(command) is { } error) throw new InvalidOperationException($"{Id} on \"{command}\": {error}");
     }
 
-    /// <summary>Null for ok.</summary>
+    /// <summary>Sends a command. Returns null on success, otherwise the error.</summary>
     private async Task<string?> TryAsync(string command)
     {
         string answer = await AskAsync(command);

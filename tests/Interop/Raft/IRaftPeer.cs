@@ -1,6 +1,6 @@
 namespace Consul.Fast.Interop.Tests.Raft;
 
-/// <summary>One Raft server of either implementation, its state machine a list of words.</summary>
+/// <summary>A Raft server of either implementation. Its state machine is a list of words.</summary>
 internal interface IRaftPeer : IAsyncDisposable
 {
     string Id { get; }
@@ -11,13 +11,13 @@ internal interface IRaftPeer : IAsyncDisposable
 
     Task<bool> LeadsAsync();
 
-    /// <summary>Proposes words, the next before the answer to the last; null when all are applied.</summary>
+    /// <summary>Proposes the words in a pipeline, without waiting for each result. Returns null if all were applied.</summary>
     Task<string?> ApplyAsync(string[] words);
 
-    /// <summary>Confirms leadership with the others; null when it holds.</summary>
+    /// <summary>Verifies leadership with the other servers. Returns null if this server is still the leader.</summary>
     Task<string?> VerifyAsync();
 
-    /// <summary>All words that were applied.</summary>
+    /// <summary>Returns all applied words.</summary>
     Task<string[]> WordsAsync();
 
     Task<string?> SnapshotAsync();
@@ -30,12 +30,12 @@ internal interface IRaftPeer : IAsyncDisposable
 
     Task<string?> RemoveAsync(string id);
 
-    /// <summary>Ids of the configuration, non-voters with a question mark.</summary>
+    /// <summary>Returns the server IDs in the Raft configuration. Non-voters have a trailing question mark.</summary>
     Task<string[]> ServersAsync();
 
-    /// <summary>Ends without a farewell.</summary>
+    /// <summary>Stops the server without a graceful shutdown.</summary>
     Task KillAsync();
 
-    /// <summary>Starts again with what the disk holds.</summary>
+    /// <summary>Restarts the server from its persisted state.</summary>
     Task RestartAsync();
 }

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Raft;
 
-/// <summary>Three servers, some of ours and some in Go, that were bootstrapped together.</summary>
+/// <summary>Three Raft servers, a mix of Consul.Fast and Go, bootstrapped together.</summary>
 internal sealed class MixedCluster : IAsyncDisposable
 {
     private readonly List<IRaftPeer> _alive = [];
@@ -15,7 +15,7 @@ internal sealed class MixedCluster : IAsyncDisposable
 
     public IEnumerable<OwnRaftPeer> Ours => _alive.OfType<OwnRaftPeer>();
 
-    /// <param name="theirs">How many of the three are in Go.</param>
+    /// <param name="theirs">The number of Go servers among the three.</param>
     public static async Task<MixedCluster> StartAsync(int theirs)
     {
         MixedCluster cluster = new();
@@ -25,7 +25,7 @@ internal sealed class MixedCluster : IAsyncDisposable
         return cluster;
     }
 
-    /// <summary>The leader, once a quorum has confirmed that it is.</summary>
+    /// <summary>Returns the leader once a quorum has confirmed its leadership.</summary>
     public async Task<IRaftPeer> LeaderAsync()
     {
         IRaftPeer? leader = null;
@@ -44,7 +44,7 @@ internal sealed class MixedCluster : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Hands leadership to a server, as often as it takes.</summary>
+    /// <summary>Transfers leadership to the target, retrying until it succeeds.</summary>
     public async Task LeadAsync(IRaftPeer target)
     {
         string? error = null;
@@ -59,7 +59,7 @@ internal sealed class MixedCluster : IAsyncDisposable
             $"{target.Id} to lead: {error}");
     }
 
-    /// <summary>Writes through whoever leads. A write that failed may still have happened, so each attempt has other words.</summary>
+    /// <summary>Writes through the current leader. A failed write may still have been applied, so each attempt uses new words.</summary>
     public async Task WriteAsync(int count = 100)
     {
         await Until.True(
@@ -73,7 +73,7 @@ internal sealed class MixedCluster : IAsyncDisposable
             "a write");
     }
 
-    /// <summary>Waits until all have applied the same, with everything that was acknowledged in the order of the writes.</summary>
+    /// <summary>Waits until all servers have applied the same entries, including every acknowledged write in order.</summary>
     public Task ConvergeAsync() => ConvergeAsync(_alive);
 
     public async Task ConvergeAsync(IEnumerable<IRaftPeer> peers)
@@ -90,7 +90,7 @@ internal sealed class MixedCluster : IAsyncDisposable
         Assert.Equal(_written, words[0].Where(acknowledged.Contains));
     }
 
-    /// <summary>Kills a server; the others are the cluster until it is revived.</summary>
+    /// <summary>Kills a server and excludes it from the live servers until it is revived.</summary>
     public async Task KillAsync(IRaftPeer peer)
     {
         _alive.Remove(peer);

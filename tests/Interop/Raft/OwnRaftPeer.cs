@@ -6,7 +6,7 @@ using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Interop.Tests.Raft;
 
-/// <summary>A node of ours on a real port, with stores in memory that outlive it.</summary>
+/// <summary>A Consul.Fast Raft node on a real port, with in-memory stores that survive restarts.</summary>
 internal sealed class OwnRaftPeer(string id) : IRaftPeer
 {
     private readonly TimerWheel _timers = new();
@@ -22,7 +22,7 @@ internal sealed class OwnRaftPeer(string id) : IRaftPeer
     public Task BootstrapAsync(IReadOnlyList<IRaftPeer> servers) =>
         Server.Node.StartAsync(new ClusterConfiguration([.. servers.Select(static s => new RaftServer(Suffrage.Voter, s.Id, s.Address))]));
 
-    /// <summary>Starts without any state, to be added to a cluster.</summary>
+    /// <summary>Starts the node with no state, so that it can be added to a cluster.</summary>
     public Task StartAsync() => Server.Node.StartAsync();
 
     public Task<bool> LeadsAsync() => Task.FromResult(Server.Leads);

@@ -2,13 +2,15 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests.Raft;
 
-/// <summary>Clusters of three in both majorities: ours and a server on the library that Consul's servers use.</summary>
+/// <summary>
+/// Tests three-server clusters that mix Consul.Fast with Consul's Raft library, with either implementation in the majority.
+/// </summary>
 public sealed class RaftPeerTests
 {
     [PeerTheory(GoPrograms.Name)]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Both_lead_in_turn(int theirs)
+    public async Task Leadership_transfers_between_implementations(int theirs)
     {
         await using MixedCluster cluster = await MixedCluster.StartAsync(theirs);
         for (int round = 0; round < 2; round++)
@@ -25,7 +27,7 @@ public sealed class RaftPeerTests
     [PeerTheory(GoPrograms.Name)]
     [InlineData(1)]
     [InlineData(2)]
-    public async Task Killed_leader_is_followed_by_another_and_comes_back(int theirs)
+    public async Task Killed_leader_is_replaced_and_rejoins(int theirs)
     {
         await using MixedCluster cluster = await MixedCluster.StartAsync(theirs);
         foreach (IRaftPeer leader in new IRaftPeer[] { cluster.Theirs.First(), cluster.Ours.First() })
@@ -45,7 +47,7 @@ public sealed class RaftPeerTests
     [InlineData(1, false)]
     [InlineData(2, true)]
     [InlineData(2, false)]
-    public async Task Server_that_is_far_behind_gets_the_snapshot_of_the_other(int theirs, bool fromTheirs)
+    public async Task Lagging_server_installs_snapshot_from_other_implementation(int theirs, bool fromTheirs)
     {
         await using MixedCluster cluster = await MixedCluster.StartAsync(theirs);
         IRaftPeer leader = fromTheirs ? cluster.Theirs.First() : cluster.Ours.First();
@@ -70,7 +72,7 @@ public sealed class RaftPeerTests
     [InlineData(1, false)]
     [InlineData(2, true)]
     [InlineData(2, false)]
-    public async Task Servers_are_added_and_removed_by_either(int theirs, bool byTheirs)
+    public async Task Either_implementation_adds_and_removes_servers(int theirs, bool byTheirs)
     {
         await using MixedCluster cluster = await MixedCluster.StartAsync(theirs);
         IRaftPeer leader = byTheirs ? cluster.Theirs.First() : cluster.Ours.First();

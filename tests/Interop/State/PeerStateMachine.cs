@@ -6,15 +6,15 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Interop.Tests.State;
 
 /// <summary>
-/// The state machine of a real Consul server, without the server: it applies what it is told. Built from Consul's source, whose
-/// folder is named by <c>CONSUL_FAST_PEER_SOURCE</c>.
+/// HashiCorp Consul's FSM as a standalone process that applies the entries sent to it. Built from the Consul source directory named by
+/// <c>CONSUL_FAST_PEER_SOURCE</c>.
 /// </summary>
 internal sealed class PeerStateMachine : IDisposable
 {
     public const string Name = "consul-source";
     private const string Variable = "CONSUL_FAST_PEER_SOURCE";
 
-    /// <summary>Stands before the result of a command that came in pieces.</summary>
+    /// <summary>The prefix of the result of a chunked command.</summary>
     private const string Whole = "{\"Response\":";
 
     /// <summary>A cold build compiles most of Consul.</summary>
@@ -25,13 +25,15 @@ internal sealed class PeerStateMachine : IDisposable
     private readonly Process _process = Process.Start(
         new ProcessStartInfo(s_program.Value) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
 
-    /// <summary>Why it cannot be used; null when it can.</summary>
+    /// <summary>The reason the FSM is unavailable, or null if it is available.</summary>
     public static string? Missing => Directory.Exists(Source) ? null : $"{Variable} names no folder";
 
     private static string? Source => Environment.GetEnvironmentVariable(Variable);
 
     /// <summary>Applies an entry.</summary>
-    /// <returns>The result as JSON; an error's text after <c>error:</c>; <c>fatal</c> where the server would have ended.</returns>
+    /// <returns>
+    /// The result as JSON, <c>error:</c> followed by the error message, or <c>fatal</c> if the server would have crashed.
+    /// </returns>
     public string Apply(LogEntry entry)
     {
         string result = Ask($"{entry.Index} {entry.Term} {Convert.ToHexString(entry.Data.Span)} {Convert.ToHexString(entry.Extensions.Span)}");
@@ -40,10 +42,10 @@ internal sealed class PeerStateMachine : IDisposable
         return result.StartsWith("error ", StringComparison.Ordinal) ? "error: " + JsonSerializer.Deserialize<string>(result[6..]) : result;
     }
 
-    /// <summary>The state stream of a snapshot.</summary>
+    /// <summary>Takes a snapshot and returns its state stream.</summary>
     public byte[] Save() => Convert.FromHexString(Ask("snapshot"));
 
-    /// <summary>Replaces the state by that of a snapshot.</summary>
+    /// <summary>Restores the state from a snapshot.</summary>
     public void Restore(byte[] stream) => Assert.Equal("null", Ask($"restore {Convert.ToHexString(stream)}"));
 
     public void Dispose()
@@ -59,7 +61,7 @@ internal sealed class PeerStateMachine : IDisposable
         return _process.StandardOutput.ReadLine() ?? throw new InvalidOperationException($"it ended at: {line}");
     }
 
-    /// <summary>The program's one file is laid over the source tree, which stays as it is.</summary>
+    /// <summary>Builds the program. Its single file is added with a Go overlay, so the source tree is not modified.</summary>
     private static string Build()
     {
         string folder = Leftovers.NewFolder("statemachine");

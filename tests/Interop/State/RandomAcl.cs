@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Interop.Tests.State;
 
-/// <summary>Commands of access control, made of few names so that they meet, some of them wrong.</summary>
+/// <summary>Generates random ACL commands, some of them invalid. Uses a small set of names so that commands collide.</summary>
 internal sealed class RandomAcl(Random random, StateTwin twin)
 {
     private const int Ids = 5;
@@ -143,7 +143,7 @@ internal sealed class RandomAcl(Random random, StateTwin twin)
         _ => $"aaaaaaaa-0000-0000-0000-{random.Next(Ids).ToString("d12", CultureInfo.InvariantCulture)}",
     };
 
-    /// <summary>Null, none, or up to two.</summary>
+    /// <summary>Returns null, an empty array, or up to two items.</summary>
     private T[]? Some<T>(Func<T> make) => random.Next(6) switch
     {
         0 => null,

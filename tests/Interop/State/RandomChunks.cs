@@ -6,20 +6,20 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Interop.Tests.State;
 
 /// <summary>
-/// Pieces of a few commands, in any order, doubled, and with headers that cannot be read. What a real server does not survive is left
-/// out: a piece behind the last of its command. So are pieces without data, which the line to its program cannot hold.
+/// Generates chunks of a few commands: out of order, duplicated, and with undecodable headers. Omits chunks numbered past the end of their
+/// command, which crash Consul, and empty chunks, which the peer's line protocol cannot represent.
 /// </summary>
 internal sealed class RandomChunks(Random random, StateTwin twin)
 {
     private const int Operations = 4;
 
-    /// <summary>Fields that nobody knows: bytes, a number of fixed length, and a group with a group inside.</summary>
+    /// <summary>Unknown protobuf fields: a length-delimited field, a fixed-width number, and nested groups.</summary>
     private static readonly byte[][] s_unknown = [[], [0x2a, 1, 7], [0x3d, 1, 2, 3, 4], [0x33, 0x08, 1, 0x3b, 0x3c, 0x34]];
 
     private readonly Dictionary<int, bool[]> _come = [];
     private ulong _term = 1;
 
-    /// <summary>How many commands have been put together.</summary>
+    /// <summary>The number of fully reassembled commands.</summary>
     public int Completed { get; private set; }
 
     public void Next()
@@ -30,7 +30,7 @@ internal sealed class RandomChunks(Random random, StateTwin twin)
             _come.Clear();
         }
 
-        // Operation n has n + 1 pieces, and its commands write the same key again and again.
+        // Operation n has n + 1 chunks and always writes the same key.
         int operation = random.Next(Operations);
         int piece = random.Next(operation + 1);
         bool isBroken = random.Next(20) == 0;

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Interop.Tests.State;
 
-/// <summary>Commands of the service mesh, made of few names so that they meet, some of them wrong.</summary>
+/// <summary>Generates random service mesh commands, some of them invalid. Uses a small set of names so that commands collide.</summary>
 internal sealed class RandomMesh(Random random, StateTwin twin)
 {
     private const int Ids = 5;
@@ -36,7 +36,7 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
         }
     }
 
-    /// <summary>Where several faults are met, a real server reports any of them.</summary>
+    /// <summary>Changes a config entry. If the change has several errors, Consul may report any of them.</summary>
     private void ChangeEntry() => twin.Apply(
         CommandType.ConfigEntry,
         new ConfigEntryRequest { Op = One("upsert", "upsert", "upsert", "upsert-cas", "delete", Rarely() ? "swap" : "upsert"), Entry = Entry() },
@@ -132,7 +132,7 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
 
     private void ChangeIntention()
     {
-        // The old form counts until a leader leaves it behind.
+        // Legacy intentions apply until a leader migrates them to config entries.
         string op = One("create", "update", "delete", "upsert", "upsert", "delete", Rarely() ? "delete-all" : "create", Rarely() ? "x" : "upsert");
         bool isOld = Rarely() || twin.Index < 300;
         if (twin.Index < 300 && op == "delete-all") op = "create";
@@ -238,7 +238,7 @@ internal sealed class RandomMesh(Random random, StateTwin twin)
         _ => null,
     };
 
-    /// <summary>Null, none, or up to two.</summary>
+    /// <summary>Returns null, an empty array, or up to two items.</summary>
     private T[]? Some<T>(Func<T> make) => random.Next(8) switch
     {
         0 => null,

@@ -4,14 +4,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Interop.Tests.State;
 
-/// <summary>Prepared queries, many of them templates, and the sessions that some of them end with.</summary>
+/// <summary>Generates random prepared queries, many of them templates, and the sessions that some of them are bound to.</summary>
 internal sealed class RandomQueries(Random random, StateTwin twin)
 {
     private const string Node = "n1";
 
     private static readonly string[] s_names = ["", "web", "Web", "geo-", "été", "aaaaaaaa-0000-0000-0000-000000000001", "7", "a.b"];
 
-    /// <summary>Put together at random, so that most texts are wrong in some way.</summary>
+    /// <summary>Template fragments. They are joined at random, so most results are invalid.</summary>
     private static readonly string[] s_parts =
     [
         "${", "}", "${name.full}", "${name.suffix}", "${match(1)}", "${match(0)}", "match(", "match(2)", ")", "(", "\"", "\\\"", "\\n", "$", "$$",
@@ -46,7 +46,7 @@ internal sealed class RandomQueries(Random random, StateTwin twin)
         twin.Apply(CommandType.PreparedQuery, new PreparedQueryRequest { Op = op, Query = Query() }, PreparedQueryRequestCodec.Write);
     }
 
-    /// <summary>One template that can only be refused for what its texts say.</summary>
+    /// <summary>Creates and deletes a template that can be rejected only because of its expressions.</summary>
     public void NextTemplate()
     {
         PreparedQuery query = Query() with { Id = Id("aaaaaaaa"), Name = One("7", "geo-", "1.5", "true"), Session = "" };

@@ -10,8 +10,8 @@ using Consul.Fast.Storage.Watches;
 namespace Consul.Fast.Interop.Tests.State;
 
 /// <summary>
-/// Our state machine beside that of a real server. Each command goes to both, which must answer the same; at the end both must hold
-/// the same records and rows.
+/// Runs the Consul.Fast FSM side by side with Consul's. Each command is applied to both and must return the same result. At the end, both
+/// must contain the same records and rows.
 /// </summary>
 internal sealed class StateTwin : IDisposable
 {
@@ -21,16 +21,16 @@ internal sealed class StateTwin : IDisposable
 
     public StateTwin() => _ours = new StateStore(new WatchHub(_timers), TimeProvider.System);
 
-    /// <summary>Index of the last entry.</summary>
+    /// <summary>The index of the last applied entry.</summary>
     public ulong Index { get; private set; }
 
-    /// <summary>How many commands were refused, by both.</summary>
+    /// <summary>The number of commands that both FSMs rejected.</summary>
     public int Refused { get; private set; }
 
     public ulong IndexOf(string row) => _ours.Current.IndexOf(row);
 
-    /// <param name="anyFault">Refusals may have other words.</param>
-    /// <returns>The result, the same for both.</returns>
+    /// <param name="anyFault">Allows the error messages to differ.</param>
+    /// <returns>The result, which both FSMs agree on.</returns>
     public string Apply<T>(CommandType type, T request, Action<MsgPackWriter, T> write, bool anyFault = false)
     {
         var output = new ArrayBufferWriter<byte>();
@@ -50,7 +50,7 @@ internal sealed class StateTwin : IDisposable
         return theirs;
     }
 
-    /// <summary>Compares all records; then both go on from the other's snapshot.</summary>
+    /// <summary>Compares all records, then restores each FSM from the other's snapshot.</summary>
     public void Exchange()
     {
         byte[] theirs = _theirs.Save();

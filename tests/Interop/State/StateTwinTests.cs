@@ -3,14 +3,14 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Interop.Tests.State;
 
-/// <summary>Random commands give what they give on a real server, refusals and their words included.</summary>
+/// <summary>Checks that random commands return the same results as in Consul, including error messages.</summary>
 public sealed class StateTwinTests
 {
     [PeerTheory(PeerStateMachine.Name)]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void Access_control(int seed)
+    public void Acl_commands(int seed)
     {
         using var twin = new StateTwin();
         var commands = new RandomAcl(new Random(seed), twin);
@@ -68,11 +68,11 @@ public sealed class StateTwinTests
         Assert.InRange(twin.Refused, 300, 2700);
     }
 
-    /// <summary>Commands too large for an entry come in pieces; here they have all shapes.</summary>
+    /// <summary>Commands too large for one log entry are chunked. This test covers arbitrary chunk sequences.</summary>
     [PeerTheory(PeerStateMachine.Name)]
     [InlineData(1)]
     [InlineData(2)]
-    public void Pieces_of_commands(int seed)
+    public void Chunked_commands(int seed)
     {
         using var twin = new StateTwin();
         var commands = new RandomChunks(new Random(seed), twin);
@@ -81,9 +81,9 @@ public sealed class StateTwinTests
         Assert.InRange(commands.Completed, 300, 2700);
     }
 
-    /// <summary>Settings of a proxy may be nested as deep as somebody likes.</summary>
+    /// <summary>A proxy's config can be nested to any depth.</summary>
     [PeerFact(PeerStateMachine.Name)]
-    public void Deep_settings()
+    public void Deeply_nested_proxy_config()
     {
         using var twin = new StateTwin();
         FreeMap map = new([new("end", "x")]);

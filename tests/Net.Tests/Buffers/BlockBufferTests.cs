@@ -45,7 +45,7 @@ public sealed class BlockBufferTests
     }
 
     [Fact]
-    public void A_large_hint_gets_one_piece()
+    public void A_large_size_hint_gets_a_contiguous_span()
     {
         var pool = new PinnedBlockPool(blockSize: 16);
         using var buffer = new BlockBuffer(pool);
@@ -56,7 +56,7 @@ public sealed class BlockBufferTests
     }
 
     [Fact]
-    public void A_block_returned_twice_is_found()
+    public void Returning_a_block_twice_throws()
     {
         IMemoryOwner<byte> block = new PinnedBlockPool().Rent();
         block.Dispose();

@@ -12,7 +12,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
     public void Dispose() => _time.Dispose();
 
     [Fact]
-    public void Blocks_of_a_burst_are_kept_as_long_as_they_are_needed_again()
+    public void Burst_blocks_are_retained_while_they_are_reused()
     {
         PinnedBlockPool pool = NewPool();
         for (int i = 0; i < 4; i++)
@@ -26,7 +26,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
     }
 
     [Fact]
-    public void Blocks_that_nobody_needed_go_down_to_those_kept_for_good()
+    public void Unused_blocks_are_trimmed_to_the_retained_minimum()
     {
         PinnedBlockPool pool = NewPool();
         Burst(pool, 10);
@@ -42,7 +42,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
     }
 
     [Fact]
-    public void The_block_that_came_back_last_goes_out_first()
+    public void Blocks_are_reused_in_LIFO_order()
     {
         PinnedBlockPool pool = NewPool();
         (IMemoryOwner<byte> first, IMemoryOwner<byte> last) = (pool.Rent(), pool.Rent());
@@ -52,7 +52,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
     }
 
     [Fact]
-    public void Pool_that_keeps_few_has_no_timer()
+    public void Pool_at_the_retained_minimum_arms_no_timer()
     {
         PinnedBlockPool pool = NewPool();
         Burst(pool, Kept);
@@ -61,7 +61,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
     }
 
     [Fact]
-    public void Trimming_beside_use_loses_and_doubles_nothing()
+    public void Concurrent_trimming_neither_leaks_nor_duplicates_blocks()
     {
         PinnedBlockPool pool = NewPool();
         Parallel.For(0, 4, worker =>
@@ -81,7 +81,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
     }
 
     [Fact]
-    public void Released_pages_are_the_arrays_own()
+    public void Releasing_pages_leaves_adjacent_arrays_intact()
     {
         byte[][] arrays = [NewArray(), NewArray(), NewArray()];
         foreach (byte[] array in arrays) Array.Fill(array, (byte)1);
@@ -105,7 +105,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
         foreach (IMemoryOwner<byte> block in rented) block.Dispose();
     }
 
-    /// <summary>A clock with one timer, which runs out with each step.</summary>
+    /// <summary>A fake clock with a single timer, which fires on each step.</summary>
     private sealed class SteppedTime : TimeProvider, ITimer
     {
         private TimerCallback? _callback;

@@ -2,30 +2,30 @@ using System.Buffers.Binary;
 
 namespace Consul.Fast.Net.Tests.Captures;
 
-/// <summary>Who sent something in a recorded conversation.</summary>
+/// <summary>The sender of a message in a capture.</summary>
 public enum Side
 {
     Caller,
     Server,
 }
 
-/// <summary>A run of bytes in one direction; one yamux frame where the conversation has any.</summary>
-/// <param name="IsCut">The recording leaves out the rest of a long payload.</param>
+/// <summary>Bytes sent in one direction. In a multiplexed capture, this is one yamux frame.</summary>
+/// <param name="IsCut">Whether the capture truncates the payload.</param>
 public sealed record CapturedBytes(Side From, byte[] Bytes, bool IsCut);
 
 /// <summary>One reassembled msgpack value, for example a <c>request-header</c>.</summary>
-/// <param name="IsCut">The recording leaves out the rest of a long value.</param>
+/// <param name="IsCut">Whether the capture truncates the value.</param>
 public sealed record CapturedMessage(Side From, string Part, byte[] Bytes, bool IsCut);
 
 /// <summary>
-/// A recorded conversation: lines <c>C hex</c> and <c>S hex</c> for what went over the wire, <c>M C part hex</c> for the values
-/// in it, <c>#</c> for remarks.
+/// A traffic capture. <c>C hex</c> and <c>S hex</c> lines hold the wire bytes, <c>M C part hex</c> lines hold the msgpack values in those
+/// bytes, and <c>#</c> starts a comment.
 /// </summary>
 public sealed class Capture
 {
     private const int FrameHeaderSize = 12;
 
-    /// <summary>Ends a line that does not hold everything.</summary>
+    /// <summary>The suffix of a truncated line.</summary>
     private const string CutMark = "..";
 
     private Capture(string name, IReadOnlyList<CapturedBytes> wire, IReadOnlyList<CapturedMessage> messages, bool isMultiplexed)
@@ -38,18 +38,18 @@ public sealed class Capture
 
     public string Name { get; }
 
-    /// <summary>Everything on the wire; exact order within a direction only.</summary>
+    /// <summary>All wire bytes. The order is exact only within one direction.</summary>
     public IReadOnlyList<CapturedBytes> Wire { get; }
 
     public IReadOnlyList<CapturedMessage> Messages { get; }
 
-    /// <summary>The first byte was 04 and frames follow.</summary>
+    /// <summary>Whether the first byte is 04, followed by yamux frames.</summary>
     public bool IsMultiplexed { get; }
 
-    /// <summary>Ids of the streams, in the order of their first frame.</summary>
+    /// <summary>The stream IDs, in order of first appearance.</summary>
     public IEnumerable<uint> Streams => Frames().Select(static frame => frame.Stream).Where(static id => id != 0).Distinct();
 
-    /// <summary>Reads a file of the folder <c>Vectors</c>.</summary>
+    /// <summary>Loads a capture from the <c>Vectors</c> folder.</summary>
     public static Capture Load(string name)
     {
         var wire = new List<CapturedBytes>();
@@ -66,13 +66,15 @@ public sealed class Capture
         return new Capture(name, wire, messages, wire[0].Bytes is [4]);
     }
 
-    /// <summary>Files of the folder whose name fits a pattern.</summary>
+    /// <summary>Returns the names of the files in <c>Vectors</c> that match a pattern.</summary>
     public static IEnumerable<string> Names(string pattern) =>
         Directory.GetFiles(Path.Combine(AppContext.BaseDirectory, "Vectors"), pattern)
             .Select(static path => Path.GetFileName(path))
             .Order(StringComparer.Ordinal);
 
-    /// <summary>What one side sent on a stream; without multiplexing everything after the mode byte, whatever the stream.</summary>
+    /// <summary>
+    /// Returns the bytes one side sent on a stream. Without multiplexing, ignores the stream ID and returns everything after the mode byte.
+    /// </summary>
     public byte[] Payload(Side from, uint stream = 1)
     {
         if (IsMultiplexed)

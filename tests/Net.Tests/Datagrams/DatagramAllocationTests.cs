@@ -2,7 +2,7 @@ using Consul.Fast.Net.Datagrams;
 
 namespace Consul.Fast.Net.Tests.Datagrams;
 
-/// <summary>Measures the whole process, so nothing may run beside it.</summary>
+/// <summary>Measures process-wide allocations, so no other test may run in parallel.</summary>
 [CollectionDefinition(nameof(DatagramAllocationTests), DisableParallelization = true)]
 [Collection(nameof(DatagramAllocationTests))]
 public sealed class DatagramAllocationTests
@@ -13,8 +13,8 @@ public sealed class DatagramAllocationTests
     private const int Warmup = 200;
 
     /// <summary>
-    /// The smallest object per batch or wave comes to five times as much, per packet to a hundred times. The test's host and
-    /// the thread pool allocate a little now and then.
+    /// Allows for occasional allocations by the test host and the thread pool. One minimal object per batch or wave would total five times
+    /// this amount, and one per packet a hundred times.
     /// </summary>
     private const int Slack = PacketsPerRound / 10;
 
@@ -97,7 +97,7 @@ public sealed class DatagramAllocationTests
 
     private static int Await(ValueTask<int> task)
     {
-        // What is there already ends at once, except when the receiver has to give its thread back.
+        // With data available, the operation completes synchronously unless the receiver has to yield its thread.
         while (!task.IsCompleted) Thread.Yield();
         return task.GetAwaiter().GetResult();
     }

@@ -15,12 +15,12 @@ public sealed class DatagramBatchTests
     [InlineData(32, DatagramBatch.LargestDatagram)]
     [InlineData(DatagramBatch.CapacityMax, 63)]
     [InlineData(100, 64)]
-    public void Slots_do_not_overlap_and_all_blocks_go_back(int capacity, int slotBytes)
+    public void Slots_do_not_overlap_and_all_blocks_are_returned(int capacity, int slotBytes)
     {
         var pool = new PinnedBlockPool(PinnedBlockPool.LargeBlock);
         Fill(pool, capacity, slotBytes);
         Assert.Equal(0, pool.Outstanding);
-        // A pool of small blocks, and one whose largest block is no measure, serve as well.
+        // The batch also works with a pool of small blocks and with a pool that has no meaningful maximum block size.
         var small = new PinnedBlockPool();
         Fill(small, capacity, slotBytes);
         Assert.Equal(0, small.Outstanding);
@@ -39,7 +39,7 @@ public sealed class DatagramBatchTests
     }
 
     [Fact]
-    public void A_full_batch_and_a_long_datagram_are_refused()
+    public void Append_rejects_a_full_batch_or_oversized_datagram()
     {
         using var batch = new DatagramBatch(PinnedBlockPool.Small, capacity: 2, slotBytes: 10);
         Assert.False(batch.TryAppend(Anyone, new byte[11]));
@@ -55,7 +55,7 @@ public sealed class DatagramBatchTests
     }
 
     [Fact]
-    public void A_disposed_batch_shows_no_bytes()
+    public void Reading_a_disposed_batch_throws()
     {
         var batch = new DatagramBatch(PinnedBlockPool.Small, capacity: 1, slotBytes: 10);
         batch.TryAppend(Anyone, "x"u8);

@@ -5,7 +5,7 @@ using Consul.Fast.Net.Datagrams;
 
 namespace Consul.Fast.Net.Tests.Datagrams;
 
-/// <summary>Both implementations behave the same.</summary>
+/// <summary>Checks that the portable and batched endpoints behave the same.</summary>
 public sealed class DatagramEndpointTests
 {
     public static TheoryData<DatagramMode> Modes => DatagramFixture.Modes;
@@ -56,7 +56,7 @@ public sealed class DatagramEndpointTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public async Task Waiting_takes_no_datagram_away_and_an_empty_datagram_is_one(DatagramMode mode)
+    public async Task Pending_receive_loses_no_datagram_even_an_empty_one(DatagramMode mode)
     {
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
@@ -75,7 +75,7 @@ public sealed class DatagramEndpointTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public async Task What_does_not_fit_is_marked(DatagramMode mode)
+    public async Task Oversized_datagrams_are_marked_truncated(DatagramMode mode)
     {
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
@@ -156,14 +156,14 @@ public sealed class DatagramEndpointTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public async Task Closing_ends_a_waiting_receive(DatagramMode mode)
+    public async Task Closing_completes_a_pending_receive(DatagramMode mode)
     {
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint endpoint = fixture.Bind();
         DatagramBatch input = fixture.Batch(), output = fixture.Batch(capacity: 2);
         input.NextSlot.Clear();
         Task<int> waiting = DatagramFixture.ReceiveAsync(endpoint, input);
-        // The blocks stay while the endpoint has the batch; the fixture checks that they come back.
+        // The blocks stay rented while the endpoint uses the batch. The fixture checks that they are returned.
         input.Dispose();
         Assert.NotEqual(0, fixture.Pool.Outstanding);
         endpoint.Dispose();
@@ -236,7 +236,7 @@ public sealed class DatagramEndpointTests
             Assert.Equal(DatagramFixture.AddressOf(peer), batch[0].Address);
             Assert.Equal(peer == v4, batch[0].Address.IsIPv4);
 
-            // The received address is where an answer goes, in both ways of sending.
+            // Both send methods can reply to the received address.
             Assert.Equal(DatagramStatus.Sent, receiver.Send(batch[0].Address, "pong"u8));
             PeerAddress back = batch[0].Address;
             batch.Clear();
@@ -253,7 +253,7 @@ public sealed class DatagramEndpointTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public async Task Many_senders_are_told_apart(DatagramMode mode)
+    public async Task Datagrams_carry_the_address_of_their_sender(DatagramMode mode)
     {
         const int Senders = 40, Each = 25;
         using var fixture = new DatagramFixture(mode);
@@ -290,7 +290,7 @@ public sealed class DatagramEndpointTests
         IDatagramEndpoint endpoint = fixture.Bind(), gone = fixture.Bind();
         PeerAddress to = DatagramFixture.AddressOf(gone);
         DatagramBatch input = fixture.Batch(), output = fixture.Batch();
-        // Only a connected socket is told that the peer's port is closed.
+        // Only a connected socket gets an error when the peer's port is closed.
         DatagramFixture.SocketOf(endpoint).Connect(gone.LocalEndPoint);
         gone.Dispose();
 
@@ -305,7 +305,7 @@ public sealed class DatagramEndpointTests
         Assert.Equal(1, await waiting);
         Assert.Equal(4, input[0].Length);
 
-        // And with nobody waiting, the next send meets the error first.
+        // With no pending receive, the next send hits the error first.
         revived.Dispose();
         for (int i = 0; i < 3; i++) output.TryAppend(to, "y"u8);
         Assert.Equal(DatagramStatus.Sent, endpoint.Send(to, "x"u8));
@@ -316,7 +316,7 @@ public sealed class DatagramEndpointTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public async Task A_receiver_that_always_finds_datagrams_gives_its_thread_back(DatagramMode mode)
+    public async Task A_continuously_busy_receiver_yields_its_thread(DatagramMode mode)
     {
         const int Packets = 200;
         using var fixture = new DatagramFixture(mode);
@@ -339,7 +339,7 @@ public sealed class DatagramEndpointTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public async Task Misuse_is_refused(DatagramMode mode)
+    public async Task Misuse_throws(DatagramMode mode)
     {
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint endpoint = fixture.Bind();

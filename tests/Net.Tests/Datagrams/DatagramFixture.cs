@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Datagrams;
 
-/// <summary>Endpoints of one implementation on loopback, and the pool that all their batches come from.</summary>
+/// <summary>Creates loopback endpoints of one implementation, and owns the pool that backs their batches.</summary>
 internal sealed class DatagramFixture(DatagramMode mode) : IDisposable
 {
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(20);
@@ -40,7 +40,7 @@ internal sealed class DatagramFixture(DatagramMode mode) : IDisposable
     public static Task<int> ReceiveAsync(IDatagramEndpoint endpoint, DatagramBatch batch) =>
         endpoint.ReceiveAsync(batch).AsTask().WaitAsync(Deadline);
 
-    /// <summary>Closes everything and checks that every block came back.</summary>
+    /// <summary>Disposes all endpoints and batches, and checks that every block was returned.</summary>
     public void Dispose()
     {
         foreach (IDisposable owned in _owned) owned.Dispose();

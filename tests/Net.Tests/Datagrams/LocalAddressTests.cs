@@ -6,13 +6,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Datagrams;
 
-/// <summary>A host with many addresses answers from the one that was asked; clients take no other answer.</summary>
+/// <summary>
+/// A multihomed host must reply from the address that received the request, because clients drop replies from any other address.
+/// </summary>
 public sealed class LocalAddressTests
 {
     [Theory]
     [InlineData("0.0.0.0")]
     [InlineData("::")]
-    public async Task Answer_leaves_from_where_the_question_arrived(string any)
+    public async Task Reply_is_sent_from_the_request_destination_address(string any)
     {
         var options = new DatagramOptions { LocalEndPoint = new IPEndPoint(IPAddress.Parse(any), 0), TellsLocalAddress = true };
         using IDatagramEndpoint endpoint = DatagramEndpoint.Bind(options, NullLogger.Instance);

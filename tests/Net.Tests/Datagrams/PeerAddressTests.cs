@@ -32,7 +32,7 @@ public sealed class PeerAddressTests
     }
 
     [Fact]
-    public void Mapped_and_plain_addresses_are_one_key()
+    public void Mapped_and_plain_IPv4_addresses_are_equal()
     {
         PeerAddress plain = PeerAddress.From(IPAddress.Parse("192.168.7.9"), 8301);
         PeerAddress mapped = PeerAddress.From(IPAddress.Parse("::ffff:192.168.7.9"), 8301);
@@ -51,7 +51,7 @@ public sealed class PeerAddressTests
     [InlineData(17, 1, false)]
     [InlineData(4, -1, false)]
     [InlineData(4, 65536, false)]
-    public void Bytes_of_the_wire_are_checked(int length, int port, bool isValid)
+    public void Wire_bytes_are_validated(int length, int port, bool isValid)
     {
         byte[] bytes = [.. Enumerable.Range(1, length).Select(i => (byte)i)];
         Assert.Equal(isValid, PeerAddress.TryFromBytes(bytes, port, out PeerAddress address));

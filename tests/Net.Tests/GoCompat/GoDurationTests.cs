@@ -10,7 +10,7 @@ public sealed class GoDurationTests
     [InlineData(99, 1)]
     [InlineData(250, 2)]
     [InlineData(-250, -2)]
-    public void A_duration_below_a_tick_does_not_become_none(long nanoseconds, long ticks) =>
+    public void A_duration_below_one_tick_does_not_round_to_zero(long nanoseconds, long ticks) =>
         Assert.Equal(ticks, GoDuration.ToTimeSpan(nanoseconds).Ticks);
 
     [Theory]
@@ -22,7 +22,7 @@ public sealed class GoDurationTests
     [InlineData("-2s", -2)]
     [InlineData("+2s", 2)]
     [InlineData("1h.5m", 3630)]
-    public void Durations_are_read(string text, double seconds)
+    public void Valid_durations_are_parsed(string text, double seconds)
     {
         Assert.True(GoDuration.TryParse(text, out long nanoseconds, out _));
         Assert.Equal(seconds, nanoseconds / 1e9, 9);
@@ -38,5 +38,5 @@ public sealed class GoDurationTests
     [InlineData("1s ")]
     [InlineData("99999999999999999h")]
     [InlineData("99999999999999999999999999999999999999999999h")]
-    public void Other_texts_are_not(string text) => Assert.False(GoDuration.TryParse(text, out _, out _));
+    public void Invalid_durations_are_rejected(string text) => Assert.False(GoDuration.TryParse(text, out _, out _));
 }

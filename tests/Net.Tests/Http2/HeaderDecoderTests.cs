@@ -3,29 +3,29 @@ using Consul.Fast.Net.Http2;
 
 namespace Consul.Fast.Net.Tests.Http2;
 
-/// <summary>Blocks of headers that encoders of other makes wrote.</summary>
+/// <summary>Decodes HPACK header blocks written by third-party encoders.</summary>
 public sealed class HeaderDecoderTests
 {
-    /// <summary>The request of a real client agent.</summary>
+    /// <summary>The request headers of a real Consul client agent.</summary>
     internal const string Recorded =
         "8386459f6116c6825868cabee48d25bd38ea98bbad8d04b0d5a4c7a98dd6c6825868cb4187416cee5b1790815f8b1d75d0620d263d4c4d65647a8a9acac8b4c7"
         + "602b89b5c340027465864d833505b11f";
 
     [Fact]
-    public void Request_of_a_client_agent_is_read()
+    public void Client_agent_request_is_decoded()
     {
         var decoder = new HeaderDecoder();
         Assert.Equal(
             ":method=POST :scheme=http :path=/subscribe.StateChangeSubscription/Subscribe :authority=server.dc1 "
             + "content-type=application/grpc user-agent=grpc-go/1.25.1 te=trailers",
             Decode(decoder, Recorded));
-        // What it keeps is named by number afterwards, the last one first.
+        // Later blocks refer to dynamic table entries by index, newest first.
         Assert.Equal(":method=POST te=trailers user-agent=grpc-go/1.25.1", Decode(decoder, "83bebf"));
     }
 
-    /// <summary>Each connection has its own table, which changes its size now and then.</summary>
+    /// <summary>Each connection has its own dynamic table, which is resized occasionally.</summary>
     [Fact]
-    public void Blocks_of_another_encoder_are_read()
+    public void Third_party_header_blocks_are_decoded()
     {
         var decoder = new HeaderDecoder();
         int blocks = 0;
@@ -46,7 +46,7 @@ public sealed class HeaderDecoderTests
     }
 
     [Fact]
-    public void What_is_written_here_can_be_read()
+    public void Encoded_headers_round_trip()
     {
         string text = new('x', 300);
         byte[] block = HeaderEncoder.Answer(new HeaderField("content-type", "application/grpc"), new HeaderField("grpc-message", text));
@@ -54,30 +54,30 @@ public sealed class HeaderDecoderTests
     }
 
     [Theory]
-    [InlineData("80")] // Number 0.
-    [InlineData("be")] // Nothing was kept yet.
+    [InlineData("80")] // Index 0.
+    [InlineData("be")] // The dynamic table is empty.
     [InlineData("3fe21f")] // A table of 4097 bytes.
-    [InlineData("8320")] // A new size behind a field.
-    [InlineData("0005")] // A text without its bytes.
+    [InlineData("8320")] // A table size update after a field.
+    [InlineData("0005")] // A truncated string.
     [InlineData("00")]
-    [InlineData("ffffffffffffff")] // A number without end.
-    [InlineData("00017881ff00")] // Bits that are no end of a text: a whole byte of them.
-    [InlineData("0001788100")] // A symbol that is cut off.
-    [InlineData("00017884ffffffff")] // The symbol behind all bytes.
-    public void Damaged_block_is_refused(string hex) =>
+    [InlineData("ffffffffffffff")] // An unterminated integer.
+    [InlineData("00017881ff00")] // A full byte of Huffman padding.
+    [InlineData("0001788100")] // A truncated Huffman symbol.
+    [InlineData("00017884ffffffff")] // The EOS symbol.
+    public void Malformed_block_is_rejected(string hex) =>
         Assert.False(new HeaderDecoder().TryDecode(Convert.FromHexString(hex), []));
 
     [Fact]
-    public void Small_block_does_not_become_a_large_list()
+    public void Decoded_header_list_size_is_limited()
     {
-        // One kept field of 4000 bytes, named again and again.
+        // One 4000-byte dynamic table entry, referenced repeatedly.
         byte[] kept = [0x40, 1, (byte)'x', 0x7f, 0xa1, 0x1e, .. new byte[4000]];
         Assert.True(new HeaderDecoder().TryDecode([.. kept, 0xbe], []));
         Assert.False(new HeaderDecoder().TryDecode([.. kept, .. Enumerable.Repeat((byte)0xbe, 100)], []));
     }
 
     [Fact]
-    public void Arbitrary_bytes_are_survived()
+    public void Arbitrary_bytes_never_throw()
     {
         byte[] recorded = Convert.FromHexString(Recorded);
         for (int seed = 0; seed < 20_000; seed++)

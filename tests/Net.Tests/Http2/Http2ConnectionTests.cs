@@ -3,7 +3,7 @@ using static Consul.Fast.Net.Tests.Http2.ServerUnderTest;
 
 namespace Consul.Fast.Net.Tests.Http2;
 
-/// <summary>The server's side of HTTP/2, frame by frame.</summary>
+/// <summary>Tests the server side of HTTP/2 at the frame level.</summary>
 public sealed class Http2ConnectionTests : IDisposable
 {
     private const string Greeting = "Settings 0 000300010000000400020000000600004000 | WindowUpdate 0 000f0001";
@@ -14,9 +14,9 @@ public sealed class Http2ConnectionTests : IDisposable
     public void Dispose() => _server.Dispose();
 
     [Fact]
-    public async Task Request_of_a_client_agent_is_answered()
+    public async Task Client_agent_request_gets_a_response()
     {
-        // With its settings, its probe of the line, and headers as it packs them.
+        // Uses the client agent's settings, ping and header encoding.
         _server.Send(
             Frame(Http2FrameType.Settings, 0, 0), Frame(Http2FrameType.Settings, 1, 0),
             Frame(Http2FrameType.Headers, 4, 1, Convert.FromHexString(HeaderDecoderTests.Recorded)), Frame(Http2FrameType.Data, 1, 1, "hi"u8),
@@ -31,7 +31,7 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Answer_begins_before_the_request_is_over_if_that_is_enough()
+    public async Task Response_starts_once_enough_of_the_request_has_arrived()
     {
         _server.Send(Settings(Largest), Request(1, "a", flags: 0));
         Assert.Equal(1, _server.Connection.StreamCount);
@@ -40,13 +40,13 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_sent_for_which_the_peer_has_no_room()
+    public async Task Data_never_exceeds_the_stream_window()
     {
         _server.Send(Settings(3), Request(1, "abcdefgh"), Request(3, "xy"));
         Assert.EndsWith("Data 1 abc | Headers+4 3 :status=200 | Data 3 xy | Headers+5 3 end=/", await _server.ReadAsync("Headers+5 3"));
         _server.Send(Frame(Http2FrameType.WindowUpdate, 0, 1, Number(1)));
         Assert.Equal("Data 1 d", await _server.ReadAsync("Data"));
-        // A window that shrinks below nothing has to be filled first.
+        // A negative flow-control window must become positive before more data is sent.
         _server.Send(Settings(0), Frame(Http2FrameType.WindowUpdate, 0, 1, Number(3)), Settings(2));
         Assert.Equal("Settings+1 0 | Settings+1 0 | Data 1 ef", await _server.ReadAsync("Data"));
         _server.Send(Frame(Http2FrameType.WindowUpdate, 0, 1, Number(9)));
@@ -54,20 +54,20 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Streams_share_the_room_of_the_connection()
+    public async Task Streams_share_the_connection_window()
     {
         string half = new('x', 16_000);
         _server.Send(Settings(1 << 20), Request(1, half, 0), Request(3, half, 0));
         _server.Send(Frame(Http2FrameType.Data, 0, 1, new byte[16_000]), Frame(Http2FrameType.Data, 1, 1, new byte[8_000]));
         _server.Send(Frame(Http2FrameType.Data, 1, 3, new byte[16_000]));
-        // 40 000 bytes for the first, and what is left of 65 535 for the second.
+        // The first stream gets 40,000 bytes and the second gets the rest of the 65,535-byte connection window.
         Assert.EndsWith("Data 3 16384 bytes | Data 3 9151 bytes", await _server.ReadAsync("Data 3 9151"), StringComparison.Ordinal);
         _server.Send(Frame(Http2FrameType.WindowUpdate, 0, 0, Number(100_000)));
         Assert.EndsWith("Headers+5 3 end=/", await _server.ReadAsync("Headers+5 3"), StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Who_gives_up_or_is_lost_is_noticed()
+    public async Task Reset_and_disconnect_cancel_requests()
     {
         _server.Send(Settings(Largest), Request(1, "#"), Request(3, "#"), Request(5, "#"));
         _server.Send(Frame(Http2FrameType.Reset, 0, 3, Number(8)));
@@ -78,7 +78,7 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Headers_may_come_in_pieces_with_padding()
+    public async Task Headers_may_be_fragmented_and_padded()
     {
         byte[] block = Convert.FromHexString(HeaderDecoderTests.Recorded);
         _server.Send(
@@ -88,19 +88,19 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("000000060000000000", Http2Error.FrameSize)] // A ping without its bytes.
-    [InlineData("000000040000000001", Http2Error.Protocol)] // Settings of a stream.
+    [InlineData("000000060000000000", Http2Error.FrameSize)] // A ping without a payload.
+    [InlineData("000000040000000001", Http2Error.Protocol)] // Settings on a nonzero stream.
     [InlineData("000006040000000000000480000000", Http2Error.FlowControl)]
-    [InlineData("00400100000000000100", Http2Error.FrameSize)] // Longer than frames may be.
+    [InlineData("00400100000000000100", Http2Error.FrameSize)] // Exceeds the maximum frame size.
     [InlineData("000001000000000001ff", Http2Error.Protocol)] // Data without a request.
-    [InlineData("00000101040000000284", Http2Error.Protocol)] // An even number.
+    [InlineData("00000101040000000284", Http2Error.Protocol)] // An even stream ID.
     [InlineData("00000101040000000180", Http2Error.Compression)]
     [InlineData("000001010000000001840000080600000000000000000000000000", Http2Error.Protocol)] // A ping between headers.
     [InlineData("0000040800000000007fffffff", Http2Error.FlowControl)]
     [InlineData("00000408000000000000000000", Http2Error.Protocol)]
-    [InlineData("000000090400000001", Http2Error.Protocol)] // The end of headers that have not begun.
+    [InlineData("000000090400000001", Http2Error.Protocol)] // A continuation without headers.
     [InlineData("000000050400000001", Http2Error.Protocol)] // A push.
-    internal async Task Fault_ends_the_connection_with_its_reason(string frame, Http2Error expected)
+    internal async Task Connection_error_sends_GoAway_with_its_code(string frame, Http2Error expected)
     {
         _server.Send(Settings(Largest), Convert.FromHexString(frame));
         Assert.EndsWith($"GoAway 0 {expected}", await _server.ReadAsync("GoAway"), StringComparison.Ordinal);
@@ -116,7 +116,7 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Request_without_a_path_is_refused_alone()
+    public async Task Request_without_a_path_resets_only_its_stream()
     {
         _server.Send(Settings(Largest), Frame(Http2FrameType.Headers, 5, 1, 0x83), Request(3, "a"));
         string frames = await _server.ReadAsync("Headers+5 3");
@@ -125,7 +125,7 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Silent_peer_is_asked_whether_it_is_there_and_then_left()
+    public async Task Silent_peer_is_pinged_and_then_disconnected()
     {
         using var silent = new ServerUnderTest(silence: TimeSpan.FromMilliseconds(60));
         silent.Send(Settings(Largest));
@@ -134,12 +134,12 @@ public sealed class Http2ConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Peer_that_does_not_read_is_not_read_either()
+    public async Task Peer_that_does_not_read_gets_backpressure()
     {
         using var deaf = new ServerUnderTest(capacity: 1000);
         byte[] pings = [.. Enumerable.Repeat(Frame(Http2FrameType.Ping, 0, 0, new byte[8]), 10_000).SelectMany(static frame => frame)];
         deaf.Send(Settings(Largest));
-        // The first ones fill what it keeps of answers; the others wait in the line until those are read.
+        // The first pings fill the server's output buffer. The rest stay in the pipe until the peer reads the acks.
         await deaf.SendAsync(pings);
         Task sent = deaf.SendAsync(pings);
         Assert.False(sent.IsCompleted);

@@ -3,11 +3,13 @@ using static Consul.Fast.Net.Tests.Http2.ServerUnderTest;
 
 namespace Consul.Fast.Net.Tests.Http2;
 
-/// <summary>Arbitrary frames in arbitrary pieces: the connection never hangs, and how they are cut makes no difference.</summary>
+/// <summary>
+/// Feeds random frames, split at random points. The connection must never hang, and the split must not affect the outcome.
+/// </summary>
 public sealed class Http2FuzzTests
 {
     [Fact]
-    public async Task Generated_input_is_survived()
+    public async Task Random_input_has_the_same_outcome_for_any_split()
     {
         var ends = new HashSet<string>();
         for (int seed = 0; seed < 1500; seed++)
@@ -20,12 +22,12 @@ public sealed class Http2FuzzTests
             ends.Add(whole);
         }
 
-        // Most faults that there are were met, and some input was without any.
+        // The inputs covered most error kinds, and some inputs were valid.
         Assert.True(ends.Count > 12, string.Join(", ", ends));
         Assert.Contains("", ends);
     }
 
-    /// <summary>Mostly well-formed frames on few streams, so that states are reached; then damage.</summary>
+    /// <summary>Generates mostly well-formed frames on a few streams to reach many stream states, then corrupts some inputs.</summary>
     private static byte[] Generate(Random random)
     {
         var bytes = new List<byte>(random.Next(30) == 0 ? [] : Settings(random.Next(4) == 0 ? random.Next(20) : 65_535));
@@ -66,7 +68,7 @@ public sealed class Http2FuzzTests
         return [.. pieces];
     }
 
-    /// <summary>How the connection ended; empty without a fault.</summary>
+    /// <summary>Feeds the input and returns the connection's error, or an empty string if it closed cleanly.</summary>
     private static async Task<string> FeedAsync(byte[][] pieces)
     {
         using var server = new ServerUnderTest();

@@ -8,8 +8,8 @@ using Consul.Fast.Net.Timers;
 namespace Consul.Fast.Net.Tests.Http2;
 
 /// <summary>
-/// A connection in memory whose peer writes frames by hand. The service answers a request with its own bytes; it has enough at the
-/// first exclamation mark, and one that begins with <c>#</c> gets no answer until it has gone.
+/// An in-memory HTTP/2 connection to which the test writes raw frames. The service echoes the request body and responds early at the first
+/// exclamation mark. A request that starts with <c>#</c> blocks until it is canceled.
 /// </summary>
 internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 {
@@ -20,8 +20,8 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
     private readonly List<string> _frames = [];
     private int _gone;
 
-    /// <param name="capacity">Bytes that the peer takes without reading; 0 is no limit.</param>
-    /// <param name="silence">After which the peer is asked, and again before it is left; as on a server by default.</param>
+    /// <param name="capacity">The number of unread bytes the peer buffers; 0 means unlimited.</param>
+    /// <param name="silence">The idle time before a ping, and also the ping timeout. Defaults to the server's values.</param>
     public ServerUnderTest(int capacity = 0, TimeSpan? silence = null)
     {
         _duplex = new MemoryDuplex(capacity: capacity);
@@ -35,7 +35,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 
     public Task<string?> Ended { get; }
 
-    /// <summary>Requests whose <see cref="Http2Stream.Gone"/> has fired.</summary>
+    /// <summary>The number of requests whose <see cref="Http2Stream.Gone"/> token has fired.</summary>
     public int Gone => Volatile.Read(ref _gone);
 
     ReadOnlyMemory<byte> IHttp2Service.ResponseHead { get; } = HeaderEncoder.Answer();
@@ -55,25 +55,27 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
         return bytes;
     }
 
-    /// <summary>A request with a path and nothing else.</summary>
+    /// <summary>Builds a request whose only header is the path.</summary>
     public static byte[] Request(int stream, string body, int flags = 1) =>
         [.. Frame(Http2FrameType.Headers, 4, stream, 0x84), .. Frame(Http2FrameType.Data, flags, stream, System.Text.Encoding.ASCII.GetBytes(body))];
 
     public static byte[] Settings(int window) => Frame(Http2FrameType.Settings, 0, 0, [0, 4, .. Number(window)]);
 
-    /// <summary>Sends the peer's bytes; what they cause happens before this returns, unless somebody waits.</summary>
+    /// <summary>Sends frames as the peer. The server processes them synchronously unless it has to wait.</summary>
     public void Send(params byte[][] frames)
     {
         foreach (byte[] frame in frames) _duplex.Right.Output.Write(frame);
         Assert.True(_duplex.Right.Output.FlushAsync().AsTask().IsCompleted);
     }
 
-    /// <summary>Sends more than the server may take at once.</summary>
+    /// <summary>Sends bytes as the peer, waiting if the server applies backpressure.</summary>
     public async Task SendAsync(byte[] bytes) => await _duplex.Right.Output.WriteAsync(bytes);
 
     public void Close() => _duplex.Right.Output.Complete();
 
-    /// <summary>Everything sent since the last time, as <c>type stream content</c>, once the last of it is as expected.</summary>
+    /// <summary>
+    /// Waits for the expected frame, then returns all frames sent since the last call, formatted as <c>type stream content</c>.
+    /// </summary>
     public async Task<string> ReadAsync(string until)
     {
         using var limit = new CancellationTokenSource(Patience);
@@ -102,7 +104,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
 
     async Task IHttp2Service.AnswerAsync(Http2Stream stream)
     {
-        // Not taken back: the sleeper below wakes first, and might do so before its turn has come.
+        // Never unregistered: the delay below is canceled first, so this method could remove the callback before it runs.
         _ = stream.Gone.UnsafeRegister(_ => Interlocked.Increment(ref _gone), null);
         bool isAsleep = stream.Body.Length > 0 && stream.Body.Span[0] == '#';
         if (isAsleep) await Task.Delay(Timeout.Infinite, stream.Gone).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

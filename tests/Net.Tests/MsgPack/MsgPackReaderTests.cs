@@ -18,7 +18,7 @@ public sealed class MsgPackReaderTests
             rounds: 20_000);
 
     [Fact]
-    public void A_header_that_promises_more_items_than_bytes_fails_at_once()
+    public void A_header_declaring_more_items_than_bytes_fails_immediately()
     {
         var reader = new MsgPackReader([0xdd, 0x7f, 0xff, 0xff, 0xff, 0x01]);
         Assert.Equal(0, reader.ReadArrayHeader());
@@ -40,7 +40,7 @@ public sealed class MsgPackReaderTests
     [InlineData(new byte[] { 0xc7, 0, 9 }, new byte[0])]
     [InlineData(new byte[] { 0xc8, 0, 2, 9, 1, 2 }, new byte[] { 1, 2 })]
     [InlineData(new byte[] { 0xc9, 0, 0, 0, 1, 9, 1 }, new byte[] { 1 })]
-    public void Extension_gives_its_data_and_fails_at_every_cut(byte[] encoded, byte[] data)
+    public void Extension_returns_its_data_and_fails_when_truncated(byte[] encoded, byte[] data)
     {
         var reader = new MsgPackReader(encoded);
         Assert.Equal(MsgPackKind.Extension, reader.Peek());
@@ -59,7 +59,7 @@ public sealed class MsgPackReaderTests
     }
 
     [Fact]
-    public void Every_read_after_a_fault_gives_zero_values()
+    public void Every_read_after_an_error_returns_zero_values()
     {
         var reader = new MsgPackReader([0xc1, 0x05]);
         reader.Skip();
@@ -114,7 +114,7 @@ public sealed class MsgPackReaderTests
     }
 
     [Fact]
-    public void Structures_may_be_entered_as_deep_as_the_limit()
+    public void Nesting_is_allowed_up_to_the_depth_limit()
     {
         var reader = new MsgPackReader(Enumerable.Repeat((byte)0x81, 2 * MsgPackReader.MaxDepth).ToArray());
         for (int i = 0; i < MsgPackReader.MaxDepth; i++) Assert.Equal(1, reader.EnterMap());

@@ -14,7 +14,7 @@ public sealed class MsgPackScannerTests
 
     [Theory]
     [MemberData(nameof(Recorded))]
-    public void A_recorded_value_ends_where_it_does_at_every_split(string hex)
+    public void A_recorded_value_has_the_same_length_at_every_split(string hex)
     {
         byte[] value = Convert.FromHexString(hex);
         byte[] followed = [.. value, 0xc1, 0x00];
@@ -62,7 +62,7 @@ public sealed class MsgPackScannerTests
     [InlineData("de0001a16101", 6)]
     [InlineData("df00000001a16101", 8)]
     [InlineData("da0000", 3)]
-    public void Every_code_has_its_length(string hex, int length)
+    public void Every_type_code_scans_to_the_correct_length(string hex, int length)
     {
         byte[] bytes = [.. Convert.FromHexString(hex), 0, 0];
         foreach (int step in new[] { 1, 2, bytes.Length })
@@ -77,7 +77,7 @@ public sealed class MsgPackScannerTests
     }
 
     [Fact]
-    public void A_code_that_is_never_used_is_malformed()
+    public void The_reserved_type_code_is_malformed()
     {
         MsgPackScanner scanner = default;
         Assert.Equal(MsgPackScanStatus.Malformed, scanner.Advance([0x92, 0x01, 0xc1], NoLimit, out _));
@@ -89,7 +89,7 @@ public sealed class MsgPackScannerTests
     [InlineData("df00000033", 100)]
     [InlineData("c9ffffffff", 100)]
     [InlineData("8fa1", 25)]
-    public void A_value_that_cannot_fit_is_refused_when_it_is_announced(string head, long maxBytes)
+    public void An_oversized_value_is_rejected_at_its_header(string head, long maxBytes)
     {
         MsgPackScanner scanner = default;
         Assert.Equal(MsgPackScanStatus.TooLarge, scanner.Advance(Convert.FromHexString(head), maxBytes, out _));
@@ -106,7 +106,7 @@ public sealed class MsgPackScannerTests
     }
 
     [Fact]
-    public void Nesting_without_end_needs_no_memory()
+    public void Deep_nesting_needs_no_memory()
     {
         byte[] nested = Enumerable.Repeat((byte)0x91, 1_000_000).Append((byte)0x01).ToArray();
         MsgPackScanner scanner = default;
@@ -115,14 +115,14 @@ public sealed class MsgPackScannerTests
     }
 
     [Fact]
-    public void Arbitrary_bytes_have_the_same_end_however_they_are_cut()
+    public void Arbitrary_bytes_scan_the_same_for_any_split()
     {
         for (int seed = 0; seed < 2000; seed++)
         {
             var random = new Random(seed);
             byte[] bytes = new byte[random.Next(1, 80)];
             random.NextBytes(bytes);
-            // Codes that announce something are what is worth trying.
+            // Favor the type codes that are followed by a length or payload.
             for (int i = 0; i < bytes.Length; i++)
             {
                 if (random.Next(3) == 0) bytes[i] = (byte)random.Next(0xc0, 0xe0);

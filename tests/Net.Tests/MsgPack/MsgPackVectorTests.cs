@@ -5,7 +5,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Net.Tests.MsgPack;
 
-/// <summary>The scalar rows of the recorded codec behaviour, in both directions.</summary>
+/// <summary>Checks encoding and decoding of scalars against the recorded codec test vectors.</summary>
 public sealed partial class MsgPackVectorTests
 {
     public static TheoryData<string, string> EncodeRows() => Rows("codec-encode.hex", EncodeRow());
@@ -16,7 +16,8 @@ public sealed partial class MsgPackVectorTests
         foreach (string line in Lines("codec-decode.hex"))
         {
             Match match = DecodeRow().Match(line);
-            // Nil is the zero value of every field; the reference refuses it only for a bare number, which no message is.
+            // Nil decodes to the zero value of any field. The reference codec rejects nil only for a top-level number, which never occurs
+            // as a message.
             if (!match.Success || (match.Groups["hex"].Value == "c0" && match.Groups["type"].Value == "float64")) continue;
             rows.Add(match.Groups["hex"].Value.Replace(" ", ""), match.Groups["type"].Value, match.Groups["value"].Value);
         }

@@ -11,7 +11,7 @@ public sealed class MsgPackWriterTests
     [InlineData(31)]
     [InlineData(32)]
     [InlineData(70_000)]
-    public void Key_is_written_like_the_same_text(int length)
+    public void Key_is_encoded_like_a_string(int length)
     {
         var key = new ArrayBufferWriter<byte>();
         new MsgPackWriter(key).WriteKey(Enumerable.Repeat((byte)'k', length).ToArray());

@@ -5,13 +5,15 @@ using Consul.Fast.Net.Tests.Transport;
 
 namespace Consul.Fast.Net.Tests.Names;
 
-/// <summary>Names are looked up on few threads, and dead ones do not delay the others. The name server is played by the test.</summary>
+/// <summary>
+/// Checks that lookups use a bounded number of threads and that hanging lookups do not delay the others. Uses a fake name server.
+/// </summary>
 public sealed class NameResolverTests : IDisposable
 {
     private const int Threads = 8;
     private static readonly NameAnswer s_found = new([IPAddress.Parse("10.0.0.1")], null);
 
-    /// <summary>Opened when the silent name server is to answer.</summary>
+    /// <summary>Set to unblock the hanging lookups.</summary>
     private readonly ManualResetEventSlim _answers = new();
     private readonly ConcurrentQueue<string> _asked = [];
     private readonly NameResolver _resolver;
@@ -22,7 +24,7 @@ public sealed class NameResolverTests : IDisposable
     public void Dispose() => _answers.Set();
 
     [Fact]
-    public async Task Addresses_need_no_thread()
+    public async Task IP_literals_need_no_lookup()
     {
         Assert.Equal([IPAddress.Parse("10.1.2.3")], (await _resolver.ResolveAsync("10.1.2.3", default)).Addresses);
         Assert.Equal([IPAddress.IPv6Loopback], (await _resolver.ResolveAsync("::1", default)).Addresses);
@@ -31,7 +33,7 @@ public sealed class NameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Equal_names_are_looked_up_once_at_a_time()
+    public async Task Concurrent_lookups_of_a_name_are_coalesced()
     {
         Task<NameAnswer>[] calls = [.. Enumerable.Range(0, 50).Select(_ => Resolve("dead"))];
         _answers.Set();
@@ -42,7 +44,7 @@ public sealed class NameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Dead_names_leave_threads_to_names_that_are_known_to_be_quick()
+    public async Task Hanging_lookups_do_not_starve_names_known_to_be_fast()
     {
         await Resolve("quick");
         Task<NameAnswer>[] dead = [.. Enumerable.Range(0, 100).Select(n => Resolve($"dead{n}"))];
@@ -53,9 +55,9 @@ public sealed class NameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Names_that_were_slow_leave_half_of_the_threads_to_new_ones()
+    public async Task Slow_names_use_at_most_half_of_the_threads()
     {
-        // Whatever was looked up before counts as slow.
+        // Every previously resolved name is classified as slow.
         var resolver = new NameResolver("test", Threads, Find) { SlowAfter = TimeSpan.Zero, Limit = Eventually.Limit };
         _answers.Set();
         await DeadAsync();
@@ -72,7 +74,7 @@ public sealed class NameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Name_that_nobody_waits_for_is_not_looked_up()
+    public async Task Canceled_queued_lookup_is_skipped()
     {
         Task<NameAnswer>[] dead = [.. Enumerable.Range(0, Threads).Select(n => Resolve($"dead{n}"))];
         using var cancellation = new CancellationTokenSource();
@@ -85,14 +87,14 @@ public sealed class NameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Caller_is_told_in_time()
+    public async Task Hanging_lookup_times_out()
     {
         var resolver = new NameResolver("test", Threads, Find) { Limit = TimeSpan.FromMilliseconds(20) };
         Assert.Equal("lookup dead: i/o timeout", (await resolver.ResolveAsync("dead", default)).Fault);
     }
 
     [Fact]
-    public async Task More_names_than_may_wait_are_refused()
+    public async Task Lookups_beyond_the_queue_limit_are_rejected()
     {
         Task<NameAnswer>[] dead = [.. Enumerable.Range(0, NameResolver.WaitingMax + Threads - 1).Select(n => Resolve($"dead{n}"))];
         Assert.Equal("lookup late: too many names are being looked up", (await Resolve("late")).Fault);
@@ -105,11 +107,11 @@ public sealed class NameResolverTests : IDisposable
     [InlineData("name.invalid")]
     [InlineData("a b")]
     [InlineData("x..y")]
-    public async Task Unknown_host_is_told_by_name(string host) =>
+    public async Task Unknown_host_error_names_the_host(string host) =>
         Assert.StartsWith($"lookup {host}: ", (await NameResolver.Cluster.ResolveAsync(host, default)).Fault, StringComparison.Ordinal);
 
     [Fact]
-    public async Task System_knows_this_host()
+    public async Task System_resolver_resolves_localhost()
     {
         NameAnswer answer = await NameResolver.Cluster.ResolveAsync("localhost", default);
         Assert.NotEmpty(answer.Addresses);

@@ -24,7 +24,7 @@ public sealed class ProtobufTests
         rounds: 20_000);
 
     [Fact]
-    public void Numbers_and_texts_arrive() => Gen.Select(Gen.Long, Gen.ULong, Gen.String, Gen.Double).Holds(
+    public void Numbers_and_strings_round_trip() => Gen.Select(Gen.Long, Gen.ULong, Gen.String, Gen.Double).Holds(
         static (signed, unsigned, text, real) =>
         {
             var writer = new ProtobufWriter();
@@ -56,7 +56,7 @@ public sealed class ProtobufTests
     [InlineData(16_383)]
     [InlineData(16_384)]
     [InlineData(3_000_000)]
-    public void Part_of_any_length_gets_the_shortest_prefix(int length)
+    public void Nested_message_gets_the_shortest_length_prefix(int length)
     {
         var writer = new ProtobufWriter();
         int part = writer.Begin(1);
@@ -78,7 +78,7 @@ public sealed class ProtobufTests
     [InlineData("00")]
     [InlineData("0801")]
     [InlineData("0900")]
-    public void Text_is_read_where_one_is_and_nowhere_else(string hex)
+    public void Reading_a_malformed_string_field_fails(string hex)
     {
         var reader = new ProtobufReader(Convert.FromHexString(hex));
         reader.ReadTag();

@@ -6,7 +6,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>A server under test behind a real port. Its end proves that no block leaked.</summary>
+/// <summary>An RPC server listening on a real port. Disposal checks that no block leaked.</summary>
 internal sealed class LoopbackServer : IAsyncDisposable
 {
     private readonly TestPort _port;
@@ -26,10 +26,10 @@ internal sealed class LoopbackServer : IAsyncDisposable
 
     public int Accepted => _handlers.Connections.Count;
 
-    /// <summary>Connections that nobody has broken.</summary>
+    /// <summary>The number of connections that are still open.</summary>
     public int Open => _handlers.Connections.Count(static connection => connection.CloseReason is null);
 
-    /// <summary>Breaks all connections.</summary>
+    /// <summary>Aborts all connections.</summary>
     public void Kill()
     {
         foreach (TcpConnection connection in _handlers.Connections) connection.Abort(CloseReason.Shutdown);

@@ -4,20 +4,20 @@ using Consul.Fast.Net.Rpc;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>Sessions in memory whose streams a server under test serves, or a test by hand.</summary>
+/// <summary>Creates in-memory sessions whose streams are served by a test server or manually by the test.</summary>
 internal sealed class MemoryConnector(ServerUnderTest? server = null) : IRpcConnector
 {
     public static readonly RpcServerAddress Address = new("dc1", "one", new IPEndPoint(IPAddress.Loopback, 8300), 2);
 
-    /// <summary>Every session made, in order.</summary>
+    /// <summary>All sessions, in creation order.</summary>
     public ConcurrentQueue<MemorySession> Sessions { get; } = new();
 
     public int Dials { get; private set; }
 
-    /// <summary>When set, dials fail with this text.</summary>
+    /// <summary>When set, dials fail with this error.</summary>
     public string? Error { get; set; }
 
-    /// <summary>When set, dials wait for it.</summary>
+    /// <summary>When set, dials wait for this task.</summary>
     public Task? Gate { get; set; }
 
     public async ValueTask<RpcConnected> ConnectAsync(RpcServerAddress address, CancellationToken cancellation)
@@ -36,10 +36,10 @@ internal sealed class MemorySession(ServerUnderTest? server) : IRpcSession
 {
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>The callers' ends of all streams opened, in order.</summary>
+    /// <summary>The client ends of all opened streams, in order.</summary>
     public List<MemoryRpcStream> Callers { get; } = [];
 
-    /// <summary>The servers' ends; without a server the test answers on them.</summary>
+    /// <summary>The server ends of the streams. Without a server, the test writes the replies.</summary>
     public List<MemoryRpcStream> Servers { get; } = [];
 
     public string? OpenFailure { get; set; }
@@ -48,10 +48,10 @@ internal sealed class MemorySession(ServerUnderTest? server) : IRpcSession
 
     public Task Completion => _completion.Task;
 
-    /// <summary>A flush waits while so many bytes are unread; zero for never.</summary>
+    /// <summary>A flush blocks while this many bytes are unread; zero disables backpressure.</summary>
     public int PauseBytes { get; set; }
 
-    /// <summary>When set, no stream opens at once.</summary>
+    /// <summary>When set, opening a stream waits for this task.</summary>
     public Task? OpenGate { get; set; }
 
     public bool TryOpenStream(out IRpcStream? stream)
@@ -82,7 +82,7 @@ internal sealed class MemorySession(ServerUnderTest? server) : IRpcSession
         return default;
     }
 
-    /// <summary>The connection is gone: every stream ends.</summary>
+    /// <summary>Simulates a lost connection, which closes every stream.</summary>
     public void Kill(string reason)
     {
         CloseText ??= reason;

@@ -4,8 +4,7 @@ using Consul.Fast.Net.Rpc;
 namespace Consul.Fast.Net.Tests.Rpc;
 
 /// <summary>
-/// One end of a stream in memory. Everything a write causes at the other end runs inside the flush, so a whole exchange is one
-/// thread's work.
+/// One end of an in-memory stream. The other end processes a write synchronously within the flush, so a whole exchange runs on one thread.
 /// </summary>
 internal sealed class MemoryRpcStream : IRpcStream
 {
@@ -63,7 +62,7 @@ internal sealed class MemoryRpcStream : IRpcStream
         Failure ??= "stream closed";
         _outgoing.Writer.Complete();
         _incoming.Writer.Complete();
-        // A flush that waits for a reader ends as well.
+        // Also cancel a flush that is blocked on the reader.
         _outgoing.Writer.CancelPendingFlush();
     }
 

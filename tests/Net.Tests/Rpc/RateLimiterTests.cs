@@ -7,7 +7,7 @@ public sealed class RateLimiterTests
     private readonly ManualTime _time = new();
 
     [Fact]
-    public void A_bucket_gives_its_burst_and_then_its_rate()
+    public void A_bucket_allows_its_burst_then_refills_at_its_rate()
     {
         var limiter = new RateLimiter(10, 3, _time);
         Assert.Equal(3, Take(limiter, 10));
@@ -20,10 +20,10 @@ public sealed class RateLimiterTests
     }
 
     [Fact]
-    public void A_negative_rate_is_no_limit() => Assert.Equal(1000, Take(new RateLimiter(-1, 0, _time), 1000));
+    public void A_negative_rate_means_unlimited() => Assert.Equal(1000, Take(new RateLimiter(-1, 0, _time), 1000));
 
     [Fact]
-    public void A_rate_of_zero_gives_the_burst_only()
+    public void A_rate_of_zero_allows_only_the_burst()
     {
         var limiter = new RateLimiter(0, 2, _time);
         Assert.Equal(2, Take(limiter, 10));
@@ -32,7 +32,7 @@ public sealed class RateLimiterTests
     }
 
     [Fact]
-    public void New_limits_take_effect_at_once()
+    public void New_limits_take_effect_immediately()
     {
         var limiter = new RateLimiter(1, 1, _time);
         Assert.Equal(1, Take(limiter, 10));
@@ -43,7 +43,7 @@ public sealed class RateLimiterTests
     }
 
     [Fact]
-    public void Threads_together_get_no_more_than_there_is()
+    public void Concurrent_callers_never_exceed_the_burst()
     {
         var limiter = new RateLimiter(0, 1000, _time);
         int taken = 0;

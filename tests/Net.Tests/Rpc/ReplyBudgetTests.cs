@@ -7,7 +7,7 @@ public sealed class ReplyBudgetTests
     private const long Unit = ReplyShare.AlwaysMax;
 
     [Fact]
-    public async Task Connection_over_its_share_waits_until_its_answers_leave()
+    public async Task Connection_over_its_share_waits_until_its_replies_are_sent()
     {
         var budget = new ReplyBudget(100 * Unit, 10 * Unit);
         ReplyShare share = budget.NewShare();
@@ -21,7 +21,7 @@ public sealed class ReplyBudgetTests
     }
 
     [Fact]
-    public async Task Full_budget_holds_large_holders_and_spares_small_ones()
+    public async Task Full_budget_blocks_large_shares_but_not_small_ones()
     {
         var budget = new ReplyBudget(20 * Unit, 15 * Unit);
         ReplyShare greedy = budget.NewShare();
@@ -38,7 +38,7 @@ public sealed class ReplyBudgetTests
     }
 
     [Fact]
-    public async Task Wait_ends_with_the_server()
+    public async Task Wait_is_canceled_on_server_shutdown()
     {
         var budget = new ReplyBudget(Unit, Unit);
         ReplyShare share = budget.NewShare();

@@ -6,7 +6,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>Calls whose caller goes before they are answered: they end, and nothing is encoded for nobody.</summary>
+/// <summary>Checks that RPCs whose caller disconnects before the reply complete without encoding a reply.</summary>
 public sealed class RpcAbandonedCallTests
 {
     private const string Name = "Test.Counted";
@@ -18,7 +18,7 @@ public sealed class RpcAbandonedCallTests
     private int _encoded;
 
     [Fact]
-    public async Task A_call_of_a_reset_stream_ends_without_an_answer()
+    public async Task A_call_on_a_reset_stream_completes_without_a_reply()
     {
         await using var server = new ServerUnderTest(null, Counted());
         var stream = new ServedStream(server);
@@ -60,7 +60,7 @@ public sealed class RpcAbandonedCallTests
     }
 
     [Fact]
-    public async Task A_caller_that_only_closed_its_direction_is_answered()
+    public async Task A_half_closed_caller_still_gets_its_reply()
     {
         await using var server = new ServerUnderTest(null, Counted());
         (MemoryEnd peer, Task served) = Connect(server);
@@ -90,7 +90,7 @@ public sealed class RpcAbandonedCallTests
             writer.WriteBytes(reply.Value);
         });
 
-    /// <summary>A session whose peer takes little before it has to read.</summary>
+    /// <summary>Opens a session with a small buffer, so the server blocks early if the peer does not read.</summary>
     private static (MemoryEnd Peer, Task Served) Connect(ServerUnderTest server)
     {
         var connection = new MemoryDuplex(capacity: 64 * 1024);

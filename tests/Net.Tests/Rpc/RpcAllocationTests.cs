@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>A small call allocates nothing once everything has been used before.</summary>
+/// <summary>Checks that a small RPC allocates nothing after warm-up.</summary>
 [Collection("Alone")]
 public sealed class RpcAllocationTests
 {
@@ -23,7 +23,7 @@ public sealed class RpcAllocationTests
         using var cancel = new CancellationTokenSource();
         CancellationToken token = cancelable ? cancel.Token : CancellationToken.None;
         Assert.True((await pool.CallAsync(MemoryConnector.Address, TestMethods.PingCall, default, token)).IsSuccess);
-        // Once the connection is there, every call ends on the thread that makes it.
+        // Once connected, every RPC completes synchronously on the calling thread.
         Call(pool, token);
         int rounds = 1;
         long least = Allocations.Least(() =>
@@ -32,7 +32,7 @@ public sealed class RpcAllocationTests
             rounds++;
         });
         Assert.Equal(0, least);
-        // What the counter of the test itself keeps must not hide anything.
+        // Verify the request count, so that the test's own metrics sink cannot mask anything.
         Assert.Equal((rounds * Calls) + 1, server.Metrics[RpcMetricNames.Request]);
     }
 
@@ -48,7 +48,7 @@ public sealed class RpcAllocationTests
             new RpcDialer(new TcpDialer()), new RpcPoolSettings { Datacenter = "dc1", IdleStreamsMax = 64 }, timers, NullLogger.Instance);
         var method = new RpcMethodCall<RpcNothing, RpcNothing>(name, RpcCodecs.WriteNothing, RpcCodecs.ReadNothing);
         long least = long.MaxValue;
-        // The rest of the process allocates now and then; what the calls allocate they allocate each time.
+        // Take the minimum: the rest of the process allocates only occasionally, while RPC allocations would show in every round.
         for (int round = 0; round < 30 && least > parallel * 2000; round++)
         {
             long before = GC.GetTotalAllocatedBytes(precise: true);
@@ -56,7 +56,7 @@ public sealed class RpcAllocationTests
             least = Math.Min(least, GC.GetTotalAllocatedBytes(precise: true) - before);
         }
 
-        // The tasks of the callers themselves, and nothing per call.
+        // Allows for the callers' own tasks, but for no per-RPC allocation.
         Assert.InRange(least, 0, parallel * 2000);
     }
 
@@ -76,6 +76,6 @@ public sealed class RpcAllocationTests
     }
 }
 
-/// <summary>Tests that measure the process run by themselves.</summary>
+/// <summary>A collection for tests that take process-wide measurements and must not run in parallel.</summary>
 [CollectionDefinition("Alone", DisableParallelization = true)]
 public sealed class AloneCollection;

@@ -14,7 +14,7 @@ public sealed class RpcErrorsTests
     [InlineData("rpc error making call: connection reset", false)]
     [InlineData("EOF in a text", false)]
     [InlineData("Permission denied", false)]
-    public void Lost_connections_are_told_by_their_text(string error, bool lost) => Assert.Equal(lost, RpcErrors.IsEofLike(error));
+    public void Lost_connections_are_detected_by_error_message(string error, bool lost) => Assert.Equal(lost, RpcErrors.IsEofLike(error));
 
     [Theory]
     [InlineData("rpc error making call: No cluster leader", true, true)]
@@ -22,7 +22,7 @@ public sealed class RpcErrorsTests
     [InlineData("rpc error making call: EOF", true, false)]
     [InlineData("node is not the leader", false, false)]
     [InlineData("rpc error making call: Permission denied", false, false)]
-    public void Calls_are_repeated_when_that_is_safe(string error, bool read, bool write)
+    public void Calls_are_retried_only_when_safe(string error, bool read, bool write)
     {
         Assert.Equal(read, RpcErrors.CanRetry(isRead: true, error));
         Assert.Equal(write, RpcErrors.CanRetry(isRead: false, error));

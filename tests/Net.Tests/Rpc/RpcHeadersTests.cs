@@ -68,11 +68,11 @@ public sealed class RpcHeadersTests
     [InlineData("81 01 01")]
     [InlineData("82 a3536571 01")]
     [InlineData("")]
-    public void What_is_no_header_is_refused(string hex) =>
+    public void Invalid_header_is_rejected(string hex) =>
         Assert.False(RpcHeaders.TryReadRequest(Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal)), out _, out _));
 
     [Fact]
-    public void The_largest_number_and_a_long_error_come_back()
+    public void Max_sequence_number_and_a_long_error_round_trip()
     {
         var output = new ArrayBufferWriter<byte>();
         string error = new('ä', 70_000);

@@ -10,7 +10,7 @@ public sealed class RpcMessageReaderTests
     private const long NoLimit = long.MaxValue;
 
     [Fact]
-    public async Task Values_in_one_piece_are_given_out_where_they_lie()
+    public async Task Contiguous_values_are_returned_without_copying()
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(new byte[] { 0x82, 0xa1, 0x61, 0x01, 0xa1, 0x62, 0x02, 0xa3, 0x61, 0x62, 0x63 });
@@ -31,7 +31,7 @@ public sealed class RpcMessageReaderTests
     [InlineData(1)]
     [InlineData(3)]
     [InlineData(4096)]
-    public async Task Values_of_any_size_come_whole_through_a_pipe_that_holds_little(int segment)
+    public async Task Values_of_any_size_are_reassembled_from_a_small_pipe(int segment)
     {
         var options = new PipeOptions(new SmallBlocks(segment), pauseWriterThreshold: 64, resumeWriterThreshold: 32, minimumSegmentSize: 1);
         var pipe = new Pipe(options);
@@ -50,7 +50,7 @@ public sealed class RpcMessageReaderTests
     }
 
     [Fact]
-    public async Task The_end_inside_a_value_is_not_an_end()
+    public async Task EOF_inside_a_value_is_reported_as_truncated()
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(new byte[] { 0xa3, 0x61 });
@@ -61,7 +61,7 @@ public sealed class RpcMessageReaderTests
     [Theory]
     [InlineData("c1")]
     [InlineData("92c1")]
-    public async Task What_is_no_msgpack_is_refused(string hex)
+    public async Task Invalid_msgpack_is_rejected(string hex)
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(Convert.FromHexString(hex));
@@ -69,7 +69,7 @@ public sealed class RpcMessageReaderTests
     }
 
     [Fact]
-    public async Task A_value_above_the_limit_is_refused_before_it_has_come()
+    public async Task An_oversized_value_is_rejected_before_it_is_received()
     {
         var pipe = new Pipe();
         await pipe.Writer.WriteAsync(new byte[] { 0xdb, 0x00, 0x10, 0x00, 0x00, 0x00 });
@@ -77,7 +77,7 @@ public sealed class RpcMessageReaderTests
     }
 
     [Fact]
-    public async Task A_lie_about_a_length_reserves_little()
+    public async Task A_huge_declared_length_allocates_little()
     {
         var pipe = new Pipe();
         var reader = new RpcMessageReader(pipe.Reader);
@@ -123,7 +123,7 @@ public sealed class RpcMessageReaderTests
         return payload;
     }
 
-    /// <summary>Blocks of exactly one size, so that values lie in many pieces.</summary>
+    /// <summary>A pool of fixed-size blocks, so that values span many segments.</summary>
     private sealed class SmallBlocks(int size) : MemoryPool<byte>
     {
         public override int MaxBufferSize => size;

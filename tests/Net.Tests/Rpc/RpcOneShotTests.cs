@@ -5,7 +5,7 @@ namespace Consul.Fast.Net.Tests.Rpc;
 public sealed class RpcOneShotTests
 {
     [Fact]
-    public async Task A_call_gets_its_value()
+    public async Task A_call_returns_its_result()
     {
         await using var server = new ServerUnderTest();
         RpcResponse<byte[]> response = await CallAsync(server, TestMethods.EchoCall, new byte[100_000]);
@@ -14,7 +14,7 @@ public sealed class RpcOneShotTests
     }
 
     [Fact]
-    public async Task An_error_comes_without_a_prefix()
+    public async Task A_server_error_has_no_prefix()
     {
         await using var server = new ServerUnderTest();
         RpcResponse<byte[]> response = await CallAsync(server, TestMethods.FailCall, "Auto Config is disabled"u8.ToArray());
@@ -28,7 +28,7 @@ public sealed class RpcOneShotTests
     [InlineData("06", RpcErrors.UndecodableReply)]
     [InlineData("80", "EOF")]
     [InlineData("8005", RpcErrors.UndecodableReply)]
-    public async Task A_broken_answer_is_an_error(string hex, string error)
+    public async Task A_malformed_reply_is_an_error(string hex, string error)
     {
         (MemoryRpcStream caller, MemoryRpcStream other) = MemoryRpcStream.Create();
         await other.Output.WriteAsync(Convert.FromHexString(hex));
@@ -38,7 +38,7 @@ public sealed class RpcOneShotTests
     }
 
     [Fact]
-    public async Task A_call_can_be_given_up()
+    public async Task A_call_can_be_canceled()
     {
         (MemoryRpcStream caller, _) = MemoryRpcStream.Create();
         using var cancel = new CancellationTokenSource();

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>Client and server over real sockets and multiplexed sessions.</summary>
+/// <summary>Tests the RPC client and server over real sockets and multiplexed sessions.</summary>
 public sealed class RpcOverTcpTests : AsyncDisposableTest
 {
     private readonly TimerWheel _timers = new();
@@ -42,7 +42,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Calls_of_all_sizes_at_once_get_their_own_answers()
+    public async Task Concurrent_calls_of_all_sizes_get_their_own_replies()
     {
         Task[] callers = [.. Enumerable.Range(0, 64).Select(CallManyAsync)];
         await Task.WhenAll(callers).WaitAsync(TimeSpan.FromSeconds(60));
@@ -52,7 +52,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_value_far_above_the_window_comes_back()
+    public async Task A_value_far_larger_than_the_window_round_trips()
     {
         byte[] value = new byte[20_000_000];
         new Random(1).NextBytes(value);
@@ -62,7 +62,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Calls_given_up_at_any_time_leave_the_connection_usable()
+    public async Task Calls_canceled_at_any_time_leave_the_connection_usable()
     {
         var random = new Random(5);
         for (int i = 0; i < 200; i++)
@@ -81,7 +81,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Every_call_ends_while_connections_break_and_callers_give_up()
+    public async Task Every_call_completes_despite_disconnects_and_cancellations()
     {
         using var over = new CancellationTokenSource();
         Task breaking = BreakAsync(over.Token);
@@ -89,7 +89,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         await Task.WhenAll(Enumerable.Range(0, 32).Select(seed => CallRecklesslyAsync(seed, outcomes))).WaitAsync(TimeSpan.FromSeconds(60));
         await over.CancelAsync();
         await breaking;
-        // The last connection may be broken without this side knowing it yet; the one after it is not.
+        // The client may not have noticed yet that the last connection was aborted. The next connection is healthy.
         await Eventually.TrueAsync(() => _pool.Connections == 0 || _server.Open == 1, "broken connections leave the pool");
         await PingAsync();
         Assert.True(outcomes[(int)RpcOutcome.Success] > 0);
@@ -100,7 +100,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_lost_connection_ends_its_calls_and_the_next_call_dials()
+    public async Task A_lost_connection_fails_its_calls_and_the_next_call_redials()
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> call = _pool.CallAsync(_server.Address, _gated, []).AsTask();
@@ -113,7 +113,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_drain_finishes_what_runs_and_takes_nothing_new()
+    public async Task Drain_finishes_in_flight_calls_and_rejects_new_ones()
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> running = _pool.CallAsync(_server.Address, _gated, [1]).AsTask();
@@ -131,7 +131,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_drain_cuts_off_what_does_not_end_in_time()
+    public async Task Drain_aborts_calls_that_exceed_its_timeout()
     {
         Task<RpcResponse<byte[]>> running = _pool.CallAsync(_server.Address, _gated, [1]).AsTask();
         await Eventually.TrueAsync(() => _server.UnderTest.Server.InFlight == 1, "the call runs");

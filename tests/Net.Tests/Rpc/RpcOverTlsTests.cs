@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>Calls inside TLS: pooled with the dialer's certificate, and single ones without any.</summary>
+/// <summary>Tests RPCs over TLS: pooled RPCs with the dialer's certificate, and one-shot insecure RPCs without a certificate.</summary>
 public sealed class RpcOverTlsTests : AsyncDisposableTest
 {
     private readonly TimerWheel _timers = new();
@@ -52,7 +52,7 @@ public sealed class RpcOverTlsTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_call_without_certificate_has_a_connection_of_its_own()
+    public async Task An_insecure_call_uses_a_dedicated_connection()
     {
         for (int i = 1; i <= 2; i++)
         {
@@ -64,7 +64,7 @@ public sealed class RpcOverTlsTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Errors_of_a_call_without_certificate_have_their_own_prefixes()
+    public async Task Insecure_call_errors_have_the_rpcinsecure_prefix()
     {
         byte[] text = "Auto Config is disabled"u8.ToArray();
         RpcResponse<byte[]> refused = await _pool.CallInsecureAsync(_server.Address, TestMethods.FailCall, text).InTimeAsync();

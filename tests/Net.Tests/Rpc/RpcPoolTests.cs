@@ -44,7 +44,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     [InlineData(100)]
     [InlineData(16 * 1024)]
     [InlineData(3_000_000)]
-    public async Task A_value_comes_back_from_either_kind_of_method(int size)
+    public async Task A_value_round_trips_through_inline_and_pooled_methods(int size)
     {
         byte[] value = new byte[size];
         new Random(size).NextBytes(value);
@@ -57,7 +57,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Calls_one_after_the_other_share_a_stream_and_parallel_ones_have_their_own()
+    public async Task Sequential_calls_share_a_stream_and_parallel_calls_do_not()
     {
         for (int i = 0; i < 5; i++) await PingAsync();
         Assert.Single(First.Callers);
@@ -71,7 +71,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Calls_beyond_what_a_connection_takes_get_further_ones()
+    public async Task Calls_beyond_the_per_connection_limit_open_more_connections()
     {
         var settings = new RpcPoolSettings { Datacenter = "dc1", CallsMax = 10 };
         await using var pool = new RpcPool(_connector, settings, _timers, NullLogger.Instance);
@@ -90,7 +90,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task No_more_streams_than_the_cap_are_kept()
+    public async Task Idle_streams_above_the_cap_are_closed()
     {
         await PingAsync();
         Task<RpcResponse<byte[]>>[] parallel = [.. Enumerable.Range(0, 7).Select(_ => _pool.CallAsync(s_address, _gated, []).AsTask())];
@@ -116,7 +116,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task An_error_of_the_server_has_the_prefix_and_costs_the_stream_only()
+    public async Task A_server_error_is_prefixed_and_closes_only_the_stream()
     {
         RpcResponse<byte[]> response = await _pool.CallAsync(s_address, TestMethods.FailCall, "Must provide key"u8.ToArray()).InTimeAsync();
         Assert.Equal(RpcOutcome.Refused, response.Outcome);
@@ -130,7 +130,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     [Theory]
     [InlineData("rpc error making call: EOF")]
     [InlineData("write failed: stream closed")]
-    public async Task An_error_that_means_a_lost_connection_drops_the_own_one(string error)
+    public async Task An_EOF_like_server_error_drops_the_pooled_connection(string error)
     {
         RpcResponse<byte[]> response =
             await _pool.CallAsync(s_address, TestMethods.FailCall, System.Text.Encoding.UTF8.GetBytes(error)).InTimeAsync();
@@ -154,7 +154,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_connection_lost_in_a_call_is_an_end_of_file()
+    public async Task A_connection_lost_during_a_call_returns_EOF()
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> waiting = _pool.CallAsync(s_address, _gated, []).AsTask();
@@ -168,7 +168,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_stream_that_ended_while_free_is_not_used()
+    public async Task A_stream_closed_while_idle_is_not_reused()
     {
         await PingAsync();
         First.Servers[0].Close();
@@ -196,7 +196,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task One_caller_dials_and_all_learn_why_that_failed()
+    public async Task Concurrent_callers_share_one_dial_and_its_error()
     {
         var gate = new TaskCompletionSource();
         _connector.Gate = gate.Task;
@@ -230,7 +230,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_server_of_the_first_protocol_version_is_refused_without_a_dial()
+    public async Task A_server_with_protocol_version_1_is_rejected_without_a_dial()
     {
         RpcResponse<RpcNothing> response = await _pool.CallAsync(s_address with { ProtocolVersion = 1 }, TestMethods.PingCall, default);
         Assert.Equal(
@@ -239,7 +239,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Servers_have_connections_of_their_own()
+    public async Task Each_server_has_its_own_connection()
     {
         await PingAsync();
         Assert.True((await _pool.CallAsync(s_address with { Node = "two" }, TestMethods.PingCall, default).InTimeAsync()).IsSuccess);
@@ -247,7 +247,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_call_given_up_resets_its_stream_and_leaves_the_others()
+    public async Task A_canceled_call_resets_only_its_own_stream()
     {
         await PingAsync();
         using var cancel = new CancellationTokenSource();
@@ -265,7 +265,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_call_that_is_given_up_before_it_starts_sends_nothing()
+    public async Task A_call_canceled_before_it_starts_sends_nothing()
     {
         var canceled = new CancellationToken(canceled: true);
         RpcResponse<RpcNothing> response = await _pool.CallAsync(s_address, TestMethods.PingCall, default, canceled);
@@ -274,7 +274,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_call_can_be_given_up_while_it_waits_for_a_stream()
+    public async Task A_call_can_be_canceled_while_it_waits_for_a_stream()
     {
         await PingAsync();
         First.Servers[0].Close();
@@ -289,7 +289,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task An_idle_connection_is_closed_after_its_time_and_not_while_a_call_runs()
+    public async Task A_connection_is_closed_after_the_idle_timeout_but_not_during_a_call()
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> waiting = _pool.CallAsync(s_address, _gated, []).AsTask();
@@ -313,7 +313,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task An_answer_before_the_request_was_read_waits_for_the_flush_or_ends_it(bool error)
+    public async Task An_early_reply_waits_for_the_request_flush_and_an_error_aborts_it(bool error)
     {
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
@@ -341,7 +341,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_call_can_be_given_up_while_its_request_waits_for_the_window()
+    public async Task A_call_can_be_canceled_while_its_request_waits_for_the_window()
     {
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
@@ -358,7 +358,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task An_answer_nobody_asked_for_costs_the_stream()
+    public async Task An_unsolicited_reply_closes_the_stream()
     {
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
@@ -376,7 +376,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Arbitrary_answers_end_the_call_and_never_throw()
+    public async Task Arbitrary_replies_complete_the_call_and_never_throw()
     {
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
@@ -404,7 +404,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     [InlineData("c1")]
     [InlineData("06")]
     [InlineData("83a54572726f7201")]
-    public async Task An_undecodable_answer_is_an_error_of_the_call(string hex)
+    public async Task An_undecodable_reply_fails_the_call(string hex)
     {
         var connector = new MemoryConnector();
         await using RpcPool pool = NewPool(connector);
@@ -418,7 +418,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_request_that_cannot_be_encoded_is_the_callers_exception()
+    public async Task A_request_encoding_exception_is_thrown_to_the_caller()
     {
         var method = new RpcMethodCall<int, RpcNothing>(
             "Status.Ping", static (_, _) => throw new InvalidDataException("broken"), RpcCodecs.ReadNothing);
@@ -429,7 +429,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Disposal_ends_calls_and_refuses_new_ones()
+    public async Task Disposal_fails_in_flight_calls_and_rejects_new_ones()
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> waiting = _pool.CallAsync(s_address, _gated, []).AsTask();
@@ -442,7 +442,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task A_call_without_certificate_stays_in_its_datacenter()
+    public async Task An_insecure_call_cannot_cross_datacenters()
     {
         RpcServerAddress address = s_address with { Datacenter = "dc2" };
         RpcResponse<RpcNothing> response = await _pool.CallInsecureAsync(address, TestMethods.PingCall, default);
@@ -457,19 +457,19 @@ public sealed class RpcPoolTests : AsyncDisposableTest
 
     private async Task PingAsync() => Assert.Null((await _pool.CallAsync(s_address, TestMethods.PingCall, default).InTimeAsync()).Error);
 
-    /// <summary>The first session, once it has a stream.</summary>
+    /// <summary>Waits until a stream is open and returns the first session.</summary>
     private static async Task<MemorySession> SessionOfAsync(MemoryConnector connector)
     {
         await Eventually.TrueAsync(() => connector.Sessions.Any(static session => session.Servers.Count > 0), "a stream");
         return connector.Sessions.First();
     }
 
-    /// <summary>Moves the clock and waits until the pool has looked at it.</summary>
+    /// <summary>Advances the clock and waits until the pool's timer has run.</summary>
     private async Task TickAsync(TimeSpan time)
     {
         _time.Advance(time);
         int ticks = 0;
-        // The look-out of the pool is an entry of the wheel; one of our own that is due no sooner fires with it or after it.
+        // The pool's idle reaper is a timer wheel entry. A probe that is due no earlier fires in the same tick or later.
         var probe = new Probe(() => Interlocked.Increment(ref ticks));
         _timers.Schedule(probe, TimeSpan.FromMilliseconds(1));
         _time.Advance(TimeSpan.FromSeconds(1.1));

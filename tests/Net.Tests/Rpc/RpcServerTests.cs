@@ -9,7 +9,7 @@ public sealed class RpcServerTests
     private const string Gated = "Test.Gated";
 
     [Fact]
-    public async Task Requests_of_a_stream_are_answered_in_order()
+    public async Task Requests_on_a_stream_get_replies_in_order()
     {
         var gate = new TaskCompletionSource();
         await using var server = new ServerUnderTest(null, GatedMethod(gate.Task));
@@ -23,7 +23,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task A_waiting_call_holds_back_its_own_stream_only()
+    public async Task A_pending_call_blocks_only_its_own_stream()
     {
         var gate = new TaskCompletionSource();
         await using var server = new ServerUnderTest(null, GatedMethod(gate.Task));
@@ -38,7 +38,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task A_caller_that_goes_away_does_not_cancel_its_call()
+    public async Task A_caller_disconnect_does_not_cancel_its_call()
     {
         var gate = new TaskCompletionSource();
         CancellationToken seen = default;
@@ -61,7 +61,7 @@ public sealed class RpcServerTests
     [Theory]
     [InlineData(RpcScheduling.Inline, true)]
     [InlineData(RpcScheduling.ThreadPool, false)]
-    public async Task A_method_runs_where_it_wants_to(RpcScheduling scheduling, bool onReadingThread)
+    public async Task A_method_runs_according_to_its_scheduling_mode(RpcScheduling scheduling, bool onReadingThread)
     {
         int thread = 0;
         await using var server = new ServerUnderTest(null, TestMethods.Bytes("Test.Where", scheduling, (_, _) =>
@@ -70,7 +70,7 @@ public sealed class RpcServerTests
             return new(Array.Empty<byte>());
         }));
         bool same = false;
-        // A thread of its own cannot be the one of the pool by chance.
+        // Use a dedicated thread, which cannot happen to be the thread pool thread that runs the method.
         var sender = new Thread(() =>
         {
             var stream = new ServedStream(server);
@@ -88,7 +88,7 @@ public sealed class RpcServerTests
     [InlineData("c1")]
     [InlineData("a3616263")]
     [InlineData("db00100000")]
-    public async Task An_undecodable_header_closes_the_stream_without_an_answer(string hex)
+    public async Task An_undecodable_header_closes_the_stream_without_a_reply(string hex)
     {
         await using var server = new ServerUnderTest();
         var stream = new ServedStream(server);
@@ -102,7 +102,7 @@ public sealed class RpcServerTests
     [InlineData(0)]
     [InlineData(1)]
     [InlineData(10)]
-    public async Task An_end_before_or_inside_a_header_is_no_error(int length)
+    public async Task EOF_before_or_inside_a_header_is_not_an_error(int length)
     {
         await using var server = new ServerUnderTest();
         var stream = new ServedStream(server);
@@ -113,7 +113,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task An_end_inside_a_body_is_answered_and_closes_the_stream()
+    public async Task EOF_inside_a_body_returns_an_error_and_closes_the_stream()
     {
         await using var server = new ServerUnderTest();
         var stream = new ServedStream(server);
@@ -124,7 +124,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task A_body_that_is_no_msgpack_is_answered_and_closes_the_stream()
+    public async Task An_invalid_msgpack_body_returns_an_error_and_closes_the_stream()
     {
         await using var server = new ServerUnderTest();
         var stream = new ServedStream(server);
@@ -141,7 +141,7 @@ public sealed class RpcServerTests
     [InlineData("a161", 6)]
     [InlineData("c40161", 8)]
     [InlineData("d40100", 0xc)]
-    public async Task A_body_of_another_kind_is_named_by_its_number(string body, int kind)
+    public async Task A_body_of_the_wrong_type_reports_its_value_type(string body, int kind)
     {
         await using var server = new ServerUnderTest();
         var stream = new ServedStream(server);
@@ -152,7 +152,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task A_request_above_the_limit_is_refused_before_it_has_come()
+    public async Task An_oversized_request_is_rejected_before_it_is_received()
     {
         await using var server = new ServerUnderTest(new RpcServerSettings { MaxRequestBytes = 1000 });
         var stream = new ServedStream(server);
@@ -162,7 +162,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task An_error_of_a_method_keeps_the_stream()
+    public async Task A_handler_error_keeps_the_stream_open()
     {
         await using var server = new ServerUnderTest();
         var stream = new ServedStream(server);
@@ -175,7 +175,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task A_defect_of_a_method_is_logged_answered_and_closes_the_stream()
+    public async Task A_handler_exception_is_logged_reported_and_closes_the_stream()
     {
         await using var server = new ServerUnderTest(
             null,
@@ -196,7 +196,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task A_method_that_breaks_in_its_answer_resets_the_stream()
+    public async Task An_exception_while_encoding_the_reply_resets_the_stream()
     {
         await using var server = new ServerUnderTest(null, new RpcMethod<RpcNothing, byte[]>(
             "Test.Half",
@@ -211,7 +211,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task Calls_above_the_limit_are_refused_with_one_line_a_second()
+    public async Task Calls_above_the_limit_are_rejected_and_logged_once_a_second()
     {
         var gate = new TaskCompletionSource();
         await using var server = new ServerUnderTest(new RpcServerSettings { MaxInFlight = 2 }, GatedMethod(gate.Task));
@@ -232,7 +232,7 @@ public sealed class RpcServerTests
     }
 
     [Fact]
-    public async Task Names_decide_between_unknown_service_and_unknown_method()
+    public async Task Errors_distinguish_unknown_service_from_unknown_method()
     {
         await using var server = new ServerUnderTest(
             null, TestMethods.Bytes("A.B.C", RpcScheduling.Inline, static (request, _) => new(request)));

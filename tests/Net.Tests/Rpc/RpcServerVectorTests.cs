@@ -4,7 +4,9 @@ using Consul.Fast.Net.Tests.Captures;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>The server answers recorded requests with the recorded bytes, and ends a stream where the recorded one did.</summary>
+/// <summary>
+/// Checks that the server replies to captured requests with the captured bytes, and closes the stream at the same point as in the capture.
+/// </summary>
 public sealed class RpcServerVectorTests
 {
     private const string BadBody = "err-bad-body.hex";
@@ -38,7 +40,7 @@ public sealed class RpcServerVectorTests
     [InlineData("err-app.hex")]
     [InlineData(BadBody)]
     [InlineData("err-unknown-service.hex")]
-    public async Task Every_split_of_a_request_gets_the_same_answer(string name)
+    public async Task Every_split_of_a_request_gets_the_same_reply(string name)
     {
         var capture = Capture.Load(name);
         byte[] request = capture.Payload(Side.Caller);
@@ -55,7 +57,7 @@ public sealed class RpcServerVectorTests
     }
 
     [Fact]
-    public async Task One_byte_at_a_time_gets_the_same_answer()
+    public async Task One_byte_at_a_time_gets_the_same_reply()
     {
         var capture = Capture.Load("kvs-largevalue.hex");
         await using var server = new ServerUnderTest(null, Scripted(capture));
@@ -64,7 +66,7 @@ public sealed class RpcServerVectorTests
         await stream.ExpectAsync(capture.Payload(Side.Server));
     }
 
-    /// <summary>Methods that give the recorded answers one after the other, for those that the server itself does not answer.</summary>
+    /// <summary>Builds handlers that replay the captured replies in order, except for replies that the server generates itself.</summary>
     private static RpcMethod[] Scripted(Capture capture)
     {
         var answers = new Queue<(string Name, string? Error, byte[] Body)>();

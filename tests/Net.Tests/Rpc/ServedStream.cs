@@ -3,7 +3,7 @@ using Consul.Fast.Net.Tests.Transport;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>A stream of a server under test, driven by hand from the caller's end.</summary>
+/// <summary>A stream to a test server, driven manually from the client end.</summary>
 internal sealed class ServedStream
 {
     private readonly MemoryRpcStream _caller;
@@ -14,20 +14,20 @@ internal sealed class ServedStream
         Served = server.Server.ServeAsync(Stream, ServerUnderTest.Remote);
     }
 
-    /// <summary>The server's end.</summary>
+    /// <summary>The server end of the stream.</summary>
     public MemoryRpcStream Stream { get; }
 
-    /// <summary>Completes when the server has done with the stream.</summary>
+    /// <summary>Completes when the server has finished with the stream.</summary>
     public Task Served { get; }
 
     public async Task SendAsync(ReadOnlyMemory<byte> bytes) => await _caller.Output.WriteAsync(bytes);
 
-    /// <summary>Ends the caller's direction.</summary>
+    /// <summary>Half-closes the stream from the client end.</summary>
     public void Close() => _caller.Close();
 
     public void Reset() => _caller.Reset();
 
-    /// <summary>Takes exactly so many bytes.</summary>
+    /// <summary>Reads exactly the given number of bytes.</summary>
     public async Task<byte[]> ReceiveAsync(int count)
     {
         ReadResult result = await _caller.Input.ReadAtLeastAsync(count).AsTask().WaitAsync(Eventually.Limit);
@@ -41,7 +41,7 @@ internal sealed class ServedStream
     public async Task ExpectAsync(byte[] bytes) =>
         Assert.Equal(Convert.ToHexStringLower(bytes), Convert.ToHexStringLower(await ReceiveAsync(bytes.Length)));
 
-    /// <summary>Waits for the server to end the stream; nothing may come before.</summary>
+    /// <summary>Waits for the server to close the stream, and asserts that no data precedes the close.</summary>
     public async Task ExpectEndAsync()
     {
         await Served.InTimeAsync();
@@ -52,7 +52,7 @@ internal sealed class ServedStream
         Assert.True(Stream.IsReleased);
     }
 
-    /// <summary>True when nothing waits to be received now.</summary>
+    /// <summary>Returns true if no data is available to read.</summary>
     public bool IsSilent()
     {
         if (!_caller.Input.TryRead(out ReadResult result)) return true;

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 
-/// <summary>Methods that many tests serve and call.</summary>
+/// <summary>RPC methods shared by the tests.</summary>
 internal static class TestMethods
 {
     public static readonly RpcMethodCall<RpcNothing, RpcNothing> PingCall =
@@ -30,7 +30,9 @@ internal static class TestMethods
     public static RpcMethod Bytes(string name, RpcScheduling scheduling, RpcHandler<byte[], byte[]> handle) =>
         new RpcMethod<byte[], byte[]>(name, scheduling, ReadBytes, handle, WriteBytes);
 
-    /// <summary>Ping, two echoes and <c>Test.Fail</c>, which answers with its argument as the error text.</summary>
+    /// <summary>
+    /// Builds a registry with ping, two echo methods and <c>Test.Fail</c>, which returns its argument as the error message.
+    /// </summary>
     public static RpcRegistry Registry(params RpcMethod[] more)
     {
         RpcRegistry registry = new RpcRegistry()
@@ -49,7 +51,7 @@ internal static class TestMethods
 
     public static void WriteBytes(MsgPackWriter writer, RpcResult<byte[]> answer) => writer.WriteBytes(answer.Value);
 
-    /// <summary>Header and body of a request.</summary>
+    /// <summary>Encodes the header and body of a request.</summary>
     public static byte[] Request(ulong seq, string name, params ReadOnlySpan<byte> body)
     {
         var output = new ArrayBufferWriter<byte>();
@@ -58,7 +60,7 @@ internal static class TestMethods
         return output.WrittenSpan.ToArray();
     }
 
-    /// <summary>Header and body of a response without an error.</summary>
+    /// <summary>Encodes the header and body of a successful response.</summary>
     public static byte[] Success(ulong seq, string name, params ReadOnlySpan<byte> body)
     {
         var output = new ArrayBufferWriter<byte>();
@@ -75,7 +77,7 @@ internal static class TestMethods
     }
 }
 
-/// <summary>Keeps what is counted.</summary>
+/// <summary>A metrics sink that records counters.</summary>
 internal sealed class CountingMetrics : IMetrics
 {
     private readonly ConcurrentDictionary<string, StrongBox<int>> _counters = new();
@@ -96,7 +98,7 @@ internal sealed class CountingMetrics : IMetrics
     public IMetricSeries Series(MetricKind kind, string name, params MetricLabel[] labels) => NoMetrics.Instance;
 }
 
-/// <summary>Keeps the lines of the log.</summary>
+/// <summary>A logger that records log lines.</summary>
 internal sealed class ListLogger : ILogger
 {
     private readonly ConcurrentQueue<(LogLevel Level, int Id, string Text)> _lines = new();
@@ -113,7 +115,7 @@ internal sealed class ListLogger : ILogger
         _lines.Enqueue((logLevel, eventId.Id, formatter(state, exception)));
 }
 
-/// <summary>A clock that stands until it is moved; timers of the system still run.</summary>
+/// <summary>A clock that advances only manually. System timers still run.</summary>
 internal sealed class ManualTime : TimeProvider
 {
     private long _ticks = TimeSpan.TicksPerDay;
@@ -125,7 +127,7 @@ internal sealed class ManualTime : TimeProvider
     public void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
 }
 
-/// <summary>Awaits with a deadline.</summary>
+/// <summary>Extension methods that await with a timeout.</summary>
 internal static class Timely
 {
     public static Task<T> InTimeAsync<T>(this ValueTask<T> task) => task.AsTask().WaitAsync(Eventually.Limit);
@@ -135,7 +137,7 @@ internal static class Timely
     public static Task InTimeAsync(this Task task) => task.WaitAsync(Eventually.Limit);
 }
 
-/// <summary>A server for one test.</summary>
+/// <summary>An RPC server for a single test.</summary>
 internal sealed class ServerUnderTest : IAsyncDisposable
 {
     public static readonly System.Net.IPEndPoint Remote = new(System.Net.IPAddress.Loopback, 4242);

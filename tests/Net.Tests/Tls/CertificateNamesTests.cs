@@ -19,11 +19,11 @@ public sealed class CertificateNamesTests
     [InlineData("server.*.consul", false)]
     [InlineData("server.dc1.consul.", false)]
     [InlineData("", false)]
-    public void A_name_matches_whole_and_a_star_is_one_first_label(string pattern, bool matches) =>
+    public void Names_match_in_full_and_a_wildcard_covers_only_the_first_label(string pattern, bool matches) =>
         Assert.Equal(matches, CertificateNames.Matches([pattern], "server.dc1.consul"));
 
     [Fact]
-    public void Only_alternative_names_count()
+    public void Only_subject_alternative_names_are_used()
     {
         using var authority = new TestAuthority();
         using X509Certificate2 named = authority.Issue("server.dc1.consul", ["a.b", "c.d"]);

@@ -9,7 +9,7 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Net.Tests.Tls;
 
-/// <summary>Certificates name addresses for issuers, their status and revocations; nobody ever asks there.</summary>
+/// <summary>Checks that the issuer, OCSP and CRL URLs in certificates are never fetched.</summary>
 public sealed class ChainPoliciesTests : IDisposable
 {
     private readonly TestAuthority _authority = new();
@@ -33,7 +33,7 @@ public sealed class ChainPoliciesTests : IDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_fetched_from_addresses_in_certificates()
+    public async Task Urls_in_certificates_are_never_fetched()
     {
         using X509Certificate2 certificate = Addressed("ours");
         using TlsFiles files = TlsFiles.With(_authority, certificate);
@@ -41,7 +41,7 @@ public sealed class ChainPoliciesTests : IDisposable
         X509ChainPolicy shared = ChainPolicies.OfSystem();
         for (int i = 0; i < 2; i++)
         {
-            // Both ends of a connection of the cluster, then somebody who trusts the authorities of the system.
+            // First a cluster connection (both ends), then a client that trusts the system CAs.
             await MeetAsync(tls, stream => tls.ForDatacenter("dc1").RunAsync(stream, default).AsTask());
             await MeetAsync(tls, async stream =>
             {
@@ -54,7 +54,7 @@ public sealed class ChainPoliciesTests : IDisposable
         Assert.Empty(shared.ExtraStore);
         Assert.Empty(shared.ApplicationPolicy);
 
-        // The framework does ask when it is left to itself, so that this test would notice.
+        // Control: with its default policy the framework does fetch, which shows that this test can detect a fetch.
         using X509Certificate2 control = Addressed("control");
         using var chain = new X509Chain();
         await Task.Run(() => chain.Build(control)).WaitAsync(Eventually.Limit);
@@ -62,7 +62,7 @@ public sealed class ChainPoliciesTests : IDisposable
         Assert.All(_asked, static request => Assert.StartsWith("GET /control", request, StringComparison.Ordinal));
     }
 
-    /// <summary>A certificate whose issuer is known to nobody but the address in it.</summary>
+    /// <summary>Issues a certificate whose issuer is available only from the URL in the certificate.</summary>
     private X509Certificate2 Addressed(string path)
     {
         string address = $"http://{_listener.LocalEndPoint}/{path}";
@@ -101,7 +101,7 @@ public sealed class ChainPoliciesTests : IDisposable
         }
         catch (Exception exception) when (exception is SocketException or ObjectDisposedException)
         {
-            // The test is over.
+            // The listener was disposed at the end of the test.
         }
     }
 }

@@ -8,10 +8,10 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Tls;
 
-/// <summary>Every kind of certificate and key file that operators bring from elsewhere.</summary>
+/// <summary>Tests the certificate and key file formats that operators generate with other tools.</summary>
 public sealed class KeyKindTests : IDisposable
 {
-    /// <summary>Made for this test; it protects nothing.</summary>
+    /// <summary>Generated for this test only. Not a real credential.</summary>
     private const string EdwardsCertificate = """
         -----BEGIN CERTIFICATE-----
         MIIBZjCCAQygAwIBAgIUBl8vTNdLKPg8eQWIzIiMBNOir3kwCgYIKoZIzj0EAwIw
@@ -31,7 +31,7 @@ public sealed class KeyKindTests : IDisposable
         -----END PRIVATE KEY-----
         """;
 
-    /// <summary>What openssl writes before a key on a named curve.</summary>
+    /// <summary>The block that OpenSSL writes before a key on a named curve.</summary>
     private const string CurveParameters = "-----BEGIN EC PARAMETERS-----\nBggqhkjOPQMBBw==\n-----END EC PARAMETERS-----\n";
 
     private readonly TestAuthority _authority = new();
@@ -52,7 +52,7 @@ public sealed class KeyKindTests : IDisposable
     }
 
     [Fact]
-    public void Key_may_have_any_form()
+    public void All_PEM_key_formats_are_accepted()
     {
         using ECDsa key = _server.GetECDsaPrivateKey()!;
         string old = key.ExportECPrivateKeyPem();
@@ -74,7 +74,7 @@ public sealed class KeyKindTests : IDisposable
     [InlineData(2048, "tls12", SslProtocols.Tls13)]
     [InlineData(1024, "tls12", SslProtocols.Tls13)]
     [InlineData(1024, "tls13", SslProtocols.Tls13)]
-    public async Task Rsa_key_of_any_size_is_shown(int bits, string version, SslProtocols agreed)
+    public async Task Rsa_keys_of_any_size_complete_the_handshake(int bits, string version, SslProtocols agreed)
     {
         using RSA key = RSA.Create(bits);
         using X509Certificate2 certificate = Issue(key);
@@ -93,9 +93,9 @@ public sealed class KeyKindTests : IDisposable
         }
     }
 
-    /// <summary>Who configures an old version has a peer that knows no newer one.</summary>
+    /// <summary>An operator configures an old TLS version because a peer supports nothing newer.</summary>
     [Fact]
-    public async Task Old_version_is_spoken_when_it_is_configured()
+    public async Task Old_TLS_version_is_negotiated_when_configured()
     {
         TlsContext old = _files.Load(static s => s with { MinVersion = "tls10" });
         TlsHandshake client = old.ForDatacenter("dc1");
@@ -109,7 +109,7 @@ public sealed class KeyKindTests : IDisposable
     }
 
     [Fact]
-    public void Ed25519_key_is_refused_with_a_way_out()
+    public void Ed25519_key_is_rejected_with_a_suggested_fix()
     {
         _files.Write("cert.pem", EdwardsCertificate);
         _files.Write("key.pem", EdwardsKey);
@@ -121,7 +121,7 @@ public sealed class KeyKindTests : IDisposable
     }
 
     [Fact]
-    public void Encrypted_key_is_refused_with_a_way_out()
+    public void Encrypted_key_is_rejected_with_a_suggested_fix()
     {
         using ECDsa key = _server.GetECDsaPrivateKey()!;
         var way = new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, 1);
@@ -131,11 +131,11 @@ public sealed class KeyKindTests : IDisposable
             "Failed to load cert/key pair: tls: the private key is encrypted (write the file of key_file without a passphrase)", error);
     }
 
-    /// <summary>An authority that is renewed with its key has signed what its old certificate has signed.</summary>
+    /// <summary>A CA certificate renewed with the same key validates the certificates issued under the old CA certificate.</summary>
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Renewed_authority_vouches_for_what_it_signed_before(bool sendsOld)
+    public async Task Renewed_CA_validates_previously_issued_certificates(bool sendsOld)
     {
         using ECDsa key = _authority.Certificate.GetECDsaPrivateKey()!;
         var request = new CertificateRequest(_authority.Certificate.SubjectName, key, HashAlgorithmName.SHA256);

@@ -3,10 +3,10 @@ using Consul.Fast.Net.Tls;
 
 namespace Consul.Fast.Net.Tests.Tls;
 
-/// <summary>A handshake over loopback.</summary>
+/// <summary>Runs a TLS handshake over loopback.</summary>
 internal static class Meeting
 {
-    /// <summary>What the client found; the server's side is closed.</summary>
+    /// <summary>Runs the handshake, closes the server side and returns the client's outcome.</summary>
     public static async Task<TlsOutcome> OfAsync(TlsHandshake server, TlsHandshake client)
     {
         (Stream near, Stream far) = await LoopbackStreams.CreateAsync();

@@ -3,7 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace Consul.Fast.Net.Tests.Tls;
 
-/// <summary>A certificate authority that lives for one test.</summary>
+/// <summary>A throwaway CA for a single test.</summary>
 internal sealed class TestAuthority : IDisposable
 {
     private const string ServerUse = "1.3.6.1.5.5.7.3.1";
@@ -24,10 +24,10 @@ internal sealed class TestAuthority : IDisposable
 
     public string Pem => Certificate.ExportCertificatePem() + "\n";
 
-    /// <summary>A certificate of a server of a datacenter, for both directions.</summary>
+    /// <summary>Issues a server certificate for a datacenter, valid for both server and client authentication.</summary>
     public X509Certificate2 Server(string datacenter = "dc1") => Issue("server", [$"server.{datacenter}.consul", "localhost"]);
 
-    /// <summary>A certificate of an agent that is no server.</summary>
+    /// <summary>Issues a certificate for a client agent.</summary>
     public X509Certificate2 Client() => Issue("client", ["client.dc1.consul"]);
 
     public X509Certificate2 Issue(

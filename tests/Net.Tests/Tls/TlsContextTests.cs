@@ -28,7 +28,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Nothing_configured_is_a_context_without_abilities()
+    public void Empty_context_has_all_TLS_features_disabled()
     {
         Assert.False(TlsContext.None.HasCertificate);
         Assert.False(TlsContext.None.IsMutualCapable);
@@ -38,7 +38,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Settings_have_their_effects()
+    public void Verify_settings_take_effect()
     {
         TlsContext plain = _files.Load();
         Assert.True(plain.HasCertificate && plain.IsMutualCapable);
@@ -53,7 +53,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Settings_that_cannot_be_met_have_clear_texts()
+    public void Invalid_settings_have_clear_error_messages()
     {
         TlsSettings all = _files.Settings();
         Fails(all with { CaFile = "", VerifyOutgoing = true }, "VerifyOutgoing set, and no CA certificate provided! (set ca_file or ca_path)");
@@ -70,7 +70,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Files_that_cannot_be_used_have_clear_texts()
+    public void Unusable_files_have_clear_error_messages()
     {
         TlsSettings all = _files.Settings();
         string none = _files.Path("none.pem");
@@ -92,7 +92,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Authorities_of_a_directory_are_all_read()
+    public void All_CAs_in_the_CA_path_are_loaded()
     {
         using var second = new TestAuthority("Second CA");
         string directory = Directory.CreateDirectory(_files.Path("authorities")).FullName;
@@ -108,7 +108,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Half_a_pair_is_no_certificate_and_a_warning()
+    public void Certificate_without_a_key_is_ignored_with_a_warning()
     {
         var logger = new RecordingLogger();
         TlsContext context = TlsContext.TryLoad(_files.Settings() with { KeyFile = "" }, logger, out _)!;
@@ -141,7 +141,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Contexts_change_together_or_not_at_all()
+    public void Multiple_contexts_reload_atomically()
     {
         TlsContext first = _files.Load(), second = _files.Load();
         Assert.False(TlsContext.TryReload(
@@ -153,7 +153,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Changed_files_are_seen_wherever_they_are()
+    public void Changes_to_certificate_key_and_CA_files_are_detected()
     {
         string directory = Directory.CreateDirectory(_files.Path("authorities")).FullName;
         string authority = Path.Combine(directory, "one.pem");
@@ -177,7 +177,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Https_demands_certificates_by_its_own_setting()
+    public void Https_has_its_own_verify_incoming_setting()
     {
         Assert.False(_files.Load(static s => s with { VerifyIncomingRpc = true }).ForHttps().Server!.ClientCertificateRequired);
         Assert.True(_files.Load(static s => s with { VerifyIncomingHttps = true }).ForHttps().Server!.ClientCertificateRequired);
@@ -185,7 +185,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public void Names_go_out_only_when_they_are_checked()
+    public void SNI_is_sent_only_with_hostname_verification()
     {
         Assert.Equal("", _files.Load(static s => s with { VerifyOutgoing = true }).ForDatacenter("dc2").Client!.TargetHost);
         TlsContext strict = _files.Load(static s => s with { VerifyServerHostname = true, Domain = "corp.example." });
@@ -195,7 +195,7 @@ public sealed class TlsContextTests : IDisposable
     [Theory]
     [InlineData("tls12", "tls12", SslProtocols.Tls13)]
     [InlineData("tls13", "tls12", SslProtocols.Tls13)]
-    public async Task Versions_are_agreed_on(string ours, string theirs, SslProtocols agreed)
+    public async Task TLS_version_is_negotiated(string ours, string theirs, SslProtocols agreed)
     {
         TlsContext server = _files.Load(s => s with { MinVersion = theirs });
         TlsOutcome outcome = await MeetAsync(server, _files.Load(s => s with { MinVersion = ours }));
@@ -204,7 +204,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cipher_list_is_about_old_versions_only()
+    public async Task Cipher_suites_do_not_apply_to_TLS_1_3()
     {
         TlsContext listed = _files.Load(static s => s with { CipherSuites = ["TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384"] });
         TlsOutcome outcome = await MeetAsync(listed, _files.Load(static s => s with { VerifyOutgoing = true }));
@@ -217,7 +217,7 @@ public sealed class TlsContextTests : IDisposable
     [InlineData(true, false)]
     [InlineData(false, true)]
     [InlineData(true, true)]
-    public async Task Intermediates_are_sent_and_may_be_the_trusted_end(bool trustIntermediate, bool sendRoot)
+    public async Task Intermediates_are_sent_and_can_be_trust_anchors(bool trustIntermediate, bool sendRoot)
     {
         using var intermediate = new TestAuthority("Intermediate", _authority);
         using X509Certificate2 leaf = intermediate.Server();
@@ -244,7 +244,7 @@ public sealed class TlsContextTests : IDisposable
     }
 
     [Fact]
-    public async Task A_sibling_of_a_trusted_intermediate_is_unknown()
+    public async Task A_sibling_of_a_trusted_intermediate_is_not_trusted()
     {
         using var trusted = new TestAuthority("Trusted", _authority);
         using var sibling = new TestAuthority("Sibling", _authority);
@@ -261,7 +261,7 @@ public sealed class TlsContextTests : IDisposable
         Assert.Equal(text, error);
     }
 
-    /// <summary>Lets both shake hands over a loopback socket; the outcome is that of the client.</summary>
+    /// <summary>Runs a handshake over a loopback socket and returns the client's outcome.</summary>
     private static Task<TlsOutcome> MeetAsync(TlsContext server, TlsContext client) =>
         Meeting.OfAsync(server.ForUpgrade(), client.ForDatacenter("dc1"));
 }

@@ -5,14 +5,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Tls;
 
-/// <summary>PEM files in a directory that goes away with the test.</summary>
+/// <summary>PEM files in a temporary directory that is deleted on dispose.</summary>
 internal sealed class TlsFiles : IDisposable
 {
     private readonly DirectoryInfo _directory = Directory.CreateTempSubdirectory("tls-");
 
     public string Folder => _directory.FullName;
 
-    /// <summary>Settings with a trusted authority and a certificate.</summary>
+    /// <summary>Writes the files for a trusted CA, a certificate and its key.</summary>
     public static TlsFiles With(TestAuthority authority, X509Certificate2 certificate, string chain = "")
     {
         var files = new TlsFiles();

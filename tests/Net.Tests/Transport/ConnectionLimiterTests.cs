@@ -9,7 +9,7 @@ public sealed class ConnectionLimiterTests
     private static readonly IPAddress There = IPAddress.Parse("10.0.0.2");
 
     [Fact]
-    public void Each_source_has_its_own_count_whatever_form_its_address_has()
+    public void Connections_are_counted_per_source_IP_mapped_or_not()
     {
         var limiter = new ConnectionLimiter(2);
         Assert.True(limiter.TryEnter(Here));
@@ -26,7 +26,7 @@ public sealed class ConnectionLimiterTests
     }
 
     [Fact]
-    public void A_lower_limit_lets_open_connections_be()
+    public void Lowering_the_limit_keeps_open_connections()
     {
         var limiter = new ConnectionLimiter(0);
         for (int i = 0; i < 5; i++) Assert.True(limiter.TryEnter(Here));
@@ -37,7 +37,7 @@ public sealed class ConnectionLimiterTests
     }
 
     [Fact]
-    public async Task Many_threads_never_pass_the_limit_and_end_at_zero()
+    public async Task Concurrent_use_never_exceeds_the_limit_and_ends_at_zero()
     {
         var limiter = new ConnectionLimiter(3);
         int inside = 0, most = 0;

@@ -6,7 +6,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>What the reader of a connection promises as a pipe, and that it never waits with a block in its hands.</summary>
+/// <summary>Checks that the connection reader follows the pipe reader contract and holds no block while idle.</summary>
 [System.Diagnostics.CodeAnalysis.SuppressMessage("Design", "CA1001", Justification = "xunit disposes through IAsyncLifetime.")]
 public sealed class ConnectionReaderTests : IAsyncLifetime
 {
@@ -33,7 +33,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_signal_with_nothing_behind_it_does_not_make_it_take_a_block()
+    public async Task A_spurious_wakeup_does_not_rent_a_block()
     {
         var signals = new SignalStream();
         var input = new ConnectionReader(signals, _nearSocket, _pool);
@@ -54,7 +54,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Bytes_that_were_examined_and_left_come_again_with_the_next_ones()
+    public async Task Examined_but_unconsumed_bytes_are_returned_by_the_next_read()
     {
         await _far.SendAsync("head"u8.ToArray());
         ReadResult read = await Input.ReadAsync();
@@ -72,7 +72,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_message_of_many_blocks_is_gathered_and_its_blocks_go_back()
+    public async Task A_multi_block_message_is_assembled_and_its_blocks_returned()
     {
         byte[] sent = new byte[1_000_000];
         new Random(7).NextBytes(sent);
@@ -92,7 +92,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_wait_that_is_given_up_takes_nothing()
+    public async Task A_canceled_read_consumes_no_data()
     {
         for (int round = 0; round < 50; round++)
         {
@@ -110,7 +110,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Only_one_may_read_and_nobody_after_the_end()
+    public async Task Concurrent_reads_and_reads_after_completion_throw()
     {
         Task<ReadResult> waiting = Input.ReadAsync().AsTask();
         await Assert.ThrowsAsync<InvalidOperationException>(() => Input.ReadAsync().AsTask());

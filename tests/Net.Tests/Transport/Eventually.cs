@@ -1,6 +1,6 @@
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>Waits for a condition, with a deadline that only a failing test meets.</summary>
+/// <summary>Polls a condition, with a timeout that only a failing test reaches.</summary>
 internal static class Eventually
 {
     public static readonly TimeSpan Limit = TimeSpan.FromSeconds(20);

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>Two ends of a real connection.</summary>
+/// <summary>Creates both ends of a loopback TCP connection.</summary>
 internal static class LoopbackStreams
 {
     public static async Task<(NetworkStream Near, NetworkStream Far)> CreateAsync()

@@ -3,7 +3,9 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>Descriptors run short: clients are turned away or wait, the cluster is served, and the log says so once.</summary>
+/// <summary>
+/// Tests file descriptor exhaustion: clients are rejected or wait, cluster traffic is still served, and a warning is logged once.
+/// </summary>
 public sealed class OpenFilesTests
 {
     private const int Limit = 1024;
@@ -20,14 +22,14 @@ public sealed class OpenFilesTests
     [InlineData(895, false, true)]
     [InlineData(896, false, false)]
     [InlineData(-1, false, false)]
-    public void Clients_leave_a_reserve_to_the_cluster_and_both_to_the_agent_itself(int next, bool forClient, bool forCluster)
+    public void Descriptors_are_reserved_for_the_cluster_and_for_the_agent(int next, bool forClient, bool forCluster)
     {
         _table.Next = next;
         Assert.Equal((forClient, forCluster), (_files.HasRoom(ConnectionUse.Client), _files.HasRoom(ConnectionUse.Cluster)));
     }
 
     [Fact]
-    public async Task Acceptor_waits_for_room_and_tells_once()
+    public async Task Acceptor_waits_for_free_descriptors_and_logs_once()
     {
         _table.Next = Limit - 1;
         await using var port = new TestPort(files: _files);
@@ -41,9 +43,9 @@ public sealed class OpenFilesTests
     }
 
     [Fact]
-    public async Task Client_with_a_descriptor_of_the_reserve_is_refused_and_Raft_is_served()
+    public async Task Reserved_descriptors_are_available_to_Raft_but_not_to_clients()
     {
-        // In a table this small every descriptor that a socket can get belongs to the reserve.
+        // With a limit this low, every descriptor a socket can get is in the reserve.
         (_table.Limit, _table.Next) = (1, 0);
         await using var port = new TestPort(files: _files);
         for (int i = 0; i < 3; i++)
@@ -59,7 +61,7 @@ public sealed class OpenFilesTests
     }
 
     [Fact]
-    public void Process_has_its_real_limits()
+    public void Descriptor_limit_is_raised_to_the_hard_limit()
     {
         if (!OperatingSystem.IsLinux()) return;
         OpenFiles.RaiseLimit();

@@ -5,7 +5,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>The first byte in the clear, without TLS.</summary>
+/// <summary>Tests dispatch on the mode byte of plaintext connections.</summary>
 public sealed class ProtocolSwitchTests
 {
     [Theory]
@@ -42,7 +42,7 @@ public sealed class ProtocolSwitchTests
     [InlineData(9)]
     [InlineData(0x16)]
     [InlineData(0xff)]
-    public async Task Other_bytes_are_closed_without_an_answer(byte first)
+    public async Task Other_mode_bytes_close_the_connection_silently(byte first)
     {
         await using var port = new TestPort();
         using Socket socket = await port.ConnectAsync(first);
@@ -60,7 +60,7 @@ public sealed class ProtocolSwitchTests
     }
 
     [Fact]
-    public async Task A_peer_that_says_nothing_is_closed_at_the_deadline()
+    public async Task A_silent_peer_is_closed_at_the_handshake_timeout()
     {
         await using var port = new TestPort(handshake: TimeSpan.FromMilliseconds(60));
         using Socket socket = await port.ConnectAsync();
@@ -83,7 +83,7 @@ public sealed class ProtocolSwitchTests
     }
 
     [Fact]
-    public async Task Without_a_limit_a_peer_may_wait_for_ever()
+    public async Task Zero_handshake_timeout_lets_a_peer_wait_indefinitely()
     {
         await using var port = new TestPort(handshake: TimeSpan.Zero);
         using Socket socket = await port.ConnectAsync();
@@ -95,7 +95,7 @@ public sealed class ProtocolSwitchTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_peer_that_leaves_before_its_byte_is_forgotten_without_a_warning(bool reset)
+    public async Task A_disconnect_before_the_mode_byte_logs_no_warning(bool reset)
     {
         await using var port = new TestPort();
         using Socket socket = await port.ConnectAsync();
@@ -114,7 +114,7 @@ public sealed class ProtocolSwitchTests
         {
             while (true)
             {
-                // Waits for more than ever comes, so the block stays taken.
+                // Waits for data that never arrives, so the block stays rented.
                 ReadResult read = await connection.Input.ReadAsync();
                 connection.Input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
                 if (read.IsCompleted) return;
@@ -129,7 +129,7 @@ public sealed class ProtocolSwitchTests
     }
 
     [Fact]
-    public async Task A_handler_that_fails_harms_nobody_else()
+    public async Task A_failing_handler_affects_only_its_own_connection()
     {
         await using var port = new TestPort();
         port.Handlers.Serve = static _ => throw new InvalidDataException("a bug");

@@ -8,7 +8,9 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>The first byte of a server with certificates: bytes 3 and 7, TLS at once, and what verification refuses.</summary>
+/// <summary>
+/// Tests mode dispatch on a server with certificates: mode bytes 3 and 7, native TLS, and connections rejected by verification.
+/// </summary>
 public sealed class ProtocolSwitchTlsTests : IDisposable
 {
     private readonly TestAuthority _authority = new();
@@ -59,7 +61,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData(7)]
     [InlineData(9)]
     [InlineData(0x16)]
-    public async Task Inside_tls_other_bytes_are_closed(byte inner)
+    public async Task Inside_tls_other_mode_bytes_close_the_connection(byte inner)
     {
         await using var port = new TestPort(_files.Load());
         await using SslStream tls = await port.ConnectTlsAsync();
@@ -77,7 +79,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData(6)]
     [InlineData(8)]
     [InlineData(9)]
-    public async Task With_verification_nothing_is_taken_in_the_clear(byte first)
+    public async Task With_verification_plaintext_connections_are_rejected(byte first)
     {
         await using var port = new TestPort(_files.Load(static s => s with { VerifyIncomingRpc = true }));
         using Socket socket = await port.ConnectAsync(first);
@@ -87,7 +89,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task With_verification_a_known_certificate_is_enough()
+    public async Task With_verification_a_trusted_certificate_is_accepted()
     {
         await using var port = new TestPort(_files.Load(static s => s with { VerifyIncoming = true }));
         await using SslStream tls = await port.ConnectTlsAsync(certificate: _client);
@@ -106,7 +108,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData("early", "expired or is not yet valid")]
     [InlineData("server only", "incompatible key usage")]
     [InlineData("forged", "signed by unknown authority")]
-    public async Task With_verification_other_certificates_are_refused(string which, string reason)
+    public async Task With_verification_invalid_certificates_are_rejected(string which, string reason)
     {
         using ECDsa forger = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         using X509Certificate2? certificate = which switch
@@ -126,7 +128,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Byte_7_asks_for_no_certificate_and_has_no_byte_inside(bool verify)
+    public async Task Insecure_tls_needs_no_client_certificate_or_inner_mode_byte(bool verify)
     {
         await using var port = new TestPort(_files.Load(s => s with { VerifyIncoming = verify }));
         await using SslStream tls = await port.ConnectTlsAsync(first: 7);
@@ -141,7 +143,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData("consul/rpc-multi", ProtocolMode.Multiplexed)]
     [InlineData("consul/rpc-snapshot", ProtocolMode.Snapshot)]
     [InlineData("consul/rpc-grpc", ProtocolMode.Grpc)]
-    public async Task Tls_at_once_names_its_mode(string name, ProtocolMode mode)
+    public async Task Native_tls_selects_the_mode_by_ALPN(string name, ProtocolMode mode)
     {
         await using var port = new TestPort(_files.Load());
         await using SslStream tls = await port.ConnectTlsAsync(first: null, _client, name);
@@ -156,7 +158,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData("consul/wan-gossip/packet")]
     [InlineData("h2")]
     [InlineData(null)]
-    public async Task Tls_at_once_without_a_known_name_is_closed(string? name)
+    public async Task Native_tls_without_a_known_ALPN_protocol_is_closed(string? name)
     {
         await using var port = new TestPort(_files.Load());
         await FailsAsync(port, first: null, _client, name is null ? [] : [name]);
@@ -164,7 +166,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task Tls_at_once_demands_a_certificate_even_without_verification()
+    public async Task Native_tls_requires_a_certificate_even_without_verification()
     {
         await using var port = new TestPort(_files.Load());
         await FailsAsync(port, first: null, certificate: null, "consul/rpc-multi");
@@ -176,7 +178,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData("*.dc1.consul", true)]
     [InlineData("client.dc1.consul", false)]
     [InlineData("server.dc2.consul", false)]
-    public async Task Raft_is_for_servers_of_the_datacenter_when_names_are_checked(string name, bool allowed)
+    public async Task Hostname_verification_restricts_Raft_to_local_datacenter_servers(string name, bool allowed)
     {
         using X509Certificate2 peer = _authority.Issue("peer", [name]);
         await using var strict = new TestPort(_files.Load(static s => s with { VerifyIncoming = true, VerifyServerHostname = true }));
@@ -197,7 +199,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [InlineData(new byte[] { 7 })]
     [InlineData(new byte[] { 0x16, 3, 1 })]
     [InlineData(new byte[] { })]
-    public async Task A_handshake_that_never_comes_ends_at_the_deadline(byte[] first)
+    public async Task A_stalled_handshake_times_out(byte[] first)
     {
         await using var port = new TestPort(_files.Load(), handshake: TimeSpan.FromMilliseconds(60));
         using Socket socket = await port.ConnectAsync(first);
@@ -206,7 +208,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     }
 
     [Fact]
-    public async Task The_deadline_covers_the_byte_inside_tls()
+    public async Task The_handshake_timeout_covers_the_inner_mode_byte()
     {
         await using var port = new TestPort(_files.Load(), handshake: TimeSpan.FromSeconds(1));
         await using SslStream tls = await port.ConnectTlsAsync();
@@ -268,7 +270,10 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
 
     private static string Thumbprint(SslStream tls) => ((X509Certificate2)tls.RemoteCertificate!).Thumbprint;
 
-    /// <summary>With TLS 1.3 the client's side may succeed before the server refuses: then reading meets the end.</summary>
+    /// <summary>
+    /// Asserts that the server rejects the connection. With TLS 1.3 the client handshake may succeed first, and the next read then fails or
+    /// returns EOF.
+    /// </summary>
     private static async Task FailsAsync(TestPort port, byte? first, X509Certificate2? certificate, params string[] alpn)
     {
         try
@@ -278,7 +283,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
         }
         catch (Exception exception) when (CloseReason.IsLoss(exception))
         {
-            // Refused during the handshake.
+            // Rejected during the handshake.
         }
     }
 }

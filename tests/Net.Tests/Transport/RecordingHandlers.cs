@@ -3,7 +3,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>Takes note of what arrives under which mode, then does what the test says: by default reads to the end.</summary>
+/// <summary>Records each connection and its mode, then runs the test's handler, which by default reads until EOF.</summary>
 internal sealed class RecordingHandlers : IProtocolHandlers
 {
     private readonly Channel<(ProtocolMode, TcpConnection)> _seen = Channel.CreateUnbounded<(ProtocolMode, TcpConnection)>();

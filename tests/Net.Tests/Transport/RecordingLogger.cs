@@ -3,7 +3,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>Keeps every message as "Level: text".</summary>
+/// <summary>Records every log message as "Level: text".</summary>
 internal sealed class RecordingLogger : ILogger
 {
     private readonly ConcurrentQueue<string> _lines = new();

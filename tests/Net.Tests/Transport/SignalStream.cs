@@ -1,6 +1,6 @@
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>A stream whose zero-byte reads end when the test says so, whatever there is to read.</summary>
+/// <summary>A stream whose zero-byte reads complete when the test signals, whether or not data is available.</summary>
 internal sealed class SignalStream : Stream
 {
     private TaskCompletionSource<int> _signal = new();
@@ -19,7 +19,7 @@ internal sealed class SignalStream : Stream
         set => throw new NotSupportedException();
     }
 
-    /// <summary>Ends the read that waits; what follows it runs before this returns.</summary>
+    /// <summary>Completes the pending read and runs its continuation synchronously.</summary>
     public void Give()
     {
         TaskCompletionSource<int> given = _signal;

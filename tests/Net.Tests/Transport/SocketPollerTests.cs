@@ -30,7 +30,7 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     [InlineData(1)]
     [InlineData(512)]
     [InlineData(1 << 20)]
-    public async Task Every_byte_and_the_end_arrive_however_they_are_cut(int room)
+    public async Task All_bytes_and_EOF_arrive_for_any_chunk_size(int room)
     {
         var random = new Random(room);
         byte[] sent = new byte[Math.Min(room * 2000, 4 << 20)];
@@ -43,7 +43,7 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Posted_work_runs_on_its_thread_and_none_is_lost_at_its_end()
+    public async Task Posted_work_runs_on_the_poller_and_is_not_lost_on_dispose()
     {
         Assert.Null(SocketPoller.Current);
         for (int i = 0; i < 100; i++) Assert.Same(_poller, await Post().WaitAsync(Eventually.Limit));
@@ -61,7 +61,7 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Peer_is_gone_only_when_what_it_sent_is_received()
+    public async Task Disconnect_is_signaled_only_after_all_data_is_read()
     {
         await _far.WriteAsync("last"u8.ToArray());
         _far.Socket.Shutdown(SocketShutdown.Send);
@@ -75,7 +75,7 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
     [InlineData("closed")]
     [InlineData("reset")]
     [InlineData("closed here")]
-    public async Task End_is_told_while_nobody_reads_but_not_to_earlier_listeners(string how)
+    public async Task Disconnect_notifies_only_current_listeners_without_a_read(string how)
     {
         bool isEarlierTold = false;
         _polled.Gone.Register(() => isEarlierTold = true);

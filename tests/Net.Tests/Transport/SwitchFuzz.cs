@@ -2,7 +2,9 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>Peers that send anything: every one is closed, nothing is logged as our own fault, and the port goes on.</summary>
+/// <summary>
+/// Sends random bytes to a port and checks that every connection is closed, no error is logged, and the port keeps serving.
+/// </summary>
 internal static class SwitchFuzz
 {
     public static async Task RunAsync(TestPort port, int seed, int rounds)
@@ -22,7 +24,7 @@ internal static class SwitchFuzz
             }
             catch (SocketException)
             {
-                // Closed while we were still talking.
+                // The server closed the connection mid-send.
             }
         }
 
@@ -52,7 +54,7 @@ internal static class SwitchFuzz
         return bytes;
     }
 
-    /// <summary>The start of a TLS record, sometimes of a client hello, with a length that need not be true.</summary>
+    /// <summary>Writes a TLS record header, sometimes for a ClientHello, with a length that may be wrong.</summary>
     private static void RecordHeader(byte[] bytes, int at, Random random)
     {
         bytes[at] = (byte)random.Next(0x14, 0x18);

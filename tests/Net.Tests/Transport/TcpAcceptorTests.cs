@@ -31,7 +31,7 @@ public sealed class TcpAcceptorTests
     }
 
     [Fact]
-    public async Task An_address_in_use_is_named()
+    public async Task Bind_errors_include_the_address()
     {
         await using var port = new TestPort();
         IOException error = Assert.Throws<IOException>(() => TcpAcceptor.Listen(port.EndPoint, port.Switch, port.Limiter, port.Logger));
@@ -42,7 +42,7 @@ public sealed class TcpAcceptorTests
     }
 
     [Fact]
-    public async Task Accepting_goes_on_after_errors()
+    public async Task Accepting_continues_after_errors()
     {
         await using var port = new TestPort();
         var errors = new Queue<SocketError>(
@@ -61,7 +61,7 @@ public sealed class TcpAcceptorTests
     }
 
     [Fact]
-    public async Task A_drain_waits_for_connections_and_takes_no_new_ones()
+    public async Task A_drain_waits_for_connections_and_accepts_no_new_ones()
     {
         await using var port = new TestPort();
         using Socket socket = await port.ConnectAsync(0);

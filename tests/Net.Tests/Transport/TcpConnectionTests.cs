@@ -47,7 +47,7 @@ public sealed class TcpConnectionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task After_a_half_close_the_other_direction_goes_on(bool tls)
+    public async Task After_a_half_close_the_other_direction_stays_open(bool tls)
     {
         (TcpConnection near, TcpConnection far) = await PairAsync(tls);
         near.Output.Write("request"u8);
@@ -68,7 +68,7 @@ public sealed class TcpConnectionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Closing_sends_what_is_written(bool tls)
+    public async Task Closing_flushes_buffered_data(bool tls)
     {
         (TcpConnection near, TcpConnection far) = await PairAsync(tls);
         near.Output.Write("last words"u8);
@@ -96,7 +96,7 @@ public sealed class TcpConnectionTests : IDisposable
         await near.DisposeAsync();
         Assert.Same(reason, near.CloseReason);
 
-        // The peer sees a reset or, inside TLS, a stream cut short: never a clean end.
+        // The peer sees a reset or, with TLS, a truncated stream, but never a clean EOF.
         Exception? seen = await Record.ExceptionAsync(() => ReadToEndAsync(far));
         Assert.True(seen is not null && CloseReason.IsLoss(seen));
         Assert.Equal(CloseKind.Lost, CloseReason.FromException(seen).Kind);
@@ -106,7 +106,7 @@ public sealed class TcpConnectionTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Closing_waits_a_bounded_time_for_a_peer_that_takes_nothing(bool tls)
+    public async Task Closing_times_out_if_the_peer_does_not_read(bool tls)
     {
         (TcpConnection near, TcpConnection far) = await PairAsync(tls, static c => c.CloseLimit = TimeSpan.FromMilliseconds(50));
         near.Output.Write(new byte[32 * 1024 * 1024]);
@@ -116,7 +116,7 @@ public sealed class TcpConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_reset_while_closing_is_the_reason()
+    public async Task A_reset_while_closing_becomes_the_close_reason()
     {
         (TcpConnection near, TcpConnection far) = await PairAsync(tls: false);
         far.Abort(CloseReason.Shutdown);
@@ -128,7 +128,7 @@ public sealed class TcpConnectionTests : IDisposable
     }
 
     [Fact]
-    public async Task Small_and_mapped_addresses_are_plain()
+    public async Task IPv4_mapped_addresses_are_reported_as_IPv4()
     {
         using var listener = new Socket(AddressFamily.InterNetworkV6, SocketType.Stream, ProtocolType.Tcp) { DualMode = true };
         listener.Bind(new IPEndPoint(IPAddress.IPv6Any, 0));

@@ -15,7 +15,7 @@ public sealed class TcpDialerTests
     [InlineData(ProtocolMode.Multiplexed)]
     [InlineData(ProtocolMode.Snapshot)]
     [InlineData(ProtocolMode.Grpc)]
-    public async Task A_dial_in_the_clear_announces_its_mode(ProtocolMode mode)
+    public async Task A_plaintext_dial_sends_its_mode_byte(ProtocolMode mode)
     {
         await using var port = new TestPort();
         DialResult result = await new TcpDialer(source: IPAddress.Loopback, pool: port.Pool).DialAsync(port.EndPoint, "dc1", mode);
@@ -28,7 +28,7 @@ public sealed class TcpDialerTests
     }
 
     [Fact]
-    public async Task A_refused_dial_is_a_text()
+    public async Task A_refused_dial_returns_an_error()
     {
         IPEndPoint unused;
         await using (var port = new TestPort()) unused = port.EndPoint;
@@ -38,7 +38,7 @@ public sealed class TcpDialerTests
     }
 
     [Fact]
-    public async Task A_source_that_is_not_ours_is_a_text()
+    public async Task A_nonlocal_source_address_returns_an_error()
     {
         await using var port = new TestPort();
         DialResult result = await new TcpDialer(source: IPAddress.Parse("192.0.2.1")).DialAsync(port.EndPoint, "dc1", ProtocolMode.Rpc);
@@ -55,9 +55,9 @@ public sealed class TcpDialerTests
     }
 
     [Fact]
-    public async Task A_connect_that_gets_no_answer_times_out()
+    public async Task A_connect_without_a_response_times_out()
     {
-        // A full backlog: the kernel drops what comes, as a firewall would.
+        // With a full backlog, the kernel drops new connections like a firewall.
         using var full = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         full.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         full.Listen(0);
@@ -71,7 +71,7 @@ public sealed class TcpDialerTests
     }
 
     [Fact]
-    public async Task A_cancelled_dial_is_a_text()
+    public async Task A_canceled_dial_returns_an_error()
     {
         await using var port = new TestPort();
         DialResult result = await new TcpDialer().DialAsync(port.EndPoint, "dc1", ProtocolMode.Rpc, new CancellationToken(canceled: true));
@@ -79,7 +79,7 @@ public sealed class TcpDialerTests
     }
 
     [Fact]
-    public async Task A_server_that_never_shakes_hands_times_out()
+    public async Task A_stalled_tls_handshake_times_out()
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Server();
@@ -93,7 +93,7 @@ public sealed class TcpDialerTests
     }
 
     [Fact]
-    public async Task A_tls_dial_to_a_server_without_tls_is_a_text()
+    public async Task A_tls_dial_to_a_plaintext_server_returns_an_error()
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Server();
@@ -108,7 +108,7 @@ public sealed class TcpDialerTests
     [InlineData(false, false, "any")]
     [InlineData(true, false, "any")]
     [InlineData(true, true, "server.dc1.consul")]
-    public async Task A_tls_dial_verifies_what_the_settings_demand(bool outgoing, bool hostname, string name)
+    public async Task A_tls_dial_verifies_the_server_as_configured(bool outgoing, bool hostname, string name)
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Issue("some", [name]);
@@ -132,7 +132,7 @@ public sealed class TcpDialerTests
     [InlineData("stranger", "x509: certificate signed by unknown authority")]
     [InlineData("expired", "x509: certificate has expired or is not yet valid")]
     [InlineData("client only", "x509: certificate specifies an incompatible key usage")]
-    public async Task A_server_that_is_not_acceptable_is_a_text(string which, string reason)
+    public async Task An_invalid_server_certificate_returns_an_error(string which, string reason)
     {
         using var authority = new TestAuthority();
         using var stranger = new TestAuthority("Other CA");
@@ -142,7 +142,7 @@ public sealed class TcpDialerTests
             "expired" => authority.Issue("s", ["server.dc1.consul"], fromDays: -5, toDays: -1),
             "client only" => authority.Issue("s", ["server.dc1.consul"], serverUse: false),
 
-            // The common name alone is not a name.
+            // Hostname verification ignores the common name.
             "no names" => authority.Issue("server.dc1.consul", []),
             _ => authority.Server(),
         };
@@ -156,7 +156,7 @@ public sealed class TcpDialerTests
     }
 
     [Fact]
-    public async Task Byte_7_needs_no_certificates_of_the_dialer()
+    public async Task An_insecure_tls_dial_needs_no_certificates()
     {
         using var authority = new TestAuthority();
         using X509Certificate2 certificate = authority.Server();

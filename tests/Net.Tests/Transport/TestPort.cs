@@ -9,7 +9,7 @@ using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Net.Tests.Transport;
 
-/// <summary>A server's port on loopback. Its end proves that nothing leaked: no block, no connection, no count.</summary>
+/// <summary>A server port on loopback. Disposal checks that no blocks, connections or limiter counts leaked.</summary>
 internal sealed class TestPort : IAsyncDisposable
 {
     public TestPort(TlsContext? tls = null, int limit = 0, IProtocolHandlers? handlers = null, TimeSpan? handshake = null, OpenFiles? files = null)
@@ -47,7 +47,7 @@ internal sealed class TestPort : IAsyncDisposable
         return socket;
     }
 
-    /// <summary>Connects, sends the byte that announces TLS, if any, and shakes hands with whoever answers.</summary>
+    /// <summary>Connects, sends the TLS mode byte if given, and performs a handshake without verifying the server.</summary>
     public async Task<SslStream> ConnectTlsAsync(byte? first = 3, X509Certificate2? certificate = null, params string[] alpn)
     {
         Socket socket = await ConnectAsync(first is { } announce ? [announce] : []);
@@ -62,11 +62,11 @@ internal sealed class TestPort : IAsyncDisposable
         return tls;
     }
 
-    /// <summary>Here the server's view is tested, not the client's.</summary>
+    /// <summary>Accepts any server certificate, because these tests cover only server-side verification.</summary>
     private static bool AnyCertificate(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>
         errors != SslPolicyErrors.RemoteCertificateNotAvailable;
 
-    /// <summary>Waits until the server has closed, and proves that it said nothing.</summary>
+    /// <summary>Waits for the server to close the socket and asserts that it sent nothing.</summary>
     public static async Task ClosedAsync(Socket socket)
     {
         try
@@ -76,11 +76,11 @@ internal sealed class TestPort : IAsyncDisposable
         }
         catch (SocketException)
         {
-            // Closed while something of ours was unread: a reset.
+            // Closing with unread data causes a reset.
         }
     }
 
-    /// <summary>The same inside TLS.</summary>
+    /// <summary>Waits for the server to close the TLS stream and asserts that it sent nothing.</summary>
     public static async Task ClosedAsync(Stream stream)
     {
         try
@@ -90,7 +90,7 @@ internal sealed class TestPort : IAsyncDisposable
         }
         catch (IOException)
         {
-            // A reset, or the alert that refuses a certificate.
+            // A reset, or the TLS alert that rejects a certificate.
         }
     }
 

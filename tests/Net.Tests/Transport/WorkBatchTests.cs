@@ -23,7 +23,7 @@ public sealed class WorkBatchTests
     }
 
     [Fact]
-    public void Work_that_was_done_can_be_put_off_again_by_later_work()
+    public void Completed_work_can_be_deferred_again_by_later_work()
     {
         WorkItem flush = Note("flush");
         using (WorkBatch batch = WorkBatch.Begin())

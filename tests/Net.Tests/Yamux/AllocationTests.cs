@@ -6,7 +6,9 @@ namespace Consul.Fast.Net.Tests.Yamux;
 [CollectionDefinition(nameof(AllocationTests), DisableParallelization = true)]
 public sealed class AllocationTestsAlone;
 
-/// <summary>Steady traffic allocates nothing. Both sides run inline on the test's thread, so its counter sees all of it.</summary>
+/// <summary>
+/// Checks that steady-state traffic allocates nothing. Both sides run inline on the test thread, so its allocation counter covers both.
+/// </summary>
 [Collection(nameof(AllocationTests))]
 public sealed class AllocationTests
 {
@@ -14,7 +16,7 @@ public sealed class AllocationTests
     private const int Calls = 2000;
 
     [Fact]
-    public async Task Small_call_and_answer_allocate_nothing()
+    public async Task Small_request_and_reply_allocate_nothing()
     {
         long bytes = await MeasureAsync(requestBytes: 60, answerBytes: 40);
         Assert.Equal(0, bytes);

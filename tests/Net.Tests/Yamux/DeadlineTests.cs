@@ -4,13 +4,13 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>Everything that must not wait for ever, with short limits.</summary>
+/// <summary>Tests timeouts and cancellation, using short timeouts.</summary>
 public sealed class DeadlineTests
 {
     private static readonly TimeSpan s_short = TimeSpan.FromMilliseconds(60);
 
     [Fact]
-    public async Task Ping_without_an_answer_ends_the_session()
+    public async Task Keepalive_timeout_ends_the_session()
     {
         await using var test = new SessionUnderTest(settings: new YamuxSettings { KeepAliveInterval = s_short, WriteTimeout = s_short });
         await test.Peer.ExpectAsync(FrameType.Ping, FrameFlags.Syn, 0, 0);
@@ -19,9 +19,9 @@ public sealed class DeadlineTests
         Assert.Null(await test.Peer.ReadAsync());
     }
 
-    /// <summary>On a slow link the reply stands behind the data that was sent before it.</summary>
+    /// <summary>On a slow link, the ping reply is queued behind earlier data.</summary>
     [Fact]
-    public async Task Whatever_arrives_after_a_ping_is_a_sign_of_life()
+    public async Task Any_frame_after_a_ping_keeps_the_session_alive()
     {
         var settings = new YamuxSettings { KeepAliveInterval = s_short, PingTimeout = TimeSpan.FromMilliseconds(500) };
         await using var test = new SessionUnderTest(settings: settings);
@@ -38,7 +38,7 @@ public sealed class DeadlineTests
     }
 
     [Fact]
-    public async Task Answered_pings_keep_the_session_and_count_up()
+    public async Task Acked_pings_keep_the_session_open_and_ping_IDs_increase()
     {
         var settings = new YamuxSettings { KeepAliveInterval = s_short, WriteTimeout = TimeSpan.FromSeconds(20) };
         await using var test = new SessionUnderTest(settings: settings);
@@ -73,7 +73,7 @@ public sealed class DeadlineTests
     [InlineData(2)]
     [InlineData(4)]
     [InlineData(8)]
-    public async Task Ack_fin_or_reset_ends_the_wait_for_the_opening(int answer)
+    public async Task Ack_fin_or_reset_cancels_the_stream_open_timeout(int answer)
     {
         await using var test = new SessionUnderTest(YamuxRole.Client, new YamuxSettings { StreamOpenTimeout = s_short });
         YamuxStream stream = test.Open();

@@ -3,15 +3,15 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>In which order streams get the connection.</summary>
+/// <summary>Tests how streams are scheduled on the connection.</summary>
 public sealed class FairnessTests
 {
     [Theory]
     [InlineData(1)]
     [InlineData(50)]
-    public async Task Small_call_passes_every_transfer(int transfers)
+    public async Task Small_call_overtakes_bulk_transfers(int transfers)
     {
-        // The connection takes nothing until it is read, so all is queued when the call comes.
+        // Writes block until the peer reads, so all transfers are still queued when the call is sent.
         await using var test = new SessionUnderTest(YamuxRole.Client, capacity: 1);
         for (int i = 0; i < transfers; i++) _ = test.Open().Output.WriteAsync(new byte[200_000]).AsTask();
         YamuxStream call = test.Open();
@@ -20,12 +20,12 @@ public sealed class FairnessTests
         int before = 0;
         while ((await test.Peer.ReadAsync())!.Header.StreamId != call.Id) before++;
 
-        // One block was on its way when the call was made.
+        // One block was already in flight when the call was made.
         Assert.InRange(before, 0, 4);
     }
 
     [Fact]
-    public async Task Calls_that_come_all_the_time_do_not_stop_a_transfer()
+    public async Task Continuous_calls_do_not_starve_a_transfer()
     {
         await using var test = new SessionUnderTest(YamuxRole.Client, capacity: 1);
         YamuxStream transfer = test.Open();
@@ -56,7 +56,7 @@ public sealed class FairnessTests
     }
 
     [Fact]
-    public async Task Transfers_take_turns_of_one_frame()
+    public async Task Transfers_are_scheduled_round_robin_per_frame()
     {
         await using var test = new SessionUnderTest(YamuxRole.Client, capacity: 1);
         var pending = new List<Task>();
@@ -69,14 +69,14 @@ public sealed class FairnessTests
             order.Add(frame.Header.StreamId);
         }
 
-        // The first one had the connection for itself for one block.
+        // Skip the start, where the first transfer had the connection to itself for one block.
         uint[] steady = [.. order.Skip(8)];
         for (int i = 4; i < steady.Length; i++) Assert.Equal(steady[i - 4], steady[i]);
         Assert.Equal(4, steady[..4].Distinct().Count());
     }
 
     [Fact]
-    public async Task Control_frames_pass_all_data()
+    public async Task Control_frames_overtake_queued_data()
     {
         await using var test = new SessionUnderTest(capacity: 1);
         YamuxStream transfer = await test.AcceptAsync(1);
@@ -88,7 +88,7 @@ public sealed class FairnessTests
     }
 
     [Fact]
-    public async Task Answers_to_one_batch_leave_in_one_write()
+    public async Task Replies_to_one_batch_are_sent_in_one_write()
     {
         await using var test = new SessionUnderTest();
         var writes = new List<int>();

@@ -2,9 +2,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>
-/// Arbitrary bytes from a peer, in arbitrary pieces: the session never throws, never hangs, and holds what its limits allow.
-/// </summary>
+/// <summary>Feeds random bytes, split at random points. The session must never throw, hang or exceed its limits.</summary>
 public sealed class FuzzTests
 {
     private static readonly YamuxSettings s_settings = new() { MaxStreams = 50, SessionReceiveMax = 1 << 20 };
@@ -20,7 +18,7 @@ public sealed class FuzzTests
 
     [Theory]
     [MemberData(nameof(Corpus))]
-    public async Task Stored_input_is_survived_at_every_split(string hex)
+    public async Task Corpus_input_has_the_same_outcome_at_every_split(string hex)
     {
         byte[] bytes = Convert.FromHexString(hex);
         string whole = await FeedAsync([bytes], ReadAsync);
@@ -32,7 +30,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public async Task Generated_input_is_survived()
+    public async Task Random_input_has_the_same_outcome_for_any_split()
     {
         for (int seed = 0; seed < 400; seed++)
         {
@@ -45,7 +43,7 @@ public sealed class FuzzTests
         }
     }
 
-    /// <summary>Mostly well-formed frames on few ids, so that states are reached; then damage.</summary>
+    /// <summary>Generates mostly well-formed frames on a few stream IDs to reach many stream states, then corrupts some inputs.</summary>
     private static byte[] Generate(Random random)
     {
         var bytes = new List<byte>();
@@ -82,8 +80,8 @@ public sealed class FuzzTests
     }
 
     /// <summary>
-    /// Feeds the pieces to a session and tells the outcome, which must not depend on the pieces as long as the owners of the
-    /// streams send nothing: what they send leaves at the end of a batch.
+    /// Feeds the chunks to a session and returns the outcome. The outcome must not depend on the split, provided that the stream owners
+    /// send nothing, because their output is flushed at the end of each batch.
     /// </summary>
     private static async Task<string> FeedAsync(byte[][] pieces, Func<YamuxStream, Task> owner)
     {
@@ -123,7 +121,7 @@ public sealed class FuzzTests
             foreach (ReadOnlyMemory<byte> part in result.Buffer) part.Span.CopyTo(Take(stream, part.Length));
             stream.Input.AdvanceTo(result.Buffer.End);
 
-            // Not waiting for room: a peer that gives no window would park the echo, and the rest of the input be unread.
+            // Don't wait for window space: a peer that grants none would block the echo and leave the rest of the input unread.
             if (result.IsCompleted) break;
             if (stream.Id % 2 == 0) await stream.Output.FlushAsync().ConfigureAwait(false);
         }

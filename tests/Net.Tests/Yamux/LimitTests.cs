@@ -2,7 +2,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>What a peer can make us hold, and what it costs the others.</summary>
+/// <summary>Tests the limits on the resources a peer can consume, and the effect on other streams and sessions.</summary>
 [Collection("Alone")]
 public sealed class LimitTests
 {
@@ -32,7 +32,7 @@ public sealed class LimitTests
         Assert.Equal(max, test.Session.StreamCount);
         Assert.Single(test.Logged, line => line.Contains("too many are open", StringComparison.Ordinal));
 
-        // Each holds a 4 KiB block for its unread bytes, counted by the receive budget, and itself.
+        // Each stream costs its own object plus a 4 KiB block of unread data, which counts against the receive budget.
         Assert.InRange(test.Session.UnreadBytes, 1, new YamuxSettings().SessionReceiveMax);
         Assert.InRange(OwnProcess.Held() - before, 0, max * (4096L + 1500));
 
@@ -41,7 +41,7 @@ public sealed class LimitTests
     });
 
     [Fact]
-    public async Task Resetting_streams_does_not_make_room_for_more_work_than_is_allowed()
+    public async Task Rapid_reset_cannot_bypass_the_stream_limit()
     {
         await using var test = new SessionUnderTest(settings: new YamuxSettings { MaxStreams = 10 });
         for (uint id = 1; id < 41; id += 2)
@@ -69,7 +69,7 @@ public sealed class LimitTests
     });
 
     [Fact]
-    public async Task Stream_that_leaves_too_much_unread_is_reset_and_others_go_on()
+    public async Task Stream_with_too_much_unread_data_is_reset_and_others_continue()
     {
         var settings = new YamuxSettings { SessionReceiveMax = 300_000, ReceiveBudget = new YamuxReceiveBudget(10_000_000) };
         await using var test = new SessionUnderTest(settings: settings);
@@ -88,7 +88,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Common_budget_hits_those_who_hold_much_first()
+    public async Task Shared_budget_limits_the_largest_consumers_first()
     {
         var budget = new YamuxReceiveBudget(8 << 20);
         var settings = new YamuxSettings { ReceiveBudget = budget };
@@ -108,7 +108,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Peer_that_never_reads_the_answers_to_its_pings_is_no_longer_read()
+    public async Task Peer_that_never_reads_its_ping_acks_gets_backpressure()
     {
         await using var test = new SessionUnderTest(capacity: 1);
         byte[][] pings = [.. Enumerable.Range(0, 4000).Select(i => RawPeer.Frame(FrameType.Ping, FrameFlags.Syn, 0, (uint)i))];
@@ -122,7 +122,7 @@ public sealed class LimitTests
 
         Assert.InRange(test.Blocks, 1, 100);
 
-        // It goes on where it stopped as soon as the answers are taken.
+        // The session resumes reading as soon as the peer reads the acks.
         for (int i = 0; i < rounds * pings.Length; i++)
             await test.Peer.ExpectAsync(FrameType.Ping, FrameFlags.Ack, 0, (uint)(i % pings.Length));
         await sent;
@@ -169,7 +169,7 @@ public sealed class LimitTests
     }
 
     [Fact]
-    public async Task Written_is_known_when_the_connection_has_it()
+    public async Task WhenWritten_completes_once_the_connection_accepts_the_data()
     {
         await using var test = new SessionUnderTest(capacity: 1000);
         YamuxStream stream = await test.AcceptAsync(1);

@@ -3,13 +3,13 @@ using System.IO.Pipelines;
 namespace Consul.Fast.Net.Tests.Yamux;
 
 /// <summary>
-/// Two connected ends in memory, each a stream to write to and a reader to read from, as a connection offers them. Inline
-/// by default: a write runs the other side's read loop before it returns, so tests need no waiting.
+/// An in-memory duplex connection. Like a real connection, each end has a stream for writing and a pipe reader for reading. By default a
+/// write runs the other side's read loop inline, so tests need not wait.
 /// </summary>
 internal sealed class MemoryDuplex
 {
-    /// <param name="scheduler">Where the readers go on; inline without one.</param>
-    /// <param name="capacity">Bytes under way per direction before a write waits; 0 is no limit.</param>
+    /// <param name="scheduler">The scheduler for continuations; inline if null.</param>
+    /// <param name="capacity">The number of bytes in flight per direction before a write blocks; 0 means unlimited.</param>
     public MemoryDuplex(PipeScheduler? scheduler = null, int capacity = 0)
     {
         var options = new PipeOptions(
@@ -29,14 +29,14 @@ internal sealed class MemoryDuplex
     public MemoryEnd Right { get; }
 }
 
-/// <summary>One end; the stream only writes.</summary>
+/// <summary>One end of the connection. The stream is write-only.</summary>
 internal sealed class MemoryEnd(PipeReader input, PipeWriter output) : Stream
 {
     public PipeReader Input => input;
 
     public PipeWriter Output => output;
 
-    /// <summary>Sees every write before it leaves.</summary>
+    /// <summary>Called with each write before it is sent.</summary>
     public Action<ReadOnlyMemory<byte>>? Tap { get; set; }
 
     public override bool CanRead => false;

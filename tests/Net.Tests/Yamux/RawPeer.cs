@@ -4,7 +4,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>The other side of a session, by hand: sends any bytes, reads single frames.</summary>
+/// <summary>A manually driven yamux peer that sends raw bytes and reads individual frames.</summary>
 internal sealed class RawPeer(MemoryEnd end)
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);
@@ -24,14 +24,14 @@ internal sealed class RawPeer(MemoryEnd end)
 
     public async Task SendAsync(params byte[][] frames)
     {
-        // One write: the session handles them as one batch.
+        // Use a single write, so that the session handles the frames as one batch.
         FlushResult result = await end.Output.WriteAsync(frames.SelectMany(f => f).ToArray()).AsTask().WaitAsync(s_limit);
         _ = result;
     }
 
     public void Close() => end.Output.Complete();
 
-    /// <summary>The next frame, or null when the session has closed the connection.</summary>
+    /// <summary>Returns the next frame, or null if the session has closed the connection.</summary>
     public async Task<WireFrame?> ReadAsync()
     {
         byte[]? header = await ReadExactAsync(FrameHeader.Size);
@@ -47,7 +47,7 @@ internal sealed class RawPeer(MemoryEnd end)
         Assert.Equal(new FrameHeader(type, flags, id, length), frame?.Header);
     }
 
-    /// <summary>True when nothing has arrived.</summary>
+    /// <summary>Returns true if no data is available to read.</summary>
     public bool IsQuiet()
     {
         if (!end.Input.TryRead(out ReadResult result)) return true;

@@ -3,7 +3,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>What a session does with each kind of frame, expected and unexpected.</summary>
+/// <summary>Tests how a session handles each frame type, both expected and unexpected.</summary>
 public sealed class ReactionTests
 {
     private const FrameFlags Syn = FrameFlags.Syn;
@@ -12,7 +12,7 @@ public sealed class ReactionTests
     private const FrameFlags Rst = FrameFlags.Rst;
 
     [Fact]
-    public async Task Opened_stream_announces_itself_with_its_first_data()
+    public async Task Opened_stream_sends_syn_with_its_first_data()
     {
         await using var test = new SessionUnderTest(YamuxRole.Client);
         YamuxStream first = test.Open();
@@ -41,7 +41,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Accepted_stream_is_acknowledged_at_once_and_served_whatever_its_parity()
+    public async Task Accepted_stream_is_acked_immediately_regardless_of_ID_parity()
     {
         await using var test = new SessionUnderTest();
         YamuxStream odd = await test.AcceptAsync(1);
@@ -128,7 +128,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Reset_of_the_peer_fails_reads_and_writes()
+    public async Task Remote_reset_fails_reads_and_writes()
     {
         await using var test = new SessionUnderTest();
         YamuxStream stream = await test.AcceptAsync(1);
@@ -156,7 +156,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Reset_of_ours_reaches_the_peer_and_late_frames_are_dropped()
+    public async Task Local_reset_reaches_the_peer_and_late_frames_are_dropped()
     {
         await using var test = new SessionUnderTest();
         YamuxStream stream = await test.AcceptAsync(1);
@@ -173,7 +173,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Payload_that_was_looked_up_before_its_stream_was_reused_does_not_reach_the_new_one()
+    public async Task Rest_of_a_partial_frame_does_not_reach_a_reused_stream_object()
     {
         await using var test = new SessionUnderTest();
         YamuxStream stream = await test.AcceptAsync(1);
@@ -194,7 +194,7 @@ public sealed class ReactionTests
     [InlineData(255, 1, "invalid protocol version")]
     [InlineData(0, 4, "invalid msg type")]
     [InlineData(0, 255, "invalid msg type")]
-    public async Task Wrong_version_or_type_ends_the_session_without_a_word(byte version, byte type, string text)
+    public async Task Wrong_version_or_type_ends_the_session_without_goaway(byte version, byte type, string text)
     {
         await using var test = new SessionUnderTest();
         await test.Peer.SendAsync([version, type, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
@@ -204,7 +204,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Syn_of_an_open_id_ends_the_session()
+    public async Task Duplicate_syn_ends_the_session()
     {
         await using var test = new SessionUnderTest();
         YamuxStream stream = await test.AcceptAsync(1);
@@ -229,9 +229,9 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Message_that_fits_into_a_window_does_not_hang_on_the_last_half_of_it()
+    public async Task Message_that_fits_the_window_does_not_stall_on_withheld_credit()
     {
-        // The reader takes one message, less than half a window, then wants the next one whole before it takes any of it.
+        // The reader consumes one message smaller than half a window, then waits for the whole next message before consuming any of it.
         await using var test = new SessionUnderTest();
         YamuxStream stream = await test.AcceptAsync(1);
         await test.Peer.SendAsync(RawPeer.Data(1, new byte[100_000]));
@@ -274,7 +274,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Own_goaway_answers_further_syns_with_a_reset()
+    public async Task Local_goaway_resets_new_incoming_streams()
     {
         await using var test = new SessionUnderTest();
         YamuxStream open = await test.AcceptAsync(1);
@@ -288,7 +288,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Goaway_0_of_the_peer_stops_openers_only()
+    public async Task Normal_remote_goaway_prevents_only_new_streams()
     {
         await using var test = new SessionUnderTest(YamuxRole.Client);
         YamuxStream stream = test.Open();
@@ -316,7 +316,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Pings_are_answered_with_their_number_and_unknown_answers_ignored()
+    public async Task Pings_are_acked_with_their_ID_and_unknown_acks_are_ignored()
     {
         await using var test = new SessionUnderTest();
         await test.Peer.SendAsync(
@@ -337,7 +337,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Stream_opened_and_reset_in_one_frame_is_not_handed_over()
+    public async Task Stream_opened_and_reset_in_one_frame_is_not_accepted()
     {
         await using var test = new SessionUnderTest();
         await test.Peer.SendAsync(RawPeer.Data(1, "x"u8, Syn | Rst), RawPeer.Update(3, Syn));
@@ -369,7 +369,7 @@ public sealed class ReactionTests
     [Theory]
     [InlineData(5)]
     [InlineData(14)]
-    public async Task Connection_cut_within_a_frame_is_told_apart(int bytes)
+    public async Task Disconnect_within_a_frame_is_an_unexpected_EOF(int bytes)
     {
         await using var test = new SessionUnderTest();
         await test.AcceptAsync(1);
@@ -379,7 +379,7 @@ public sealed class ReactionTests
     }
 
     [Fact]
-    public async Task Closing_sends_no_farewell()
+    public async Task Closing_sends_no_goaway()
     {
         await using var test = new SessionUnderTest();
         YamuxStream stream = await test.AcceptAsync(1);

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>Two sessions back to back. Disposing checks that every block came back.</summary>
+/// <summary>Two sessions connected back to back. Disposal checks that every block was returned.</summary>
 internal sealed class SessionPair : IAsyncDisposable
 {
     private readonly PinnedBlockPool _pool = new();
@@ -58,7 +58,7 @@ internal sealed class SessionPair : IAsyncDisposable
     }
 }
 
-/// <summary>Reads both directions of a connection along and checks what no correct session may do.</summary>
+/// <summary>Inspects both directions of a connection and asserts that neither session violates the protocol.</summary>
 internal sealed class WireMonitor
 {
     private readonly Lock _gate = new();
@@ -66,7 +66,7 @@ internal sealed class WireMonitor
     private readonly byte[][] _rest = [[], []];
     private readonly int[] _payload = new int[2];
 
-    /// <summary>Switched off where allocations are counted.</summary>
+    /// <summary>Disables the monitor, for tests that measure allocations.</summary>
     public bool IsOff { get; set; }
 
     public void OnWritten(int side, ReadOnlySpan<byte> bytes)

@@ -6,7 +6,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>A session with a hand-made peer. Disposing checks that every block came back.</summary>
+/// <summary>A session connected to a manually driven peer. Disposal checks that every block was returned.</summary>
 internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposable
 {
     private readonly PinnedBlockPool _pool = new();
@@ -28,7 +28,7 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
 
     public MemoryEnd End { get; }
 
-    /// <summary>The read loop, and the connection closed behind it.</summary>
+    /// <summary>Completes when the read loop has exited and the connection is closed.</summary>
     public Task Run { get; }
 
     public ConcurrentQueue<YamuxStream> Accepted { get; } = new();
@@ -37,7 +37,7 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
 
     public ConcurrentQueue<string> Logged { get; } = new();
 
-    /// <summary>What to do with a stream of the peer besides keeping it.</summary>
+    /// <summary>Called for each accepted stream, after it is recorded.</summary>
     public Action<YamuxStream>? OnAccept { get; set; }
 
     public int Blocks => _pool.Outstanding;
@@ -55,7 +55,7 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
         return stream!;
     }
 
-    /// <summary>Lets the peer open a stream and takes its acknowledgement.</summary>
+    /// <summary>Opens a stream from the peer and consumes the session's ACK.</summary>
     public async Task<YamuxStream> AcceptAsync(uint id)
     {
         await Peer.SendAsync(RawPeer.Update(id, FrameFlags.Syn));
@@ -96,13 +96,13 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
     }
 }
 
-/// <summary>Short forms for reading and writing whole texts.</summary>
+/// <summary>Helpers for reading and writing whole messages.</summary>
 internal static class StreamExtensions
 {
     public static Task SendAsync(this YamuxStream stream, ReadOnlyMemory<byte> bytes) =>
         stream.Output.WriteAsync(bytes).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
 
-    /// <summary>Reads exactly so many bytes, or up to the end when fewer come.</summary>
+    /// <summary>Reads exactly the given number of bytes, or fewer if the stream ends first.</summary>
     public static async Task<byte[]> ReceiveAsync(this YamuxStream stream, int count)
     {
         byte[] bytes = new byte[count];

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>Sessions over real connections, in the clear and inside TLS.</summary>
+/// <summary>Tests sessions over real connections, with and without TLS.</summary>
 public sealed class SocketTests : IYamuxAcceptor, IDisposable
 {
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
@@ -44,12 +44,12 @@ public sealed class SocketTests : IYamuxAcceptor, IDisposable
     }
 
     [Fact]
-    public async Task Connection_that_is_cut_ends_both_sessions_and_hanging_writes()
+    public async Task Closing_the_session_completes_blocked_writes()
     {
         (Stream near, Stream far) = await ConnectAsync(tls: false);
         (YamuxSession client, Task clientRun) = Start(near, YamuxRole.Client);
 
-        // Nobody reads at the other end, so the writes of many streams fill the connection and one of them hangs.
+        // The other end never reads, so the streams fill the socket buffer and one write blocks.
         var flushes = new List<Task<FlushResult>>();
         for (int i = 0; i < 100; i++) flushes.Add((await client.OpenStreamAsync(default))!.Output.WriteAsync(new byte[400_000]).AsTask());
         await client.CloseAsync();

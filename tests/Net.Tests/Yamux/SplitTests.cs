@@ -3,7 +3,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>The same bytes in other pieces must have the same effect.</summary>
+/// <summary>Checks that the same bytes have the same effect however they are split.</summary>
 public sealed class SplitTests
 {
     private static readonly byte[] s_script = Script();
@@ -24,7 +24,7 @@ public sealed class SplitTests
     [InlineData(11)]
     [InlineData(12)]
     [InlineData(13)]
-    public async Task Even_pieces_have_the_same_effect(int size) =>
+    public async Task Fixed_size_chunks_have_the_same_effect(int size) =>
         Assert.Equal(await PlayAsync([s_script]), await PlayAsync([.. s_script.Chunk(size)]));
 
     private static byte[] Script() =>
@@ -43,7 +43,7 @@ public sealed class SplitTests
         .. RawPeer.Frame(FrameType.Ping, FrameFlags.Syn, 0, 5),
     ];
 
-    /// <summary>Feeds the pieces one by one and tells all that can be seen: frames sent, bytes received, states.</summary>
+    /// <summary>Feeds the chunks one by one and returns the observable result: frames sent, bytes received and stream states.</summary>
     private static async Task<string> PlayAsync(byte[][] pieces)
     {
         var text = new StringBuilder();

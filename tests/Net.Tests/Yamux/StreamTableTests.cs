@@ -6,7 +6,7 @@ namespace Consul.Fast.Net.Tests.Yamux;
 public sealed class StreamTableTests
 {
     [Fact]
-    public void Random_work_agrees_with_a_dictionary()
+    public void Random_operations_match_a_dictionary()
     {
         for (int seed = 0; seed < 50; seed++)
         {

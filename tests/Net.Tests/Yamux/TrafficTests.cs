@@ -5,8 +5,8 @@ using Consul.Fast.Net.Yamux;
 namespace Consul.Fast.Net.Tests.Yamux;
 
 /// <summary>
-/// Random traffic between two sessions: every byte arrives once and in order, no window is exceeded, nothing stays behind.
-/// The seed decides sizes and choices; threads add their own order.
+/// Sends random traffic between two sessions and checks that every byte arrives once and in order, no window is exceeded, and nothing
+/// leaks. The seed determines sizes and choices; thread scheduling adds nondeterminism.
 /// </summary>
 public sealed class TrafficTests
 {
@@ -50,7 +50,7 @@ public sealed class TrafficTests
         await Finished(all, seed);
         Assert.True(pair.Client.IsOpen && pair.Server.IsOpen, $"seed {seed}: {pair.Client.CloseText}, {pair.Server.CloseText}");
 
-        // The last frames of the streams may still be on their way.
+        // The streams' last frames may still be in flight.
         Assert.True(
             SpinWait.SpinUntil(() => pair.Client.StreamCount + pair.Server.StreamCount == 0, TimeSpan.FromSeconds(20)),
             $"seed {seed}: {pair.Client.StreamCount} and {pair.Server.StreamCount} streams are left");
@@ -71,7 +71,9 @@ public sealed class TrafficTests
         }
     }
 
-    /// <summary>Both sides of a stream do the same: send a length and that many bytes, read the other's, let go.</summary>
+    /// <summary>
+    /// Runs either side of a stream: sends a length and that many bytes, reads the peer's message, then releases the stream.
+    /// </summary>
     private static async Task TalkAsync(YamuxStream stream, Random random)
     {
         bool resets = random.Next(8) == 0;
@@ -83,7 +85,7 @@ public sealed class TrafficTests
         }
         catch
         {
-            // Without its reader the other side would hang and hide what went wrong.
+            // Close the session; otherwise the peer would hang without this reader and mask the failure.
             await stream.Session.CloseAsync();
             throw;
         }
@@ -138,7 +140,7 @@ public sealed class TrafficTests
                 return;
             }
 
-            // Sometimes part of it is left, seen or unseen; never a whole window, which would stop the sender for good.
+            // Sometimes leave data unconsumed, examined or not, but never a whole window, which would block the sender permanently.
             bool all = random.Next(2) == 0 || buffer.Length > 200_000;
             ReadOnlySequence<byte> taken = all ? buffer : buffer.Slice(0, random.NextInt64(buffer.Length + 1));
             foreach (ReadOnlyMemory<byte> part in taken)

@@ -2,7 +2,7 @@ using Consul.Fast.Net.Yamux;
 
 namespace Consul.Fast.Net.Tests.Yamux;
 
-/// <summary>Recorded connections, decoded and played back to the same bytes.</summary>
+/// <summary>Decodes captured connections and checks that replaying them produces the same bytes.</summary>
 public sealed class VectorTests
 {
     [Theory]
@@ -26,7 +26,7 @@ public sealed class VectorTests
     [InlineData("yamux-two-streams.hex", 'S')]
     [InlineData("yamux-keepalive.hex", 'C')]
     [InlineData("yamux-keepalive.hex", 'S')]
-    public async Task Session_in_the_place_of_one_side_sends_that_sides_bytes(string file, char side)
+    public async Task Session_replaying_either_side_sends_the_recorded_bytes(string file, char side)
     {
         var settings = new YamuxSettings { KeepAliveInterval = TimeSpan.FromMilliseconds(file.Contains("keepalive") ? 100 : 60_000) };
         await using var test = new SessionUnderTest(side == 'C' ? YamuxRole.Client : YamuxRole.Server, settings);
@@ -62,9 +62,9 @@ public sealed class VectorTests
     [Theory]
     [InlineData('C')]
     [InlineData('S')]
-    public async Task Windows_are_widened_as_recorded(char side)
+    public async Task Window_updates_match_the_recording(char side)
     {
-        // The reader takes a full window at once, then what follows; the payloads themselves are cut in the file.
+        // The reader consumes a full window in one read, then the rest. The payloads are truncated in the capture file.
         await using var test = new SessionUnderTest(side == 'C' ? YamuxRole.Client : YamuxRole.Server);
         YamuxStream stream = side == 'C' ? test.Open() : await test.AcceptAsync(1);
         if (side == 'C')
@@ -84,7 +84,7 @@ public sealed class VectorTests
             }
             else if (from == side && header.Type == FrameType.WindowUpdate && header.Flags == FrameFlags.None)
             {
-                // What came in short messages between was read with the first window's rest and adds to the next update.
+                // Short messages that arrived in between were read with the rest of the first window and count toward the next update.
                 int read = Math.Min(unread, (int)header.Length);
                 await stream.ReceiveAsync(read);
                 unread -= read;

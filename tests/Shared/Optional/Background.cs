@@ -4,12 +4,14 @@ using System.Runtime.InteropServices;
 
 namespace Consul.Fast.Tests;
 
-/// <summary>Lets the tests of a project that only computes take no processor time from those beside it, which have deadlines.</summary>
+/// <summary>
+/// Lowers the priority of a CPU-bound test project so that it does not starve timing-sensitive tests running in parallel.
+/// </summary>
 internal static partial class Background
 {
     private const int LowestPriority = 19;
 
-    /// <summary>Each thread has a priority of its own, and passes it on to those that it starts.</summary>
+    /// <summary>Lowers the priority of every thread. Priority is per thread, and new threads inherit it from their creator.</summary>
     [ModuleInitializer]
     public static void StepBack()
     {

@@ -5,8 +5,8 @@ using System.Reflection;
 namespace Consul.Fast.Tests;
 
 /// <summary>
-/// Runs a test that measures the memory of the whole process in a process of its own. In the common one, what earlier tests left is
-/// let go of at any time: also in the middle of a measurement, however long it has waited before.
+/// Runs a test that measures process-wide memory in a child process. In the shared test process, memory left by earlier tests can be freed
+/// at any time, even mid-measurement after a long wait.
 /// </summary>
 internal static class OwnProcess
 {
@@ -31,12 +31,12 @@ internal static class OwnProcess
         }
     }
 
-    /// <summary>Bytes that the process holds.</summary>
+    /// <summary>Returns the size of the managed heap after a full GC.</summary>
     public static long Held() => s_isInside
         ? GC.GetTotalMemory(forceFullCollection: true)
         : throw new InvalidOperationException($"Memory is measured inside {nameof(OwnProcess)}.{nameof(RunAsync)}.");
 
-    /// <summary>Where such a process begins; the test runner does not come here.</summary>
+    /// <summary>The entry point of the child process. The test runner does not call it.</summary>
     private static async Task<int> Main(string[] arguments)
     {
         s_isInside = true;

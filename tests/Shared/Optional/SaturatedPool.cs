@@ -1,6 +1,6 @@
 namespace Consul.Fast.Tests;
 
-/// <summary>Blocks every thread pool thread until it is disposed. Only for tests in a process of their own.</summary>
+/// <summary>Blocks every thread pool thread until disposed. Only for tests that run in their own process.</summary>
 internal sealed class SaturatedPool : IDisposable
 {
     private readonly TaskCompletionSource _released = new();

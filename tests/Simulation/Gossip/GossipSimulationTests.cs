@@ -6,8 +6,8 @@ using Consul.Fast.Gossip.Core.Serf;
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
 /// <summary>
-/// Seeded runs of whole pools. A failure names its seed; <c>GOSSIP_SEED=n</c> in the environment runs that one alone,
-/// <c>GOSSIP_SEEDS=n</c> runs more of them.
+/// Seeded simulations of whole gossip pools. A failure reports its seed. Set <c>GOSSIP_SEED=n</c> to run only that seed, or
+/// <c>GOSSIP_SEEDS=n</c> to run more seeds.
 /// </summary>
 public sealed class GossipSimulationTests
 {
@@ -17,13 +17,13 @@ public sealed class GossipSimulationTests
     [InlineData(3)]
     [InlineData(8)]
     [InlineData(20)]
-    public void Pools_stay_sane_through_faults_and_converge(int nodes)
+    public void Pools_keep_their_invariants_under_faults_and_converge(int nodes)
     {
         foreach (ulong seed in Seeds()) Play(seed, nodes, run => run.Play());
     }
 
     [Fact]
-    public void Members_that_answer_are_not_left_for_dead_while_faults_go_on()
+    public void Responsive_members_do_not_stay_failed_under_continuous_faults()
     {
         foreach (ulong seed in Seeds()) Play(seed, 16, run => run.Wear());
     }
@@ -55,7 +55,7 @@ public sealed class GossipSimulationTests
         return Enumerable.Range(1, count).Select(i => (ulong)i);
     }
 
-    /// <summary>One pool through chaos, repair and a last event that everybody must hear of.</summary>
+    /// <summary>Runs one pool through injected faults, recovery and a final user event that every member must receive.</summary>
     private sealed class Run : ISimObserver
     {
         private readonly PoolInvariants _invariants;
@@ -83,7 +83,7 @@ public sealed class GossipSimulationTests
             SimNode speaker = Pool.Nodes.FirstOrDefault(n => n.Core?.State == PoolState.Alive)
                 ?? throw new InvariantException("nobody was left to speak");
             speaker.Step((core, now) => core.FireEvent(now, "last"u8.ToArray(), default, canCoalesce: false, out _));
-            // Gossip reaches nearly everybody, the next state exchange the rest.
+            // Gossip reaches nearly all members, and the next push/pull reaches the rest.
             Pool.RunFor(TimeSpan.FromMinutes(2));
             foreach (SimNode node in Pool.Nodes)
             {
@@ -93,7 +93,7 @@ public sealed class GossipSimulationTests
             return (Pool.EventsRun, Pool.Network.BytesSent);
         }
 
-        /// <summary>Ten minutes of faults that never stop, under the eyes of the invariants alone.</summary>
+        /// <summary>Injects faults continuously for ten minutes, checking only the invariants.</summary>
         public void Wear()
         {
             PoolChaos chaos = new(Pool);

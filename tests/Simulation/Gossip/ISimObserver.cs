@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
-/// <summary>What a run wants to know of.</summary>
+/// <summary>Receives the events of a simulation run.</summary>
 internal interface ISimObserver
 {
     void OnMember(SimNode at, in MemberNotice notice);
@@ -14,6 +14,6 @@ internal interface ISimObserver
 
     void OnAnswer(SimNode at);
 
-    /// <summary>An event has been processed; the node is the one it concerned, if any.</summary>
+    /// <summary>Called after each event, with the affected node, if any.</summary>
     void AfterEvent(SimNode? node);
 }

@@ -7,11 +7,13 @@ using Consul.Fast.Gossip.Core.Options;
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
 /// <summary>
-/// One run of a complete pool that measures what the protocol promises: an event is fired, a few members crash, and some
-/// members are slow: for seconds, again and again, their packets wait while their timers run.
+/// A run that measures the protocol's guarantees on a fully joined pool. A user event is fired, a few members crash, and some members are
+/// slow: their packets are repeatedly held for seconds while their timers keep running.
 /// </summary>
-/// <param name="Lifeguard">Off: fixed suspicion time-outs, no doubt in oneself, suspects are not told.</param>
-/// <param name="SlowPercent">Share of slow members.</param>
+/// <param name="Lifeguard">
+/// When false, suspicion timeouts are fixed, local health awareness is disabled, and suspects are not notified.
+/// </param>
+/// <param name="SlowPercent">The percentage of slow members.</param>
 internal sealed record MeasurementPlan(int Nodes, bool Lifeguard, double SlowPercent, ulong Seed, TimeSpan Duration)
 {
     public const string CsvHeader =
@@ -26,10 +28,10 @@ internal sealed class Measurement : ISimObserver
     private static readonly TimeSpan s_fireAt = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_crashAt = TimeSpan.FromSeconds(12);
 
-    /// <summary>Packets of a slow member wait for up to this: enough to miss every time-out at times.</summary>
+    /// <summary>The maximum time a slow member's packets are held. Long enough to sometimes exceed every timeout.</summary>
     private static readonly TimeSpan s_heldMax = TimeSpan.FromSeconds(20);
 
-    /// <summary>And then flow for up to this.</summary>
+    /// <summary>The maximum time a slow member's packets flow between stalls.</summary>
     private static readonly TimeSpan s_flowMax = TimeSpan.FromSeconds(1);
 
     private readonly MeasurementPlan _plan;
@@ -51,7 +53,7 @@ internal sealed class Measurement : ISimObserver
         _pool = new SimPool(plan.Seed, plan.Nodes, swim, SerfOptions.Consul, this);
     }
 
-    /// <summary>Runs and returns one line of the table.</summary>
+    /// <summary>Runs the simulation and returns one CSV row.</summary>
     public string Run()
     {
         Stopwatch watch = Stopwatch.StartNew();
@@ -113,7 +115,10 @@ internal sealed class Measurement : ISimObserver
 
     private static string Seconds(double value) => double.IsNaN(value) ? "" : value.ToString("0.###", CultureInfo.InvariantCulture);
 
-    /// <summary>When this share of <paramref name="expected"/> had it; NaN when that never came.</summary>
+    /// <summary>
+    /// Returns the time by which the given fraction of <paramref name="expected"/> members had observed the event, or NaN if that never
+    /// happened.
+    /// </summary>
     private static double Quantile(List<TimeSpan> times, int expected, double share)
     {
         int index = Math.Max(0, (int)Math.Ceiling(expected * share) - 1);
@@ -155,7 +160,7 @@ internal sealed class Measurement : ISimObserver
         double Median(double share) => Over(share)[Crashes / 2];
         int undetected = _crashed.Values.Count(times => times.Count < observers);
         double perNodeSecond = _plan.Nodes * _plan.Duration.TotalSeconds;
-        // The slowest crash of all for everybody, the middle one otherwise.
+        // The 100% detection time is the maximum over all crashes; the other detection times are medians.
         return string.Join(',',
             _plan.Nodes, _plan.Lifeguard ? "on" : "off", _plan.SlowPercent.ToString(CultureInfo.InvariantCulture), _plan.Seed,
             Seconds(_plan.Duration.TotalSeconds), Seconds(wall.TotalSeconds), Seconds(cpu.TotalSeconds), _pool.EventsRun,

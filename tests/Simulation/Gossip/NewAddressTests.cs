@@ -7,8 +7,8 @@ using Consul.Fast.Gossip.Core.Serf;
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
 /// <summary>
-/// Members that return all at once from other addresses, to a pool that remembers the old ones, are known to everybody long before
-/// the periodic state exchange, which comes every 30 s at most.
+/// Checks that members that restart simultaneously with new addresses, in a pool that still has the old addresses, are known to all members
+/// long before the periodic push/pull, which runs at most every 30 s.
 /// </summary>
 public sealed class NewAddressTests
 {
@@ -28,7 +28,7 @@ public sealed class NewAddressTests
     [InlineData(5, 1, true, 8)]
     [InlineData(3, 20, true, 6)]
     [InlineData(3, 1, false, 12)]
-    public void Members_that_return_elsewhere_are_found_soon(int moving, int staying, bool quick, int seconds)
+    public void Members_that_restart_with_new_addresses_converge_quickly(int moving, int staying, bool quick, int seconds)
     {
         for (ulong seed = 1; seed <= Seeds; seed++)
         {
@@ -42,7 +42,7 @@ public sealed class NewAddressTests
         private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(50);
         private static readonly TimeSpan s_retryJoin = TimeSpan.FromMilliseconds(200);
 
-        /// <summary>Longer than any suspicion: what is known for so long stays.</summary>
+        /// <summary>Longer than any suspicion timeout, so a view that holds this long is stable.</summary>
         private static readonly TimeSpan s_calm = TimeSpan.FromSeconds(25);
 
         private readonly SimPool _pool;
@@ -54,7 +54,7 @@ public sealed class NewAddressTests
             _moving = _pool.Nodes[..moving];
         }
 
-        /// <returns>The time from the return until everybody knows everybody, and no longer changes their mind.</returns>
+        /// <returns>The time from the restart until all members' views are correct and stable.</returns>
         public TimeSpan Play()
         {
             _pool.StartComplete();
@@ -102,7 +102,7 @@ public sealed class NewAddressTests
         {
         }
 
-        /// <summary>Joins through a member that stayed.</summary>
+        /// <summary>Retries joining through a member that did not move.</summary>
         private void KeepJoining(SimNode node)
         {
             if (node.HasJoined) return;

@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Core.Serf;
 
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
-/// <summary>Does to a pool what the world does, at random times, and finally repairs everything.</summary>
+/// <summary>Injects faults into a pool at random times, and finally heals them.</summary>
 internal sealed class PoolChaos(SimPool pool)
 {
     private static readonly TimeSpan s_retryJoin = TimeSpan.FromSeconds(3);
@@ -12,7 +12,7 @@ internal sealed class PoolChaos(SimPool pool)
     private bool _stopped;
     private int _serial;
 
-    /// <summary>Starts everybody and joins them through node 0.</summary>
+    /// <summary>Starts all nodes and joins them into one pool.</summary>
     public void Begin()
     {
         foreach (SimNode node in pool.Nodes) node.Start();
@@ -27,7 +27,7 @@ internal sealed class PoolChaos(SimPool pool)
         HarmForEver();
     }
 
-    /// <summary>The network whole, everybody running but a few that stay away.</summary>
+    /// <summary>Heals the network and brings back all nodes, except for a few that stay away.</summary>
     public void Heal()
     {
         _stopped = true;
@@ -40,14 +40,14 @@ internal sealed class PoolChaos(SimPool pool)
             else if (!node.IsUp || node.Core!.State != PoolState.Alive) Restart(node);
         }
 
-        // Sides that made each other leave by force do not look for each other again: that takes somebody who joins them.
+        // Partitions that force-left each other do not reconnect by themselves, so join them manually.
         SimNode operatorOf = pool.Nodes.FirstOrDefault(n => n.Core?.State == PoolState.Alive) ?? pool.Nodes[0];
         pool.Disturb();
         JoinTarget[] everybody = [.. pool.Nodes.Where(n => n != operatorOf).Select(n => new JoinTarget(n.Address, n.Name))];
         operatorOf.Step((core, now) => core.Join(now, everybody, ignoreOld: false, token: 5));
     }
 
-    /// <summary>Joins until somebody answers, as an agent with retry-join does.</summary>
+    /// <summary>Retries the join until it succeeds, like an agent with retry-join.</summary>
     private void KeepJoining(SimNode node, int life)
     {
         if (node.Life != life || node.Core is null || node.Core.State != PoolState.Alive || node.HasJoined) return;
@@ -57,8 +57,8 @@ internal sealed class PoolChaos(SimPool pool)
     }
 
     /// <summary>
-    /// Faults without end that every member must live with: lost, doubled and late packets, members that stall again and
-    /// again, others that crash and come back. The network is whole.
+    /// Injects continuous faults that every member must tolerate: lost, duplicated and delayed packets, members that repeatedly stall, and
+    /// members that crash and restart. There are no partitions.
     /// </summary>
     public void Wear(int stalling, int crashing)
     {

@@ -5,23 +5,23 @@ using Consul.Fast.Gossip.Core.Messages;
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
 /// <summary>
-/// What must hold in every run, whatever happens to nodes and network; checked after every step of a node: every packet,
-/// deadline, command and state exchange.
+/// Invariants that must hold in every run, under any node or network fault. Checked after every step of a node: each packet, timer, command
+/// and push/pull.
 /// </summary>
 internal sealed class PoolInvariants(SimPool pool)
 {
     /// <summary>
-    /// A live member hears that it was declared dead from those who gossip to the dead, from a state exchange (one a minute in
-    /// pools of this size) or from somebody who looks for failed members. Each may be lost; this covers several of them.
+    /// A live member learns that it was declared dead through gossip to dead nodes, a push/pull (one per minute at this pool size) or a
+    /// reconnect attempt. Any of these may be lost, so the limit allows for several.
     /// </summary>
     private static readonly TimeSpan s_takenForDeadMax = TimeSpan.FromMinutes(4);
 
     private readonly Dictionary<(int Observer, string Member), (int Life, uint Incarnation)> _seen = [];
 
-    /// <summary>The pool has converged and nothing is done to it any more: every view stays true.</summary>
+    /// <summary>Set once the pool has converged and faults have stopped. From then on, every view must stay correct.</summary>
     public bool StaysConverged { get; set; }
 
-    /// <summary>Relations inside one node, and of its view to the world, that hold after every step.</summary>
+    /// <summary>Checks a node's internal consistency, and its view against the actual state. Must hold after every step.</summary>
     public void Check(SimNode node)
     {
         if (node.Core is not { } core) return;
@@ -61,7 +61,7 @@ internal sealed class PoolInvariants(SimPool pool)
         if ((member.IsListed && member.IsDeadOrLeft) || member.Status is StatusByte.Failed or StatusByte.Left) CheckTakenForDead(node, member);
         if (!member.IsListed)
         {
-            // Who is forgotten may come back under any incarnation.
+            // A reaped member may rejoin with any incarnation number.
             _seen.Remove((node.Index, name));
             if (member.Status is StatusByte.Alive) throw Broken(node, $"believes in {name}, which its failure detector does not know");
             return;
@@ -78,7 +78,7 @@ internal sealed class PoolInvariants(SimPool pool)
         _seen[(node.Index, name)] = (node.Life, member.Incarnation);
     }
 
-    /// <summary>A live member that answers is not left for dead for ever.</summary>
+    /// <summary>Checks that a live, responsive member does not stay marked as dead indefinitely.</summary>
     private void CheckTakenForDead(SimNode observer, in MemberSlot view)
     {
         SimNode member = pool.Nodes[SimPool.IndexOf(view.Identity.Address)];
@@ -89,7 +89,7 @@ internal sealed class PoolInvariants(SimPool pool)
         throw Broken(observer, $"has taken {member} for {view.State} {view.Status} since {view.Since}, and both have been well since {since}");
     }
 
-    /// <summary>After everything was repaired and had its time: all views are true, and equal.</summary>
+    /// <summary>Checks that all views are correct and identical once the pool has healed and settled.</summary>
     public void CheckConverged()
     {
         foreach (SimNode observer in pool.Nodes.Where(IsMember))

@@ -5,18 +5,18 @@ internal enum SimEventKind : byte
     /// <summary>A packet arrives.</summary>
     Packet,
 
-    /// <summary>A node's next deadline.</summary>
+    /// <summary>A node's next timer is due.</summary>
     Wake,
 
-    /// <summary>Anything else.</summary>
+    /// <summary>An arbitrary scheduled action.</summary>
     Action,
 }
 
 internal readonly record struct SimEvent(TimeSpan At, long Order, SimEventKind Kind, int Node, object? Item);
 
 /// <summary>
-/// Events to come, soonest first, in planned order when at the same time. A heap of values with four children per entry:
-/// a pool of ten thousand nodes plans tens of millions of them.
+/// The queue of pending events, ordered by time and then by scheduling order. A 4-ary heap of structs, because a pool of ten thousand nodes
+/// schedules tens of millions of events.
 /// </summary>
 internal sealed class SimEvents
 {

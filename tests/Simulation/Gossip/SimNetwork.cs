@@ -2,7 +2,9 @@ using Consul.Fast.Gossip.Core;
 
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
-/// <summary>Carries packets and streams between the nodes: loses, delays, duplicates, reorders, and cuts single directions.</summary>
+/// <summary>
+/// The simulated network for packets and streams. Drops, delays, duplicates and reorders packets, and cuts links in one direction.
+/// </summary>
 internal sealed class SimNetwork(SimPool pool)
 {
     /// <summary>Stream exchanges take a few round trips.</summary>
@@ -14,23 +16,23 @@ internal sealed class SimNetwork(SimPool pool)
 
     public TimeSpan DelayMin { get; set; } = TimeSpan.FromMilliseconds(0.2);
 
-    /// <summary>Each packet takes a random time up to this, so packets overtake each other.</summary>
+    /// <summary>The maximum packet delay. Delays are random, so packets are reordered.</summary>
     public TimeSpan DelayMax { get; set; } = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Chances in a thousand.</summary>
+    /// <summary>The packet loss rate, per thousand.</summary>
     public int LossPerMille { get; set; }
 
     public int DuplicatePerMille { get; set; }
 
-    /// <summary>Packets that take a quarter of a second more.</summary>
+    /// <summary>The rate of packets delayed by an extra 250 ms, per thousand.</summary>
     public int SlowPerMille { get; set; }
 
     public long PacketsSent { get; private set; }
 
-    /// <summary>Payload of the datagrams.</summary>
+    /// <summary>Total datagram payload bytes.</summary>
     public long BytesSent { get; private set; }
 
-    /// <summary>Payload of the streams, both ways.</summary>
+    /// <summary>Total stream payload bytes, in both directions.</summary>
     public long StreamBytes { get; private set; }
 
     public void CountStream(long bytes) => StreamBytes += bytes;
@@ -56,7 +58,7 @@ internal sealed class SimNetwork(SimPool pool)
 
     public SimPacket Rent() => _free.TryPop(out SimPacket? packet) ? packet : new SimPacket();
 
-    /// <summary>Gives back a packet, or one copy of it.</summary>
+    /// <summary>Releases one copy of a packet. The packet is reused after its last copy is released.</summary>
     public void Return(SimPacket packet)
     {
         if (--packet.Copies > 0) return;

@@ -6,10 +6,10 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
-/// <summary>One member: a real core, driven as a node class would drive it, on a machine that can stop and die.</summary>
+/// <summary>A simulated member: a real gossip core, driven as in production, on a machine that can pause and crash.</summary>
 internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
 {
-    /// <summary>Packets the machine keeps for a process that does not read.</summary>
+    /// <summary>The number of packets the OS buffers for a process that is not reading.</summary>
     private const int BacklogMax = 2048;
 
     private readonly Queue<SimPacket> _backlog = new();
@@ -27,31 +27,31 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
 
     public GossipCore? Core { get; private set; }
 
-    /// <summary>Counts starts: what was begun in an earlier life is nobody's any more.</summary>
+    /// <summary>Incremented on each start and crash, so that work begun before a restart is discarded.</summary>
     public int Life { get; private set; }
 
     public bool IsPaused { get; private set; }
 
-    /// <summary>Its packets wait, in and out, while its timers run: a process starved of everything but its clock.</summary>
+    /// <summary>Whether inbound and outbound packets are held while timers keep running, as in a starved process.</summary>
     public bool IsHeld { get; private set; }
 
     public bool IsUp => Core is not null;
 
     public bool IsRunning => Core is not null && !IsPaused;
 
-    /// <summary>It runs, reads, and is no longer on its own.</summary>
+    /// <summary>Whether the node is running, reading packets and joined to the pool.</summary>
     public bool IsResponsive => IsRunning && !IsHeld && HasJoined && Core!.State == PoolState.Alive;
 
-    /// <summary>When it was last started, stopped, or kept from reading.</summary>
+    /// <summary>The time the node was last started, paused or kept from reading.</summary>
     public TimeSpan DisturbedAt { get; private set; }
 
-    /// <summary>A join of this life reached somebody.</summary>
+    /// <summary>Whether a join has succeeded since the last start.</summary>
     public bool HasJoined { get; private set; }
 
-    /// <summary>Tags of this life.</summary>
+    /// <summary>The node's current encoded tags.</summary>
     public byte[] Meta { get; set; } = SimPool.DefaultMeta;
 
-    /// <summary>Clocks of the last life, as a snapshot would have kept them.</summary>
+    /// <summary>The Lamport clocks at the last crash, as a Serf snapshot would have persisted them.</summary>
     public LamportTimes Snapshot { get; private set; }
 
     public GossipCore Create(LamportTimes clocks)
@@ -73,7 +73,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
         Step((core, now) => core.Start(now));
     }
 
-    /// <summary>The next life is at another address.</summary>
+    /// <summary>Assigns the node a new address for its next start.</summary>
     public void Move()
     {
         if (IsUp) throw new InvalidOperationException("A node moves while it is down.");
@@ -94,7 +94,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
         if (IsRunning) IsPaused = true;
     }
 
-    /// <summary>Goes on where it stopped: sees either what came in, or that its timers ran out, first.</summary>
+    /// <summary>Resumes a paused node. Randomly processes either queued packets or expired timers first.</summary>
     public void Resume()
     {
         if (!IsPaused) return;
@@ -119,7 +119,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
         if (IsUp) IsHeld = true;
     }
 
-    /// <summary>What waited goes out and comes in, one or the other first.</summary>
+    /// <summary>Releases the held packets. Randomly processes either outbound or inbound packets first.</summary>
     public void Release()
     {
         if (!IsHeld) return;
@@ -189,7 +189,7 @@ internal sealed class SimNode(SimPool pool, int index) : IGossipOutput
         }
 
         if (Core?.NextDeadline is not { } next || next >= _wakeAt || _wakeAt == pool.Now) return;
-        // A confirmation can shorten a suspicion to a time that is over.
+        // A confirmation can move a suspicion deadline into the past.
         _wakeAt = next < pool.Now ? pool.Now : next;
         pool.Events.Add(_wakeAt, SimEventKind.Wake, index, null);
     }

@@ -2,10 +2,10 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
-/// <summary>A datagram under way. Belongs to the network, which reuses it after the last delivery.</summary>
+/// <summary>A datagram in flight. Owned by the network, which reuses it after the last delivery.</summary>
 internal sealed class SimPacket
 {
-    /// <summary>The target of a packet to an address that nobody has.</summary>
+    /// <summary>The target of a packet sent to an unused address.</summary>
     public const int Nobody = -1;
 
     private byte[] _bytes = new byte[128];
@@ -17,7 +17,7 @@ internal sealed class SimPacket
     /// <summary>The sender's address.</summary>
     public GossipAddress From { get; set; }
 
-    /// <summary>Deliveries to come: more than one for a packet that is duplicated.</summary>
+    /// <summary>The number of pending deliveries; more than one for a duplicated packet.</summary>
     public int Copies { get; set; }
 
     /// <summary>Size of the datagram's payload.</summary>

@@ -9,12 +9,12 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
-/// <summary>A whole gossip pool in one thread and in virtual time, everything decided by one seed.</summary>
+/// <summary>Simulates a whole gossip pool on one thread in virtual time. Deterministic for a given seed.</summary>
 internal sealed class SimPool
 {
     public const ushort Port = 8301;
 
-    /// <summary>About as much as a Consul agent tells of itself.</summary>
+    /// <summary>Tags of about the size that a Consul agent advertises.</summary>
     public static readonly byte[] DefaultMeta = MetaOf(
         ("acls", "0"), ("build", "1.10.12:"), ("dc", "dc1"), ("id", "37803610-a734-df09-42d1-07a1b7f189fb"), ("role", "node"),
         ("segment", ""), ("vsn", "2"), ("vsn_max", "3"), ("vsn_min", "2"));
@@ -56,7 +56,7 @@ internal sealed class SimPool
 
     public long EventsRun { get; private set; }
 
-    /// <summary>When something was last done that makes members doubt each other for no fault of theirs.</summary>
+    /// <summary>The time of the last injected fault that can make healthy members suspect each other.</summary>
     public TimeSpan DisturbedAt { get; private set; }
 
     public void Disturb() => DisturbedAt = Now;
@@ -68,11 +68,11 @@ internal sealed class SimPool
             ? meta
             : throw new ArgumentException("too many tags", nameof(tags));
 
-    /// <param name="moves">How often the node has come back elsewhere.</param>
+    /// <param name="moves">The number of times the node has changed address.</param>
     public static GossipAddress AddressOf(int index, int moves = 0) =>
         GossipAddress.IPv4((byte)(10 + moves), (byte)(index >> 16), (byte)(index >> 8), (byte)index, Port);
 
-    /// <summary>The node that has this address, or had it once.</summary>
+    /// <summary>Returns the index of the node that has or had this address.</summary>
     public static int IndexOf(GossipAddress address)
     {
         Span<byte> bytes = stackalloc byte[16];
@@ -82,7 +82,7 @@ internal sealed class SimPool
 
     public void After(TimeSpan delay, Action action) => Events.Add(Now + delay, SimEventKind.Action, -1, action);
 
-    /// <summary>False for the old address of a node that has moved.</summary>
+    /// <summary>Returns whether a node currently has this address. False for the old address of a node that moved.</summary>
     public bool IsInUse(GossipAddress address) => IndexOf(address) is var index && index < Nodes.Length && Nodes[index].Address == address;
 
     public SimNode Pick() => Nodes[Random.Below(Nodes.Length)];
@@ -116,7 +116,7 @@ internal sealed class SimPool
         Now = until;
     }
 
-    /// <summary>Starts everybody as members of a complete pool: each table is a copy of one, with its owner in front.</summary>
+    /// <summary>Starts all nodes as a fully joined pool. Every member table has the same entries, with its owner first.</summary>
     public void StartComplete()
     {
         NodeIdentity[] identities = [.. Nodes.Select(node => NodeIdentity.Of(
@@ -124,7 +124,7 @@ internal sealed class SimPool
         SeededRandom order = new(1);
         foreach (SimNode node in Nodes)
         {
-            // The owner must be in slot 0, so each table is filled in an order of its own; the entries are shared.
+            // The owner must be in slot 0, so each table is filled in a different order. The entries are shared.
             MemberTable view = new();
             view.Reserve(Nodes.Length);
             AddMember(view, identities[node.Index], order);
@@ -138,7 +138,7 @@ internal sealed class SimPool
         }
     }
 
-    /// <summary>One whole state exchange between two running nodes.</summary>
+    /// <summary>Performs a complete push/pull between two running nodes.</summary>
     public void Exchange(SimNode opener, SimNode target, in StreamRequest request)
     {
         long token = request.Token;
@@ -149,7 +149,7 @@ internal sealed class SimPool
         opener.Step((core, now) => core.OnPushPullReply(now, token, theirs));
     }
 
-    /// <summary>Bytes of a state exchange between two running nodes, which does not take place.</summary>
+    /// <summary>Returns the size in bytes of a push/pull between two running nodes, without merging any state.</summary>
     public long SizeOfExchange(SimNode opener, SimNode target)
     {
         PushPullState mine = opener.Core!.LocalState(_mine, isJoin: false);

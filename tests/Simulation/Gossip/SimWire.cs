@@ -7,8 +7,8 @@ using Consul.Fast.Gossip.Wire.Streams;
 namespace Consul.Fast.Simulation.Tests.Gossip;
 
 /// <summary>
-/// The bytes between the nodes: everything goes through the encoding of the peers, compression and checksums included, with
-/// one set of buffers for the whole pool.
+/// Passes all messages between nodes through the real wire encoding, including compression and checksums. The whole pool shares one set of
+/// buffers.
 /// </summary>
 internal sealed class SimWire
 {
@@ -25,7 +25,7 @@ internal sealed class SimWire
         _streamWriter = new StreamMessageWriter(_settings, cipher: null);
     }
 
-    /// <summary>Where a node builds the packet it sends; it is never building two.</summary>
+    /// <summary>The shared writer for outgoing packets. A node builds only one packet at a time.</summary>
     public PacketWriter Packets { get; }
 
     public void Deliver(GossipCore core, TimeSpan now, SimPacket packet)
@@ -36,12 +36,12 @@ internal sealed class SimWire
         if (!all || _reader.Faults != PacketFaults.None) throw new InvariantException($"a packet could not be read: {_reader.Faults}");
     }
 
-    /// <summary>Carries the states of an exchange; what is given out is valid until the next one.</summary>
-    /// <returns>Bytes on the stream, both ways.</returns>
+    /// <summary>Encodes and decodes both states of a push/pull. The decoded states are valid until the next exchange.</summary>
+    /// <returns>The number of bytes on the stream, in both directions.</returns>
     public long Exchange(ref PushPullState request, ref PushPullState reply) =>
         Carry(ref request, isReply: false, _states[0]) + Carry(ref reply, isReply: true, _states[1]);
 
-    /// <returns>Bytes of a ping on a stream and of its answer.</returns>
+    /// <returns>The size in bytes of a stream ping plus its ack.</returns>
     public long SizeOf(in Ping ping) => _streamWriter.Write(ping).Length + _streamWriter.Write(new AckResp(ping.SeqNo, default)).Length;
 
     private long Carry(ref PushPullState state, bool isReply, DecodeScratch scratch)
@@ -49,7 +49,7 @@ internal sealed class SimWire
         ReadOnlyMemory<byte> bytes = _streamWriter.Write(state, isReply);
         using StreamMessageReader reader = new(_settings, cipher: null, isReply);
         if (reader.Append(bytes.Span) != StreamStatus.Complete) throw new InvariantException($"a state could not be read: {reader.Status}");
-        // The reader's memory ends with it, the state is still needed.
+        // Copy the message, because the state outlives the reader's buffer.
         if (!PushPullDecoder.TryDecode(reader.Message.ToArray(), scratch, out state)) throw new InvariantException("a state could not be decoded");
         return bytes.Length;
     }
@@ -65,7 +65,7 @@ internal sealed class SimWire
                 core.OnIndirectPing(now, indirect, from);
                 return true;
             case MessageType.AckResp when SwimDecoder.TryDecode(message.Bytes, out AckResp ack):
-                // The stamp is taken when the process reads, as its socket loop does.
+                // Timestamp the ack when the process reads it, as the real socket loop does.
                 core.OnAckResp(now, ack, now);
                 return true;
             case MessageType.NackResp when SwimDecoder.TryDecode(message.Bytes, out NackResp nack):
@@ -87,7 +87,7 @@ internal sealed class SimWire
         }
     }
 
-    /// <param name="raw">Serf type byte and structure.</param>
+    /// <param name="raw">The Serf message type byte, followed by the encoded message.</param>
     private bool TryDeliverUser(GossipCore core, TimeSpan now, ReadOnlyMemory<byte> raw)
     {
         switch ((SerfMessageType)raw.Span[0])

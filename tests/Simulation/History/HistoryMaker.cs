@@ -2,10 +2,13 @@ using Consul.Fast.Tests.Harness.History;
 
 namespace Consul.Fast.Simulation.Tests.History;
 
-/// <summary>Histories to try the checker on.</summary>
+/// <summary>Generates histories for testing the linearizability checker.</summary>
 internal static class HistoryMaker
 {
-    /// <summary>A good history: clients of a real register, each operation taking effect somewhere in its time, or late or never.</summary>
+    /// <summary>
+    /// Generates a linearizable history of clients using a real register. Each operation takes effect within its interval; an operation
+    /// with an unknown outcome may take effect later or never.
+    /// </summary>
     public static List<Operation> Make(int seed, int clients, int operations, int unknownPerMille)
     {
         Random random = new(seed);
@@ -45,7 +48,9 @@ internal static class HistoryMaker
         }
     }
 
-    /// <summary>Up to seven operations with few values and any answers: good or bad.</summary>
+    /// <summary>
+    /// Generates up to seven operations with few distinct values and arbitrary results. The history may or may not be linearizable.
+    /// </summary>
     public static Operation[] MakeAnything(int seed)
     {
         Random random = new(seed);
