@@ -21,7 +21,7 @@ public sealed class FreshnessTests
         await group.KillAsync(again);
         (await leader.Api.Put("/v1/kv/k/last", "v")).Expect(200);
         group.Restart(again);
-        // Also start a brand-new server; a client might pick either one.
+        // Also start a brand-new server, because a client could be routed to either kind.
         Agent added = group.Launch("s4", Snapshots);
         await Task.WhenAll(WatchAsync(again, "stale"), WatchAsync(again, "default"), WatchAsync(added, "stale"), WatchAsync(added, "default"));
     }

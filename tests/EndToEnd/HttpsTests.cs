@@ -180,7 +180,7 @@ public sealed class HttpsTests : IAsyncLifetime
         {
             TargetHost = "localhost",
             ClientCertificateContext = SslStreamCertificateContext.Create(own, null, offline: true),
-#pragma warning disable CA5359 // What is shown is tested, not whether it is trusted.
+#pragma warning disable CA5359 // The test checks which certificate is presented, not whether it is trusted.
             RemoteCertificateValidationCallback = (_, certificate, _, _) =>
             {
                 thumbprint = ((X509Certificate2)certificate!).Thumbprint;

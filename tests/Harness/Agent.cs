@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>One running agent, its ports and its folder. Disposing ends the process and removes the folder, whatever happened.</summary>
+/// <summary>A running agent with its ports and directory. Disposing it always kills the process and removes the directory.</summary>
 internal sealed class Agent : IDisposable
 {
     private readonly AgentOptions _options;
@@ -21,7 +21,7 @@ internal sealed class Agent : IDisposable
         Api = new Api($"http://127.0.0.1:{HttpPort}");
     }
 
-    /// <summary>What the next start runs.</summary>
+    /// <summary>The binary that the next start runs.</summary>
     public string Program { get; set; }
 
     public string DataDir { get; }
@@ -40,7 +40,7 @@ internal sealed class Agent : IDisposable
 
     public int WanPort => _ports[4];
 
-    /// <summary>Where others join this agent.</summary>
+    /// <summary>The address that other agents join.</summary>
     public string LanAddress => $"127.0.0.1:{LanPort}";
 
     public string Name => _options.NodeName;
@@ -53,7 +53,7 @@ internal sealed class Agent : IDisposable
 
     public int ProcessId => _process!.Id;
 
-    /// <summary>Memory that the process has now.</summary>
+    /// <summary>The process's current resident set size.</summary>
     public long ResidentBytes
     {
         get
@@ -63,7 +63,7 @@ internal sealed class Agent : IDisposable
         }
     }
 
-    /// <summary>Starts an agent and waits until it leads.</summary>
+    /// <summary>Starts an agent and waits until it knows a leader.</summary>
     public static async Task<Agent> StartAsync(AgentOptions? options = null)
     {
         Agent agent = Launch(options);
@@ -79,7 +79,7 @@ internal sealed class Agent : IDisposable
         }
     }
 
-    /// <summary>Starts an agent and waits for nothing.</summary>
+    /// <summary>Starts an agent without waiting for it.</summary>
     public static Agent Launch(AgentOptions? options = null)
     {
         var agent = new Agent(options ?? new AgentOptions());
@@ -88,7 +88,7 @@ internal sealed class Agent : IDisposable
         return agent;
     }
 
-    /// <summary>Starts the program again with the same arguments, on the same data.</summary>
+    /// <summary>Restarts the agent with the same arguments and data.</summary>
     public async Task RestartAsync()
     {
         Start();
@@ -104,7 +104,7 @@ internal sealed class Agent : IDisposable
             RedirectStandardError = true,
             WorkingDirectory = _folder,
         };
-        // It is ours, and no setting of an agent.
+        // This variable belongs to the harness and is not an agent setting.
         start.Environment.Remove(ProgramFile.Variable);
         foreach ((string name, string value) in _options.Environment) start.Environment[name] = value;
         _process?.Dispose();
@@ -128,14 +128,14 @@ internal sealed class Agent : IDisposable
 
     public void Send(int signal) => Signal.Send(ProcessId, signal);
 
-    /// <summary>kill -9, and the end of the process.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public async Task KillAsync()
     {
         Send(Signal.Kill);
         await WaitForExit();
     }
 
-    /// <summary>The exit code, once the process has ended and all of its output is read.</summary>
+    /// <summary>Waits until the process has exited and all its output is read, and returns the exit code.</summary>
     public async Task<int> WaitForExit(TimeSpan? deadline = null)
     {
         using var timeout = new CancellationTokenSource(deadline ?? Until.Deadline);
@@ -151,7 +151,7 @@ internal sealed class Agent : IDisposable
         return _process.ExitCode;
     }
 
-    /// <summary>Runs a command of the program against this agent.</summary>
+    /// <summary>Runs a CLI command against this agent.</summary>
     public Task<CommandResult> Run(params string[] words) =>
         CommandResult.Of(words, new() { ["CONSUL_HTTP_ADDR"] = HttpAddress }, _folder);
 

@@ -1,26 +1,26 @@
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>How to start an agent; what is not given is a single server with its own ports and data folder.</summary>
+/// <summary>Options for starting an agent. The default is a single server with its own ports and data directory.</summary>
 internal sealed record AgentOptions
 {
-    /// <summary>An existing folder to use; null makes one that goes with the agent.</summary>
+    /// <summary>An existing data directory; null creates one that is removed with the agent.</summary>
     public string? DataDir { get; init; }
 
-    /// <summary>Content of a JSON configuration file; null writes none.</summary>
+    /// <summary>The content of a JSON configuration file, or null for no file.</summary>
     public string? Config { get; init; }
 
-    /// <summary>Flags beside those that the harness gives.</summary>
+    /// <summary>Flags in addition to the harness's defaults.</summary>
     public string[] Flags { get; init; } = [];
 
-    /// <summary>Another program than the one under test; null for that.</summary>
+    /// <summary>The binary to run, or null for the binary under test.</summary>
     public string? Program { get; init; }
 
-    /// <summary>Words in front of the program, for limits: <c>prlimit --fsize=…</c>.</summary>
+    /// <summary>A command prefix, for example to set limits: <c>prlimit --fsize=…</c>.</summary>
     public string[] Wrapper { get; init; } = [];
 
     public Dictionary<string, string> Environment { get; init; } = [];
 
-    /// <summary>False leaves out all flags of the harness but the ports.</summary>
+    /// <summary>If false, omits the harness's default flags except for the ports.</summary>
     public bool Server { get; init; } = true;
 
     public string NodeName { get; init; } = "n1";

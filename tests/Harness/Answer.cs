@@ -5,7 +5,7 @@ using System.Text.Json;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>One HTTP answer, read whole.</summary>
+/// <summary>A fully buffered HTTP response.</summary>
 internal sealed record Answer(int Status, byte[] Body, Dictionary<string, string> Headers)
 {
     public string Text => Encoding.UTF8.GetString(Body);
@@ -19,12 +19,12 @@ internal sealed record Answer(int Status, byte[] Body, Dictionary<string, string
         }
     }
 
-    /// <summary><c>X-Consul-Index</c>; fails when it is missing.</summary>
+    /// <summary>The <c>X-Consul-Index</c> header. Throws if it is missing.</summary>
     public ulong Index => ulong.Parse(Headers["X-Consul-Index"], CultureInfo.InvariantCulture);
 
     public string? ContentType => Headers.GetValueOrDefault("Content-Type");
 
-    /// <summary>Fails unless the status is as expected; shows the body.</summary>
+    /// <summary>Throws unless the status matches. The error message includes the body.</summary>
     public Answer Expect(int status)
     {
         if (Status != status) throw new InvalidOperationException($"Expected status {status}, got {Status}: {Text}");

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>Plain HTTP to one agent; addresses are sent as they are written.</summary>
+/// <summary>A plain HTTP client for one agent. URLs are sent without normalization.</summary>
 internal sealed class Api : IDisposable
 {
     private readonly HttpClient _http;
@@ -37,7 +37,7 @@ internal sealed class Api : IDisposable
         return await Answer.Read(response);
     }
 
-    /// <summary>True when the agent answers and knows a leader.</summary>
+    /// <summary>Returns true if the agent responds and knows a leader.</summary>
     public async Task<bool> HasLeader()
     {
         try

@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>A finished call of the program.</summary>
+/// <summary>The exit code and output of a finished CLI command.</summary>
 internal sealed record CommandResult(int Exit, string Out, string Error)
 {
     public static async Task<CommandResult> Of(string[] words, Dictionary<string, string>? environment = null, string? folder = null)

@@ -4,14 +4,14 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>Asks a DNS server on loopback. Silence ends with the harness's deadline.</summary>
+/// <summary>Queries a DNS server on loopback. Times out at the harness's deadline.</summary>
 internal static class DnsClient
 {
     public static Task<DnsMessage> Ask(int port, string name, string type, int? payload = 1232) =>
         Ask(port, DnsMessage.Query(name, type, payload: payload));
 
-    /// <summary>Over UDP. A question that gets lost is asked again.</summary>
-    /// <param name="patience">How long it waits before; null for as long as most clients.</param>
+    /// <summary>Sends a query over UDP, and retries if no response arrives.</summary>
+    /// <param name="patience">The timeout before each retry; null uses five seconds, like most clients.</param>
     public static async Task<DnsMessage> Ask(int port, byte[] question, TimeSpan? patience = null)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
@@ -27,14 +27,14 @@ internal static class DnsClient
             }
             catch (OperationCanceledException)
             {
-                // Asked again.
+                // Retry.
             }
         }
 
         throw new TimeoutException($"No answer from port {port}.");
     }
 
-    /// <summary>Over one TCP connection, all at once; the answers in the order in which they come.</summary>
+    /// <summary>Pipelines the queries over one TCP connection, and returns the responses in arrival order.</summary>
     public static async Task<List<DnsMessage>> AskTogether(int port, params byte[][] questions)
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);

@@ -6,11 +6,11 @@ using System.Text;
 namespace Consul.Fast.Tests.Harness;
 
 /// <summary>
-/// A message of DNS as <c>dig</c> would show it, read by a decoder that knows nothing of the program's own and forgives nothing: bytes
-/// that are left over or pointers that lead forward are faults.
+/// A DNS message in <c>dig</c> notation. The decoder is strict and independent of the agent's: trailing bytes and forward compression
+/// pointers are errors.
 /// </summary>
-/// <param name="Flags">The names of those that are set.</param>
-/// <param name="Records">The three sections, one text for each record.</param>
+/// <param name="Flags">The names of the flags that are set.</param>
+/// <param name="Records">The answer, authority and additional sections, with one string per record.</param>
 internal sealed record DnsMessage(int Id, string Code, string Flags, string Question, string[][] Records)
 {
     private const int HeaderBytes = 12;
@@ -44,7 +44,7 @@ internal sealed record DnsMessage(int Id, string Code, string Flags, string Ques
 
     public string[] Additional => Records[2];
 
-    /// <summary>All of it but the id, a line for each record; serial numbers, which are times, as <c>SERIAL</c>.</summary>
+    /// <summary>The whole message except its ID, one line per record. SOA serials, which are timestamps, appear as <c>SERIAL</c>.</summary>
     public string Text
     {
         get
@@ -57,9 +57,9 @@ internal sealed record DnsMessage(int Id, string Code, string Flags, string Ques
         }
     }
 
-    /// <summary>A question. It wants recursion, as those of <c>dig</c> do.</summary>
-    /// <param name="payload">Bytes that the client takes; null for one without EDNS.</param>
-    /// <param name="options">Further options of EDNS, encoded.</param>
+    /// <summary>Encodes a query. Recursion is requested by default, as in <c>dig</c>.</summary>
+    /// <param name="payload">The EDNS UDP payload size, or null for no EDNS.</param>
+    /// <param name="options">Additional EDNS options, already encoded.</param>
     public static byte[] Query(string name, string type, int id = 0x1234, int? payload = null, byte[]? options = null, int flags = 0x100)
     {
         var message = new List<byte>();
@@ -90,7 +90,7 @@ internal sealed record DnsMessage(int Id, string Code, string Flags, string Ques
         return [.. bytes];
     }
 
-    /// <exception cref="InvalidDataException">The message breaks a rule.</exception>
+    /// <exception cref="InvalidDataException">The message is malformed.</exception>
     public static DnsMessage Parse(ReadOnlySpan<byte> message)
     {
         if (message.Length < HeaderBytes) throw new InvalidDataException("no header");

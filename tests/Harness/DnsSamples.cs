@@ -1,6 +1,6 @@
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>A catalog with everything that answers can depend on, and the questions for it.</summary>
+/// <summary>A sample catalog that covers everything a DNS response can depend on, and the queries to run against it.</summary>
 internal static class DnsSamples
 {
     /// <summary>Bodies for <c>/v1/catalog/register</c>.</summary>
@@ -31,7 +31,7 @@ internal static class DnsSamples
         """{"Node":"Alpha","Address":"10.1.0.1","SkipNodeUpdate":true,"Service":{"ID":"sa","Service":"stagged","Port":83,"Address":"192.0.2.83","TaggedAddresses":{"lan_ipv4":{"Address":"192.0.2.84","Port":84},"lan_ipv6":{"Address":"2001:db8::84","Port":85}}}}""",
     ];
 
-    /// <summary>Names with the types to ask each for.</summary>
+    /// <summary>The names to query, each with its record types.</summary>
     public static readonly (string Name, string Types)[] Questions =
     [
         ("alpha.node.consul", "A AAAA ANY TXT SRV MX CNAME NS SOA AXFR"),

@@ -2,9 +2,7 @@ using System.Text.Json;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>
-/// Asks for the health of a service again and again, as programs do that watch it: each time with the index of the last answer.
-/// </summary>
+/// <summary>Watches a service's health with a loop of blocking queries, each using the index of the previous response.</summary>
 internal sealed class HealthFollower : IDisposable
 {
     private readonly Api _api;
@@ -20,10 +18,12 @@ internal sealed class HealthFollower : IDisposable
         _ = Task.Run(RunAsync);
     }
 
-    /// <summary>Requests that failed so far.</summary>
+    /// <summary>The number of failed requests so far.</summary>
     public int Failures => Volatile.Read(ref _failures);
 
-    /// <summary>Waits until the last answer shows these instances, each as <c>node:port:status</c> with the worst status of its checks.</summary>
+    /// <summary>
+    /// Waits until the latest response shows these instances, each as <c>node:port:status</c> with the worst status of its checks.
+    /// </summary>
     public async Task SeesAsync(params string[] instances)
     {
         string expected = string.Join(' ', instances);
@@ -49,7 +49,7 @@ internal sealed class HealthFollower : IDisposable
                 Answer answer = await _api.Get($"{_path}?index={index}&wait=5s");
                 if (answer.Status == 200)
                 {
-                    // An index that went back does not count any more.
+                    // Reset the index if it went backwards.
                     index = answer.Index < index ? 1 : answer.Index;
                     _last = Describe(answer.Json);
                     continue;

@@ -4,8 +4,8 @@ using System.Globalization;
 namespace Consul.Fast.Tests.Harness;
 
 /// <summary>
-/// The folder in which this test run keeps everything, and the sweeping of what a run that was killed left behind:
-/// its processes (known by id and by the folder in their command line) and its folders.
+/// Manages this test run's temporary directory, and cleans up after killed runs: their directories and their processes, which are
+/// identified by PID and by the directory in their command line.
 /// </summary>
 internal static class Leftovers
 {
@@ -14,7 +14,7 @@ internal static class Leftovers
     private static readonly Lazy<string> s_root = new(Create);
     private static int s_next;
 
-    /// <summary>A new empty folder, removed at the end of the run at the latest.</summary>
+    /// <summary>Creates an empty directory that is removed no later than the end of the run.</summary>
     public static string NewFolder(string name)
     {
         string folder = Path.Combine(s_root.Value, $"{Interlocked.Increment(ref s_next)}-{name}");
@@ -48,7 +48,7 @@ internal static class Leftovers
         }
         catch (Exception fault) when (fault is IOException or ArgumentException or UnauthorizedAccessException)
         {
-            // Another run sweeps there too, or a file system is still mounted; the next run tries again.
+            // Another run is cleaning up concurrently, or a file system is still mounted. The next run retries.
         }
     }
 

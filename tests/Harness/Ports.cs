@@ -3,19 +3,21 @@ using System.Net.Sockets;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>Loopback ports that nobody listens on, below the range from which the system takes ports for connections.</summary>
+/// <summary>Allocates unused loopback ports below the ephemeral port range.</summary>
 internal static class Ports
 {
     private const int First = 12_000;
     private const int Shares = 6;
     private const int ShareSize = 3_400;
 
-    /// <summary>Test processes that run side by side have a share each, for as long as they hold the socket that is named after it.</summary>
+    /// <summary>Each concurrent test process claims its own port range by holding a Unix socket named after the range.</summary>
     private static readonly Socket s_claim = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
     private static readonly int s_first = First + (ClaimShare() * ShareSize);
     private static int s_next;
 
-    /// <summary>A port free for TCP and UDP; not given out again before all others of this process were.</summary>
+    /// <summary>
+    /// Returns a port that is free for TCP and UDP. A port is not reused until the process has cycled through its whole range.
+    /// </summary>
     public static int Free()
     {
         for (int attempt = 0; attempt < ShareSize; attempt++)
@@ -38,7 +40,7 @@ internal static class Ports
             }
             catch (SocketException taken) when (taken.SocketErrorCode == SocketError.AddressAlreadyInUse)
             {
-                // Another process has it.
+                // Another process has claimed this range.
             }
         }
 

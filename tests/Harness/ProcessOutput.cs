@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>What a process printed so far. The two streams are read by two threads: their order to each other means nothing.</summary>
+/// <summary>The output of a process so far. Stdout and stderr are read by separate threads, so their relative order is undefined.</summary>
 internal sealed class ProcessOutput
 {
     private readonly StringBuilder _text = new();
@@ -27,7 +27,7 @@ internal sealed class ProcessOutput
         }
     }
 
-    /// <summary>Standard error alone.</summary>
+    /// <summary>Standard error only.</summary>
     public string Errors
     {
         get

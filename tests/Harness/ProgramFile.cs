@@ -2,12 +2,12 @@ using System.Reflection;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>The program under test: the one named by <c>CONSUL_FAST_BINARY</c>, else the one built with the tests.</summary>
+/// <summary>The binary under test: the one named by <c>CONSUL_FAST_BINARY</c>, or else the one built with the tests.</summary>
 internal static class ProgramFile
 {
     public const string Variable = "CONSUL_FAST_BINARY";
 
-    /// <summary>True when a published native binary is tested; only then do times count.</summary>
+    /// <summary>True when testing a published native binary. Strict timing assertions apply only then.</summary>
     public static bool IsPublished => Environment.GetEnvironmentVariable(Variable) is { Length: > 0 };
 
     public static string FullPath { get; } = Find();

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>One agent for all tests of a class that only need some agent; each uses names of its own.</summary>
+/// <summary>One agent shared by all tests of a class that need no special configuration. Each test must use its own names.</summary>
 public sealed class SharedAgent : IAsyncLifetime
 {
     internal Agent Agent { get; private set; } = null!;

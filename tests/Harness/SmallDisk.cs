@@ -3,14 +3,14 @@ using System.Globalization;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>A file system in memory with few bytes; only the superuser can mount one.</summary>
+/// <summary>A small tmpfs. Mounting it requires root.</summary>
 internal sealed class SmallDisk : IDisposable
 {
     private SmallDisk(string path) => Path = path;
 
     public string Path { get; }
 
-    /// <summary>Null when this user may not mount.</summary>
+    /// <summary>Mounts the file system, or returns null if this user may not mount.</summary>
     public static SmallDisk? TryMount(int megabytes)
     {
         string path = Leftovers.NewFolder("disk");

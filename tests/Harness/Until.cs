@@ -2,7 +2,7 @@ using System.Diagnostics;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>Waiting for a condition with a deadline.</summary>
+/// <summary>Waits for a condition with a deadline.</summary>
 internal static class Until
 {
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(10);
@@ -12,7 +12,7 @@ internal static class Until
     public static Task True(Func<bool> condition, string what, TimeSpan? deadline = null) =>
         True(() => Task.FromResult(condition()), what, deadline);
 
-    /// <summary>Asks again and again until the answer is yes; fails the test at the deadline.</summary>
+    /// <summary>Polls until the condition is true; fails the test at the deadline.</summary>
     public static async Task True(Func<Task<bool>> condition, string what, TimeSpan? deadline = null)
     {
         var watch = Stopwatch.StartNew();

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Access control beside a real Consul: in two datacenters that copy from each other, and in one.</summary>
+/// <summary>Tests ACLs against a real Consul, both with replication between two datacenters and within one datacenter.</summary>
 public sealed class AccessControlTests
 {
     private const string Master = "11111111-2222-3333-4444-555555555555";
@@ -14,11 +14,13 @@ public sealed class AccessControlTests
 
     private static readonly string[] s_copied = ["/v1/acl/policies", "/v1/acl/roles", "/v1/acl/tokens"];
 
-    /// <summary>What is made, changed and deleted in the primary datacenter appears in the other, be it ours or not.</summary>
+    /// <summary>
+    /// Creates, updates and deletes in the primary datacenter replicate to the secondary, whichever of the two runs Consul.
+    /// </summary>
     [PeerTheory(ConsulAgent.Name)]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Access_control_is_copied_to_the_other_datacenter(bool ourPrimary)
+    public async Task ACLs_are_replicated_to_the_other_datacenter(bool ourPrimary)
     {
         string ourTokens = ourPrimary ? $"\"master\":\"{Master}\"" : $"\"replication\":\"{Master}\"";
         string theirTokens = ourPrimary ? $"replication=\"{Master}\"" : $"master=\"{Master}\"";
@@ -40,7 +42,7 @@ public sealed class AccessControlTests
         string role = await MakeAsync(first, "role", """{"Name":"r","Policies":[{"Name":"p"}],"NodeIdentities":[{"NodeName":"n","Datacenter":"dc1"}]}""");
         string token = await MakeAsync(first, "token", """{"Description":"t","Roles":[{"Name":"r"}],"ServiceIdentities":[{"ServiceName":"web"}]}""");
         await SameAsync(first, second);
-        // Names that change places are in each other's way.
+        // Swap two policy names, which causes a name conflict during replication.
         string other = await MakeAsync(first, "policy", """{"Name":"q"}""");
         await SameAsync(first, second);
         (await first.Put($"/v1/acl/policy/{other}?token={Master}", """{"Name":"between"}""")).Expect(200);
@@ -49,7 +51,7 @@ public sealed class AccessControlTests
         (await first.Delete($"/v1/acl/token/{token}?token={Master}")).Expect(200);
         (await first.Delete($"/v1/acl/role/{role}?token={Master}")).Expect(200);
         if (!ourPrimary) await SameAsync(first, second);
-        // What is written in the other datacenter goes to the primary, and comes back as a copy.
+        // A write in the secondary datacenter is forwarded to the primary and replicated back.
         await MakeAsync(second, "policy", """{"Name":"from-afar"}""");
         if (!ourPrimary) await SameAsync(first, second);
         JsonElement status = (await second.Get("/v1/acl/replication")).Expect(200).Json;
@@ -60,11 +62,11 @@ public sealed class AccessControlTests
         Assert.False((await first.Get("/v1/acl/replication")).Expect(200).Json.GetProperty("Enabled").GetBoolean());
     }
 
-    /// <summary>Consul's agents use the old system until every server of the datacenter says that it knows the present one.</summary>
+    /// <summary>Consul agents stay in legacy ACL mode until every server in the datacenter advertises the new ACL system.</summary>
     [PeerTheory(ConsulAgent.Name)]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Nobody_is_held_in_the_old_system(bool oursLeads)
+    public async Task No_agent_stays_in_legacy_ACL_mode(bool oursLeads)
     {
         const string Rules = $"acl{{enabled=true default_policy=\"deny\" tokens{{master=\"{Master}\" agent=\"{Master}\"}}}}";
         using ConsulAgent theirs = await ConsulAgent.StartAsync("theirs", oursLeads ? ["-server", "-hcl=" + Rules] : ["-server", "-bootstrap", "-hcl=" + Rules]);
@@ -88,7 +90,7 @@ public sealed class AccessControlTests
             .Select(static member => $"{member.GetProperty("Name")}={member.GetProperty("Tags").GetProperty("acls")}").Order());
     }
 
-    /// <summary>Makes an object and returns its id.</summary>
+    /// <summary>Creates an ACL object and returns its ID.</summary>
     private static async Task<string> MakeAsync(Api api, string kind, string body)
     {
         string id = "";
@@ -110,12 +112,12 @@ public sealed class AccessControlTests
             await Until.True(async () => await ContentAsync(first, path) is { Length: > 0 } content && content == await ContentAsync(second, path), $"{path} is the same");
     }
 
-    /// <summary>A list without the indexes, which each datacenter has its own of, and without the tokens of one datacenter.</summary>
+    /// <summary>Returns a list's content without Raft indexes, which differ per datacenter, and without local tokens.</summary>
     private static async Task<string> ContentAsync(Api api, string path)
     {
         Answer answer = await api.Get($"{path}?token={Master}");
         if (answer.Status != 200) return "";
-        // An empty list is an answer too.
+        // The prefix distinguishes an empty list from a failed request.
         return "listed\n" + string.Join('\n', answer.Json.EnumerateArray().Where(static item => !item.TryGetProperty("Local", out JsonElement local) || !local.GetBoolean())
             .Select(static item => string.Join(' ', item.EnumerateObject().Where(static field => !field.Name.EndsWith("Index", StringComparison.Ordinal))
                 .Select(static field => field.ToString()))).Order(StringComparer.Ordinal));

@@ -1,6 +1,6 @@
 using System.Runtime.Versioning;
 
-// Each class has programs, ports and folders of its own, and most of its time it waits for them.
+// Test classes can run in parallel: each has its own processes, ports and directories, and spends most of its time waiting.
 [assembly: CollectionBehavior(MaxParallelThreads = 4)]
 
 [assembly: SupportedOSPlatform("linux")]

@@ -3,16 +3,18 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary><c>auto_config</c> between agents of ours and real ones: the call, its way to the leader, and the file.</summary>
+/// <summary>
+/// Tests <c>auto_config</c> between Consul.Fast and Consul agents: the RPC, its forwarding to the leader, and the persisted file.
+/// </summary>
 public sealed class AutoConfigTests
 {
     [PeerTheory(ConsulAgent.Name)]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task Client_is_configured_by_the_other_kind_which_then_starts_from_its_file(bool leaderIsOurs)
+    public async Task Auto_config_RPC_and_persisted_file_work_across_implementations(bool leaderIsOurs)
     {
         using var cluster = new ClosedCluster();
-        // The follower never gets a vote.
+        // The follower is never promoted to voter.
         string[] server = [cluster.ServerFlag, "-server", "-retry-interval=1s", "-hcl=autopilot { server_stabilization_time = \"1h\" }"];
         using MixedServer leader = MixedServer.LaunchWith("leader", leaderIsOurs, [.. server, "-bootstrap"]);
         await ClosedCluster.WritesAsync(leader.Api, leader.Log);

@@ -6,8 +6,8 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>
-/// A real Consul agent on loopback, killed at the end. The program is named by <c>CONSUL_FAST_PEER_CONSUL</c>; most tests need one
-/// that is as new as what this project speaks.
+/// A real Consul agent on loopback, killed on dispose. <c>CONSUL_FAST_PEER_CONSUL</c> names the binary; most tests need at least the Consul
+/// version that this project implements.
 /// </summary>
 internal sealed partial class ConsulAgent : IDisposable
 {
@@ -40,10 +40,10 @@ internal sealed partial class ConsulAgent : IDisposable
         Start();
     }
 
-    /// <summary>Why no Consul agent can be used; null when one can.</summary>
+    /// <summary>The reason why no Consul agent is available, or null if one is.</summary>
     public static string? Missing => s_missing.Value;
 
-    /// <summary>The same for tests that any version passes.</summary>
+    /// <summary>The reason why no Consul agent of any version is available, or null if one is.</summary>
     public static string? OlderMissing => s_olderMissing.Value;
 
     public string DataDir => Path.Combine(_folder, "data");
@@ -64,7 +64,7 @@ internal sealed partial class ConsulAgent : IDisposable
 
     public static string? Program => Environment.GetEnvironmentVariable(Variable);
 
-    /// <summary>Starts an agent and waits for nothing.</summary>
+    /// <summary>Starts an agent without waiting for it.</summary>
     public static ConsulAgent Launch(string node, params string[] more) => new(node, more);
 
     public static async Task<ConsulAgent> StartAsync(string node, params string[] more)
@@ -82,7 +82,7 @@ internal sealed partial class ConsulAgent : IDisposable
         }
     }
 
-    /// <summary>Starts the program, again with the same arguments and data.</summary>
+    /// <summary>Starts or restarts the agent with the same arguments and data.</summary>
     public void Start()
     {
         _process?.Dispose();
@@ -105,7 +105,7 @@ internal sealed partial class ConsulAgent : IDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    /// <summary>Runs a command of the program that needs no agent.</summary>
+    /// <summary>Runs a Consul CLI command that needs no agent.</summary>
     public static async Task RunAsync(string folder, params string[] words)
     {
         var start = new ProcessStartInfo(Program!, words)

@@ -85,7 +85,7 @@ public sealed class ConsulAgentTests
             (refused.Status, refused.Text));
     }
 
-    /// <summary>The client writes and reads through the server, and what it registers reaches the catalog.</summary>
+    /// <summary>Verifies that the client writes and reads through the server, and that its registrations reach the catalog.</summary>
     private static async Task WorksThrough(Api client, Api server, string node)
     {
         await Health(server, node, "passing");
@@ -98,7 +98,7 @@ public sealed class ConsulAgentTests
         Assert.Equal(1, (await client.Get("/v1/health/service/web?passing")).Json.GetArrayLength());
     }
 
-    /// <param name="status">The number of the API: 1 alive, 3 left, 4 failed.</param>
+    /// <param name="status">The API's status code: 1 alive, 3 left, 4 failed.</param>
     private static Task Sees(Api agent, string member, int status, string query = "") => Until.True(
         async () => (await agent.Get($"/v1/agent/members{query}")).Json.EnumerateArray().Any(each =>
             each.GetProperty("Name").GetString() == member && each.GetProperty("Status").GetInt32() == status),

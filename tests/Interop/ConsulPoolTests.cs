@@ -4,7 +4,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Agents of Consul and ours in one pool: events, and keys of gossip.</summary>
+/// <summary>Tests user events and keyring operations in a gossip pool with both Consul and Consul.Fast agents.</summary>
 public sealed class ConsulPoolTests
 {
     private const string Old = "zKNIY4HuiWCkeMxn4EAgmEMqlXAGJb1VsUQVHJRZgl8=";
@@ -43,7 +43,7 @@ public sealed class ConsulPoolTests
         await EventsCrossAsync(client.Api, server.Api, "peer");
     }
 
-    /// <summary>Each side gets an event of the other one, and one event is for the peer alone.</summary>
+    /// <summary>Verifies that each side receives the other's event, and that a filtered event reaches only the peer.</summary>
     private static async Task EventsCrossAsync(Api ours, Api theirs, string peer)
     {
         string tag = Guid.NewGuid().ToString("N");
@@ -67,7 +67,7 @@ public sealed class ConsulPoolTests
         return (await api.Get($"/v1/event/list?name={name}")).Json[0];
     }
 
-    /// <summary>A new key takes the place of the old one on both members.</summary>
+    /// <summary>Rotates the gossip key on both members.</summary>
     private static async Task RotateAsync(string address)
     {
         foreach (string step in (string[])[$"-install={New}", $"-use={New}", $"-remove={Old}"])

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Health that our client agent follows by subscriptions to a real Consul server.</summary>
+/// <summary>Tests our client agent's health views, streamed from a real Consul server.</summary>
 public sealed class ConsulViewTests
 {
     private const string Config = """
@@ -10,7 +10,7 @@ public sealed class ConsulViewTests
         """;
 
     [PeerFact(ConsulAgent.Name)]
-    public async Task Our_client_follows_their_server()
+    public async Task Our_client_streams_health_from_their_server()
     {
         using ConsulAgent server = await ConsulAgent.StartAsync("theirs", "-server", "-bootstrap");
         await Until.True(server.Api.HasLeader, "their server leads");
@@ -31,7 +31,7 @@ public sealed class ConsulViewTests
         Answer cached = (await client.Api.Get("/v1/health/service/web?cached")).Expect(200);
         Assert.Equal(("HIT", "0", "streaming"), (cached.Headers["X-Cache"], cached.Headers["Age"], cached.Headers["X-Consul-Query-Backend"]));
         Assert.Equal((await server.Api.Get("/v1/health/service/web?cached")).Expect(200).Text, cached.Text);
-        // Their servers do not sum services up for the page.
+        // Consul servers do not compute the service summaries for the web UI.
         Assert.Equal(
             (await server.Api.Get("/v1/internal/ui/services")).Expect(200).Json.EnumerateArray().Select(static one => one.GetProperty("Name").GetString()),
             (await client.Api.Get("/v1/internal/ui/services")).Expect(200).Json.EnumerateArray().Select(static one => one.GetProperty("Name").GetString()));

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>One datacenter of ours and one of a real Consul: each asks for the other, and gets what the other answers itself.</summary>
+/// <summary>Federates a Consul.Fast and a Consul datacenter. A forwarded request must return the same response as a direct one.</summary>
 public sealed class DatacenterTests
 {
     private const string Config = """
@@ -23,7 +23,7 @@ public sealed class DatacenterTests
     ];
 
     [PeerFact(ConsulAgent.Name)]
-    public async Task Each_answers_for_the_other_what_the_other_answers()
+    public async Task Forwarded_responses_match_direct_ones_in_both_directions()
     {
         using ConsulAgent theirs = await ConsulAgent.StartAsync("theirs", "-server", "-bootstrap", "-datacenter=dc2");
         using Agent ours = await Agent.StartAsync(new AgentOptions { NodeName = "ours", Config = Config });
@@ -31,7 +31,7 @@ public sealed class DatacenterTests
         Assert.Equal(200, (await ours.Api.Put($"/v1/agent/join/127.0.0.1:{theirs.WanPort}?wan=1")).Status);
         await Until.True(async () => (await ours.Api.Get("/v1/kv/none?dc=dc2")).Status == 404, "ours reaches theirs");
         await Until.True(async () => (await theirs.Api.Get("/v1/kv/none?dc=dc1")).Status == 404, "theirs reaches ours");
-        // All that is in a datacenter is written from the other one.
+        // Each datacenter's data is written through the other datacenter.
         await FillAsync(ours.Api, "dc2");
         await FillAsync(theirs.Api, "dc1");
         await CompareAsync(ours.Api, theirs.Api, "dc2");

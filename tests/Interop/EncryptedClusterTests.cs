@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Agents of ours and real ones that verify each other, with certificates that either program has made.</summary>
+/// <summary>Tests mutual TLS between Consul.Fast and Consul agents, with certificates created by either binary.</summary>
 public sealed class EncryptedClusterTests
 {
     private const string Authority = "consul-agent-ca.pem";
@@ -29,7 +29,7 @@ public sealed class EncryptedClusterTests
 
         using ConsulAgent theirs = await ConsulAgent.StartAsync("server", "-server", "-bootstrap-expect=1", $"-config-file={FileOf(server)}");
         await PassAsync(theirs.Api, theirs.LanAddress, client, oursIsClient: true);
-        // A server by its certificate, but of another datacenter.
+        // This server's certificate is for a different datacenter.
         using ConsulAgent impostor = await ConsulAgent.StartAsync(
             "impostor", "-server", "-bootstrap-expect=1", $"-config-file={FileOf(wrong)}");
         await Until.True(() => impostor.Api.HasLeader(), "the impostor leads itself");

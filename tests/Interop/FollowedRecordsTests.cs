@@ -7,7 +7,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Tokens, policies and prepared queries that a real leader writes, on servers of ours that follow it.</summary>
+/// <summary>Tests that our followers store the tokens, policies and prepared queries written by a Consul leader.</summary>
 public sealed class FollowedRecordsTests
 {
     private const string Secret = "66666666-6666-6666-6666-666666666666";
@@ -21,7 +21,7 @@ public sealed class FollowedRecordsTests
     ];
 
     [PeerFact(ConsulAgent.Name)]
-    public async Task They_are_kept_through_snapshots_and_restarts()
+    public async Task Records_survive_snapshots_and_restarts()
     {
         using ConsulAgent leader = await ConsulAgent.StartAsync(
             "real", "-server", "-bootstrap-expect=1", "-hcl=autopilot{server_stabilization_time=\"1s\"}",
@@ -36,7 +36,7 @@ public sealed class FollowedRecordsTests
         await WriteAsync(leader.Api, "after");
         await SameAsync(leader.Api, first.Api);
         await SameAsync(leader.Api, second.Api);
-        // From the own disk: a snapshot, and the log behind it.
+        // Restart from local disk: a snapshot plus the log entries after it.
         await first.KillAsync();
         await WriteAsync(leader.Api, "missed");
         first.Start();
@@ -87,7 +87,7 @@ public sealed class FollowedRecordsTests
         Assert.True(answer.Status == 200, $"{path}: {answer.Status} {answer.Text}");
     }
 
-    /// <summary>Waits until a server's own snapshot holds what the leader's does.</summary>
+    /// <summary>Waits until a follower's local snapshot has the same records as the leader's.</summary>
     private static async Task SameAsync(Api leader, Api follower)
     {
         string expected = await RecordsAsync(leader);

@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>A client made of Consul's own transport libraries, against the RPC port of this agent.</summary>
+/// <summary>Tests the agent's RPC port with a Go client built on Consul's transport libraries.</summary>
 public sealed class GoClientTests(SharedAgent shared) : IClassFixture<SharedAgent>
 {
     [PeerTheory(GoPrograms.Name)]

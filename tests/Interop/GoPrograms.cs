@@ -4,7 +4,9 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>The programs below <c>Go/</c>, built with Debian's compiler and its packages of the libraries that Consul uses.</summary>
+/// <summary>
+/// Builds the programs under <c>Go/</c> with Debian's Go compiler and Debian's packages of the libraries that Consul uses.
+/// </summary>
 internal static class GoPrograms
 {
     public const string Name = "go";
@@ -19,7 +21,7 @@ internal static class GoPrograms
 
     private static readonly ConcurrentDictionary<string, Lazy<string>> Built = new();
 
-    /// <summary>Why the programs cannot be built; null when they can.</summary>
+    /// <summary>The reason why the programs cannot be built, or null if they can.</summary>
     public static string? Missing
     {
         get
@@ -31,7 +33,7 @@ internal static class GoPrograms
         }
     }
 
-    /// <summary>Runs a program to its end; the text is what it printed.</summary>
+    /// <summary>Runs a program to completion and returns its exit code and output.</summary>
     public static async Task<(int Exit, string Text)> RunAsync(string program, params string[] words)
     {
         using Process process = Start(program, words);
@@ -41,7 +43,7 @@ internal static class GoPrograms
         return (process.ExitCode, await output + await error);
     }
 
-    /// <summary>Starts a program that ends when its standard input does; the caller ends it.</summary>
+    /// <summary>Starts a program that exits when its stdin is closed. The caller must stop it.</summary>
     public static Process Start(string program, params string[] words)
     {
         string file = Built.GetOrAdd(program, static name => new Lazy<string>(() => Build(name))).Value;

@@ -6,7 +6,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>A running <c>Go/rpcserver</c>. Disposing ends the process, whatever happened.</summary>
+/// <summary>A running <c>Go/rpcserver</c>. Disposing it always kills the process.</summary>
 internal sealed class GoServer : IDisposable
 {
     private readonly Process _process;
@@ -20,7 +20,7 @@ internal sealed class GoServer : IDisposable
 
     public RpcServerAddress Address { get; private set; } = null!;
 
-    /// <param name="port">Where to listen; 0 for any port.</param>
+    /// <param name="port">The port to listen on; 0 for any port.</param>
     public static async Task<GoServer> StartAsync(int port = 0)
     {
         var server = new GoServer(GoPrograms.Start("rpcserver", port.ToString(CultureInfo.InvariantCulture)));
@@ -36,12 +36,12 @@ internal sealed class GoServer : IDisposable
         }
     }
 
-    /// <summary>How often the server has told of an event: <c>stream opened</c>, <c>connection closed</c> and so on.</summary>
+    /// <summary>Returns how many times the server has logged an event, such as <c>stream opened</c> or <c>connection closed</c>.</summary>
     public int Count(string line) => _output.Text.Split('\n').Count(each => each == line);
 
     public Task Reached(string line, int count) => Until.True(() => Count(line) == count, $"{count} times \"{line}\"");
 
-    /// <summary>kill -9, and the end of the process.</summary>
+    /// <summary>Sends SIGKILL and waits for the process to exit.</summary>
     public async Task KillAsync()
     {
         _process.Kill();

@@ -15,7 +15,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>The client of this agent against a server made of Consul's own transport libraries.</summary>
+/// <summary>Tests the agent's RPC client against a Go server built on Consul's transport libraries.</summary>
 public sealed class GoServerTests : AsyncDisposableTest
 {
     private const int LargeValue = 5 * 1024 * 1024;
@@ -46,7 +46,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Status_calls_are_answered_over_one_stream()
+    public async Task Status_RPCs_reuse_one_stream()
     {
         using GoServer server = await StartAsync();
         Assert.Null((await _services.CallAsync(StatusMethods.Ping, default)).Error);
@@ -61,7 +61,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     [InlineData(0)]
     [InlineData(3)]
     [InlineData(LargeValue)]
-    public async Task Key_comes_back_as_it_was_written(int length)
+    public async Task Key_round_trips(int length)
     {
         using GoServer server = await StartAsync();
         byte[] value = new byte[length];
@@ -76,7 +76,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Many_calls_at_once_share_a_connection_and_few_streams_stay()
+    public async Task Concurrent_RPCs_share_a_connection_and_idle_streams_are_bounded()
     {
         using GoServer server = await StartAsync();
         Assert.Null((await _services.CallAsync(KvsMethods.Apply, Set("k", [1]))).Error);
@@ -89,7 +89,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Waiting_call_holds_up_nobody_and_can_be_given_up()
+    public async Task Blocking_query_does_not_block_other_RPCs_and_can_be_cancelled()
     {
         using GoServer server = await StartAsync();
         using var cancellation = new CancellationTokenSource();
@@ -106,7 +106,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Refused_call_gives_the_text_and_closes_its_stream()
+    public async Task Rejected_RPC_returns_the_error_and_closes_its_stream()
     {
         using GoServer server = await StartAsync();
         Assert.Null((await _services.CallAsync(StatusMethods.Ping, default)).Error);
@@ -131,7 +131,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Killed_server_ends_its_calls_and_is_dialled_again()
+    public async Task RPCs_to_a_killed_server_fail_and_the_pool_redials()
     {
         using GoServer first = await StartAsync();
         Task<RpcResponse<RpcResult<DirEntry?>>> waiting =
@@ -152,7 +152,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Plain_connection_carries_one_call_after_the_other()
+    public async Task Plain_connection_carries_sequential_RPCs()
     {
         using GoServer server = await StartAsync();
         DialResult dialed = await _dialer.DialAsync(server.Address.EndPoint, "dc1", ProtocolMode.Rpc);
@@ -178,7 +178,7 @@ public sealed class GoServerTests : AsyncDisposableTest
     }
 
     [PeerFact(GoPrograms.Name)]
-    public async Task Pool_that_ends_closes_its_connection()
+    public async Task Disposed_pool_closes_its_connection()
     {
         using GoServer server = await StartAsync();
         Assert.Null((await _services.CallAsync(StatusMethods.Ping, default)).Error);

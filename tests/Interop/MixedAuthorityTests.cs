@@ -5,8 +5,9 @@ using Consul.Fast.Tests.Harness;
 namespace Consul.Fast.Interop.Tests;
 
 /// <summary>
-/// One certificate authority, run in turn by leaders of both kinds. Under each leader a built-in proxy of each kind gets its certificate,
-/// and calls the proxy of the other kind that got its own under the leader before.
+/// Tests one Connect CA while leadership alternates between Consul and Consul.Fast. Under each leader, a built-in proxy of each
+/// implementation gets a certificate and connects to the other implementation's proxy, whose certificate was issued under the previous
+/// leader.
 /// </summary>
 public sealed class MixedAuthorityTests : IDisposable
 {
@@ -30,7 +31,7 @@ public sealed class MixedAuthorityTests : IDisposable
         {
             await RoundAsync(0, oursLeads: false);
             MixedServer leader = await RoundAsync(1, oursLeads: true);
-            // So the real leader signs with a root that ours has made, as ours did with the real one's.
+            // Rotate, so that the Consul leader signs with a root created by ours, just as ours signed with Consul's root.
             await ClosedCluster.RotateAsync(leader.Api);
             leader = await RoundAsync(2, oursLeads: false);
             Assert.Equal(2, (await leader.Api.Get("/v1/connect/ca/roots")).Json.GetProperty("Roots").GetArrayLength());
@@ -67,7 +68,7 @@ public sealed class MixedAuthorityTests : IDisposable
         return leader;
     }
 
-    /// <summary>Ends leaders until one of the kind has won.</summary>
+    /// <summary>Kills leaders until a server of the requested implementation wins the election.</summary>
     private async Task<MixedServer> ElectAsync(bool ours)
     {
         for (int election = 0; election < 10; election++)
@@ -83,12 +84,12 @@ public sealed class MixedAuthorityTests : IDisposable
         throw new TimeoutException("The other kind won every election.");
     }
 
-    /// <summary>The service behind a proxy is the API of its agent.</summary>
-    /// <returns>The port that leads to the service that it calls.</returns>
+    /// <summary>Starts a proxy whose local service is its agent's HTTP API.</summary>
+    /// <returns>The local port of the proxy's upstream.</returns>
     private async Task<int> StartProxyAsync(MixedServer client, string service, string calls)
     {
         int upstream = Ports.Free(), port = Ports.Free();
-        // Not at the agent, which would fetch the certificate too: Consul 1.10.8 lets the second who asks for one wait.
+        // Register in the catalog, because the agent would also fetch the certificate and Consul 1.10.8 blocks the second request for it.
         string registration = $$"""
             {"Node":"proxies","Address":"127.0.0.1",
              "Service":{"Kind":"connect-proxy","Service":"{{service}}-proxy","Port":{{port}},"Proxy":{"DestinationServiceName":"{{service}}"} } }

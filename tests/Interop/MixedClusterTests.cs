@@ -3,7 +3,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Interop.Tests;
 
-/// <summary>Servers of ours and real Consul servers in one Raft cluster.</summary>
+/// <summary>Tests Consul.Fast and Consul servers in one Raft cluster.</summary>
 public sealed class MixedClusterTests
 {
     private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
@@ -14,7 +14,10 @@ public sealed class MixedClusterTests
         "/v1/session/list?stale", "/v1/catalog/service/consul?stale",
     ];
 
-    /// <summary>The odd one out stands for election first, so that both kinds lead in turn and send the other a snapshot.</summary>
+    /// <summary>
+    /// The server of the minority implementation has the shortest election timeout, so that each implementation becomes leader in turn and
+    /// sends the other a snapshot.
+    /// </summary>
     [PeerTheory(ConsulAgent.Name)]
     [InlineData(true)]
     [InlineData(false)]
@@ -45,7 +48,7 @@ public sealed class MixedClusterTests
         await WriteAsync(servers, "founded");
         await SameAsync(servers);
 
-        // The two others go on without the odd one, which then has to be sent a snapshot.
+        // The other two continue without the odd server, which then needs a snapshot to catch up.
         MixedServer leader = await LeaderAsync(servers);
         await odd.KillAsync();
         leader = await LeaderAsync(servers);
@@ -55,7 +58,7 @@ public sealed class MixedClusterTests
         await PutAsync(odd, "back/odd", "1");
         await SameAsync(servers);
 
-        // The odd one leads, and sends one of the others a snapshot.
+        // Make the odd server the leader, so that it sends a snapshot to one of the others.
         await AllVoteAsync(servers);
         leader = await LeaderAsync(servers);
         while (leader != odd)
@@ -80,7 +83,7 @@ public sealed class MixedClusterTests
         Assert.Equal(odd, await LeaderAsync(servers));
     }
 
-    /// <summary>The server that all running ones take for their leader.</summary>
+    /// <summary>Waits until all running servers agree on a leader, and returns it.</summary>
     internal static async Task<MixedServer> LeaderAsync(List<MixedServer> servers)
     {
         MixedServer? leader = null;
@@ -103,11 +106,11 @@ public sealed class MixedClusterTests
             async () => (await servers[0].AskAsync("/v1/operator/raft/configuration")).Split("\"Voter\":true").Length == servers.Count + 1,
             "all have a vote",
             s_deadline);
-        // A leader shows votes that are not committed yet; what is written after them is.
+        // The leader reports promotions before they are committed; a later successful write proves that they are.
         await PutAsync(servers[0], "all-vote", "1");
     }
 
-    /// <summary>Writes of several kinds through each server.</summary>
+    /// <summary>Performs several kinds of writes through each server.</summary>
     private static async Task WriteAsync(List<MixedServer> servers, string prefix)
     {
         foreach (MixedServer server in servers)
@@ -120,11 +123,11 @@ public sealed class MixedClusterTests
             await Until.True(() => server.PutAsync("/v1/session/create", $$"""{"Name":"{{prefix}}"}"""), $"a session of {server.Name}", s_deadline);
         }
 
-        // Travels in several pieces.
+        // This value is large enough to be sent in several chunks.
         await PutAsync(servers[^1], $"{prefix}/large", new string('y', 500_000));
     }
 
-    /// <summary>More than the logs keep behind a snapshot.</summary>
+    /// <summary>Writes more entries than the trailing logs retain after a snapshot.</summary>
     internal static async Task WriteManyAsync(MixedServer leader, string prefix)
     {
         for (int n = 0; n < 150; n++) await PutAsync(leader, $"{prefix}/{n.ToString(CultureInfo.InvariantCulture)}", "value");
@@ -138,7 +141,7 @@ public sealed class MixedClusterTests
     private static Task PutAsync(MixedServer server, string key, string value) =>
         Until.True(() => server.PutAsync($"/v1/kv/{key}", value), $"{server.Name} writes {key}", s_deadline);
 
-    /// <summary>Waits until each server has the same content, applied by itself.</summary>
+    /// <summary>Waits until every server has applied the same content locally.</summary>
     private static async Task SameAsync(List<MixedServer> servers)
     {
         foreach (string path in s_content)

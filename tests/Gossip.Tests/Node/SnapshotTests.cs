@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>The file between two runs of a node, with the timer in the test's hand.</summary>
+/// <summary>Tests the Serf snapshot file across node restarts, with a manually fired timer.</summary>
 public sealed class SnapshotTests : IDisposable
 {
     private static readonly IPEndPoint s_a = new(IPAddress.Parse("10.0.0.1"), 7946);
@@ -24,7 +24,7 @@ public sealed class SnapshotTests : IDisposable
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
     [Fact]
-    public async Task What_was_noted_is_there_in_the_next_run()
+    public async Task Members_and_clocks_survive_a_restart()
     {
         await using (Snapshot first = Open())
         {
@@ -58,7 +58,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task After_a_departure_only_clocks_are_written_and_nobody_is_remembered()
+    public async Task After_leave_only_clocks_are_written_and_members_are_forgotten()
     {
         await using (Snapshot first = Open())
         {
@@ -83,7 +83,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_damaged_file_costs_its_damaged_lines_only()
+    public async Task A_corrupt_file_loses_only_its_corrupt_lines()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(File1)!);
         byte[] text =
@@ -103,12 +103,12 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_long_file_is_written_anew()
+    public async Task A_large_file_is_compacted()
     {
         await using Snapshot snapshot = Open();
         snapshot.Alive("stays", s_b);
         snapshot.NoteClocks(new LamportTimes(1, 2, 3));
-        // Each write adds 36 KB; the fourth is more than the file may have.
+        // Each write adds 36 KB, so the fourth exceeds the file's size limit.
         for (int write = 0; write < 4; write++)
         {
             for (int i = 0; i < 1000; i++)
@@ -128,9 +128,9 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_disk_that_refuses_is_tried_again_after_a_while()
+    public async Task A_failed_write_is_retried_after_a_backoff()
     {
-        // A folder in the place of the new file refuses to be written.
+        // A directory at the temporary file's path makes the compaction fail.
         await using Snapshot snapshot = Open();
         Directory.CreateDirectory(File1 + ".compact");
         for (int i = 0; i < 6000; i++) snapshot.Alive("a", s_a);
@@ -148,7 +148,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void A_path_that_cannot_be_used_is_said_so()
+    public void An_unusable_path_is_reported()
     {
         Directory.CreateDirectory(File1);
         IOException fault = Assert.Throws<IOException>(() => Open());
@@ -168,7 +168,7 @@ public sealed class SnapshotTests : IDisposable
 
     private Snapshot Open() => Snapshot.Open(File1, rejoinAfterLeave: false, _log, _time);
 
-    /// <summary>A clock that stands, and a timer that fires when it is told to.</summary>
+    /// <summary>A manual clock whose timers fire only on demand.</summary>
     private sealed class ManualTime : TimeProvider
     {
         private readonly List<ManualTimer> _timers = [];

@@ -13,9 +13,9 @@ namespace Consul.Fast.Gossip.Tests.Node;
 
 public sealed class StartTests
 {
-    /// <summary>A restarted node has packets in its socket before it is a member of its own pool.</summary>
+    /// <summary>A restarted node can have packets queued on its socket before it has added itself to the member list.</summary>
     [Fact]
-    public async Task Node_that_speaks_first_is_not_taken_for_this_one()
+    public async Task Peer_heard_before_startup_is_not_mistaken_for_the_local_node()
     {
         GossipNodeOptions options = NodeBed.Options("self");
         using IDatagramEndpoint endpoint = DatagramEndpoint.Bind(new DatagramOptions { LocalEndPoint = options.Bind }, NullLogger.Instance);

@@ -5,13 +5,13 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Puts what nodes log into the output of a test, which is shown when it fails; errors with a trace fail nobody.</summary>
+/// <summary>Writes node logs to the test output, which is shown when the test fails. Logged exceptions do not fail the test.</summary>
 internal sealed class TestLog(ITestOutputHelper output)
 {
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Lock _gate = new();
 
-    /// <summary>Lines as <c>node level: text</c>.</summary>
+    /// <summary>The logged lines, formatted as <c>node level: text</c>.</summary>
     public ConcurrentQueue<string> Lines { get; } = new();
 
     public ILogger For(string node) => new NodeLogger(this, node);
@@ -27,7 +27,7 @@ internal sealed class TestLog(ITestOutputHelper output)
             }
             catch (InvalidOperationException)
             {
-                // The test is over; its nodes are on their way out.
+                // The test is over, and its nodes are still shutting down.
             }
         }
     }

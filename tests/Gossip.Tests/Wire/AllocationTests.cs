@@ -5,7 +5,7 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>A node that probes, answers and gossips allocates nothing for its packets.</summary>
+/// <summary>Encoding and decoding probe, ack and gossip packets does not allocate.</summary>
 public sealed class AllocationTests
 {
     private const int Rounds = 2000;
@@ -58,7 +58,9 @@ public sealed class AllocationTests
         for (int i = 0; i < Rounds; i++) repeat();
     });
 
-    /// <summary>Sends and receives a ping, an acknowledgement, and an alive with a user message; gives the messages read.</summary>
+    /// <summary>
+    /// Sends and receives a ping, an ack, and an alive message with a user message. Returns the number of messages decoded.
+    /// </summary>
     private static int Run(
         PacketWriter writer, PacketReader reader, Memory<byte> datagram, byte[] ping, byte[] ack, byte[] alive, byte[] user)
     {

@@ -7,12 +7,12 @@ using Consul.Fast.Gossip.Wire.Streams;
 namespace Consul.Fast.Gossip.Tests.Wire;
 
 /// <summary>
-/// Whatever bytes come, every decoder ends with a verdict: no exception, no endless work, no memory beyond the limits. Input is
-/// stored, cut at every place, mutated, spliced and random, from seeds that a failure names.
+/// Every decoder must accept or reject arbitrary bytes without throwing, hanging or exceeding its memory limits. The inputs are stored
+/// samples, truncations, mutations, splices and random bytes; a failure reports its seed.
 /// </summary>
 public sealed class FuzzTests
 {
-    /// <summary>Decoders take a message of a few kilobytes; what they allocate for lists of their own stays near its size.</summary>
+    /// <summary>Messages are at most a few kilobytes, and the decoders' list allocations must stay proportional to that size.</summary>
     private const long AllocationMax = 8 * 1024 * 1024;
 
     private static readonly byte[][] s_messages =
@@ -28,7 +28,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public void Every_cut_of_every_message_is_survived()
+    public void Every_truncation_of_every_message_is_survived()
     {
         foreach (byte[] message in s_messages)
         {
@@ -38,7 +38,7 @@ public sealed class FuzzTests
     }
 
     [Fact]
-    public void Every_cut_of_every_vector_is_survived()
+    public void Every_truncation_of_every_vector_is_survived()
     {
         using Targets targets = new();
         foreach (Vector vector in Vector.All)
@@ -76,7 +76,7 @@ public sealed class FuzzTests
             byte[] noise = new byte[random.Next(1, 200)];
             random.NextBytes(noise);
             noise[0] = (byte)random.Next(16);
-            // Heads of structures and lengths make noise go deeper.
+            // Bias toward msgpack container and length markers, so that random input reaches deeper into the decoders.
             for (int i = 1; i < noise.Length; i++) noise[i] = random.Next(3) == 0 ? (byte)random.Next(0x80, 0xe0) : noise[i];
             Decode(noise);
             targets.Run(noise);
@@ -131,7 +131,7 @@ public sealed class FuzzTests
                     bytes.InsertRange(place, other.Skip(from).Take(random.Next(40)));
                     break;
                 default:
-                    // A length or count of four bytes, as large as it can be or nearly.
+                    // Insert a 32-bit length or count that is at or near the maximum.
                     bytes[place] = new byte[] { 0xdb, 0xdd, 0xdf, 0xc6, 0xce, 0xcf }[random.Next(6)];
                     for (int i = 1; i < 5 && place + i < bytes.Count; i++) bytes[place + i] = (byte)(random.Next(2) * 255);
                     break;
@@ -141,7 +141,7 @@ public sealed class FuzzTests
         return [.. bytes];
     }
 
-    /// <summary>Gives a message to every decoder, whatever its type byte.</summary>
+    /// <summary>Passes a message to every decoder, regardless of its type byte.</summary>
     private static void Decode(ReadOnlyMemory<byte> message)
     {
         DecodeScratch scratch = new();
@@ -189,7 +189,7 @@ public sealed class FuzzTests
         SerfDecoder.TryDecode(message, out ConflictResponse _);
     }
 
-    /// <summary>Readers of datagrams and streams, with and without keys.</summary>
+    /// <summary>Packet and stream readers, with and without a keyring.</summary>
     private sealed class Targets : IDisposable
     {
         private static readonly WireSettings s_lenient = new() { Keyring = new Keyring(Vector.K1, Vector.K2), VerifyIncoming = false };

@@ -2,7 +2,7 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Keys, their order, and what they encrypt.</summary>
+/// <summary>Tests keyring ordering and gossip encryption.</summary>
 public sealed class KeyringTests
 {
     private static readonly byte[] s_message = [.. "some message of no particular length"u8];
@@ -26,7 +26,7 @@ public sealed class KeyringTests
     }
 
     [Fact]
-    public void Refused_changes_tell_the_operator_why()
+    public void Rejected_changes_have_error_messages()
     {
         Keyring ring = new(Vector.K1);
         Assert.Equal("key size must be 16, 24 or 32 bytes", Keyring.TextOf(ring.Add(new byte[17])));
@@ -62,7 +62,7 @@ public sealed class KeyringTests
     [InlineData(32, GossipCipher.CurrentVersion)]
     [InlineData(16, GossipCipher.PaddedVersion)]
     [InlineData(32, GossipCipher.PaddedVersion)]
-    public void What_was_encrypted_decrypts_with_any_key_of_the_ring(int keyBytes, byte version)
+    public void Decryption_works_with_any_installed_key(int keyBytes, byte version)
     {
         Keyring theirs = new();
         theirs.Add(Key(5, keyBytes));
@@ -105,7 +105,7 @@ public sealed class KeyringTests
     }
 
     [Fact]
-    public void Wrong_padding_under_a_right_tag_is_refused()
+    public void Invalid_padding_with_a_valid_tag_is_rejected()
     {
         using GossipCipher cipher = new(new Keyring(Vector.K1));
         byte[] plain = new byte[64];

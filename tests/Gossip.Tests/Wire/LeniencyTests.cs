@@ -3,7 +3,10 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Forms that peers of other kinds may use: other orders, widths, strings, arrays, nil and unknown fields.</summary>
+/// <summary>
+/// Tests encodings that other implementations may send: different field orders, integer widths and string formats, arrays, nil and unknown
+/// fields.
+/// </summary>
 public sealed class LeniencyTests
 {
     [Theory]
@@ -12,16 +15,16 @@ public sealed class LeniencyTests
     [InlineData("0082a5" + "5365714e6f" + "cd0005d904" + "4e6f6465" + "d90161", true)] // wide number, str8
     [InlineData("0083a5" + "5365714e6f" + "05a3" + "666f6f" + "82a16193c0c2ca3f800000a162c40100a4" + "4e6f6465" + "a161", true)] // unknown field
     [InlineData("009205a161", true)] // array
-    [InlineData("009605a161c000a0c3", true)] // array with a field more than is known
-    [InlineData("0082a4" + "4e6f6465" + "c40161a5" + "5365714e6f" + "05", false)] // bin for text
+    [InlineData("009605a161c000a0c3", true)] // array with an extra field
+    [InlineData("0082a4" + "4e6f6465" + "c40161a5" + "5365714e6f" + "05", false)] // bin instead of str
     [InlineData("0082a4" + "4e6f6465" + "a161a5" + "5365714e6f" + "ff", false)] // negative number
     [InlineData("0082a4" + "4e6f6465" + "a161a5" + "5365714e6f" + "cf0000000100000000", false)] // number too large
-    [InlineData("0082a4" + "4e6f6465" + "a161a5" + "5365714e6f", false)] // cut off
-    [InlineData("00a161", false)] // no structure
+    [InlineData("0082a4" + "4e6f6465" + "a161a5" + "5365714e6f", false)] // truncated
+    [InlineData("00a161", false)] // not a map or array
     [InlineData("00", false)]
     [InlineData("", false)]
     [InlineData("0282a4" + "4e6f6465" + "a161a5" + "5365714e6f" + "05", false)] // another type
-    public void Ping_is_read_in_every_form_that_peers_read(string hex, bool valid)
+    public void Ping_decodes_from_every_encoding_that_peers_accept(string hex, bool valid)
     {
         Assert.Equal(valid, SwimDecoder.TryDecode(Convert.FromHexString(hex), out Ping ping));
         if (!valid) return;
@@ -64,7 +67,7 @@ public sealed class LeniencyTests
     }
 
     [Fact]
-    public void A_count_that_the_message_cannot_hold_is_refused_at_once()
+    public void A_count_larger_than_the_message_is_rejected_immediately()
     {
         byte[] message = [0x06, 0x93, 0xce, 0x00, 0x07, 0xff, 0xff, 0, 0xc3, 0x97, 0xa0, 0xa0, 0, 0xa0, 1, 0, 0xa0];
         Assert.False(PushPullDecoder.TryDecode(message, new DecodeScratch(), out PushPullState _));
@@ -73,7 +76,7 @@ public sealed class LeniencyTests
     }
 
     [Fact]
-    public void A_relay_to_no_port_has_no_address()
+    public void A_relay_with_an_invalid_port_has_no_address()
     {
         byte[] message = [0x09, 0x92, 0x93, 0xa4, 10, 0, 0, 1, 0xce, 0, 1, 0, 0, 0xa0, 0xa1, (byte)'x', 0x05, 0x80];
         Assert.True(SerfDecoder.TryDecode(message, out Relay relay));
@@ -92,7 +95,7 @@ public sealed class LeniencyTests
     }
 
     [Fact]
-    public void Filters_of_unknown_kind_are_no_filters()
+    public void Filters_of_unknown_type_do_not_decode()
     {
         Assert.False(SerfDecoder.TryDecodeFilter(Convert.FromHexString("0291a161"), out _));
         Assert.False(SerfDecoder.TryDecodeFilter(default, out _));

@@ -2,7 +2,7 @@ using Consul.Fast.Gossip.Wire.Lzw;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Compression both ways; that the bytes are those of real agents is the business of the vectors.</summary>
+/// <summary>Tests LZW compression and decompression. The vector tests cover byte compatibility with Consul agents.</summary>
 public sealed class LzwTests
 {
     private readonly LzwEncoder _encoder = new();
@@ -22,7 +22,7 @@ public sealed class LzwTests
 
     [Theory]
     [MemberData(nameof(Shapes))]
-    public void What_was_compressed_expands_to_itself(int length, int alphabet)
+    public void Compression_round_trips(int length, int alphabet)
     {
         Random random = new((length * 1000) + alphabet);
         byte[] plain = new byte[length];
@@ -47,7 +47,7 @@ public sealed class LzwTests
     }
 
     [Fact]
-    public void Encoder_gives_up_when_the_room_is_too_small()
+    public void Encoder_fails_when_the_buffer_is_too_small()
     {
         byte[] plain = new byte[500];
         new Random(1).NextBytes(plain);
@@ -57,7 +57,7 @@ public sealed class LzwTests
     }
 
     [Fact]
-    public void Every_cut_of_a_compressed_text_is_malformed()
+    public void Every_truncation_of_compressed_data_is_malformed()
     {
         byte[] compressed = Encode(new byte[5000]);
         for (int length = 0; length < compressed.Length; length++)
@@ -70,7 +70,7 @@ public sealed class LzwTests
     [Fact]
     public void Decoder_keeps_the_full_table_when_the_peer_does_not_clear_it()
     {
-        // The encoder never lets the table fill up, but another one may: pairs of new literals until every code is taken, then more.
+        // This encoder never fills the table, but another might. Emit literals until every code is assigned, then keep going.
         List<(int Code, int Width)> codes = [(LzwCode.Clear, 9)];
         int last = LzwCode.End;
         int width = 9;
@@ -98,7 +98,7 @@ public sealed class LzwTests
     }
 
     [Fact]
-    public void A_code_from_the_future_is_malformed()
+    public void An_unassigned_code_is_malformed()
     {
         Assert.Equal(LzwStatus.Malformed, _decoder.Decode(Pack([(256, 9), (258, 9), (257, 9)]), new byte[10], out _));
         Assert.Equal(LzwStatus.Malformed, _decoder.Decode(Pack([(256, 9), (65, 9), (259, 9), (257, 9)]), new byte[10], out _));

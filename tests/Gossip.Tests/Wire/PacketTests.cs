@@ -7,7 +7,7 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Wrapping and unwrapping of datagrams, and what becomes of damaged ones.</summary>
+/// <summary>Tests datagram encoding and decoding, including corrupt datagrams.</summary>
 public sealed class PacketTests
 {
     private static readonly NackResp s_nack = new(11);
@@ -18,7 +18,7 @@ public sealed class PacketTests
     [InlineData(false, true, false)]
     [InlineData(true, true, true)]
     [InlineData(false, false, true)]
-    public void Messages_come_through_every_wrapping(bool encrypted, bool labelled, bool checksum)
+    public void Messages_round_trip_through_every_envelope(bool encrypted, bool labelled, bool checksum)
     {
         WireSettings settings = new()
         {
@@ -39,7 +39,7 @@ public sealed class PacketTests
     }
 
     [Fact]
-    public void Overhead_for_the_room_of_broadcasts_is_what_is_added()
+    public void Packet_overhead_matches_the_bytes_added()
     {
         WireSettings settings = new() { Keyring = new Keyring(Vector.K1), Label = "pool"u8.ToArray(), Compress = false };
         using GossipCipher cipher = new(settings.Keyring);
@@ -66,7 +66,7 @@ public sealed class PacketTests
     }
 
     [Fact]
-    public void Foreign_labels_are_refused()
+    public void Mismatched_labels_are_rejected()
     {
         byte[] labelled = Build(new PacketWriter(new WireSettings { Label = "pool"u8.ToArray() }, null));
         byte[] plain = Build(new PacketWriter(new WireSettings(), null));
@@ -105,7 +105,7 @@ public sealed class PacketTests
     [InlineData("0982a4416c676f01a3427566a0", nameof(PacketFaults.Uncompressible), 0)]
     [InlineData("0982a4416c676f00a3427566a0", nameof(PacketFaults.Uncompressible), 0)]
     [InlineData("0982a4416c676f00a3427566a300030200", nameof(PacketFaults.EmptyPart), 0)]
-    public void Damaged_parts_are_dropped_and_the_others_taken(string hex, string faults, int messages)
+    public void Corrupt_parts_are_dropped_and_the_others_accepted(string hex, string faults, int messages)
     {
         PacketReader reader = new(new WireSettings(), null);
         Assert.Equal(PacketStatus.Open, reader.Open(Convert.FromHexString(hex)));
@@ -141,7 +141,7 @@ public sealed class PacketTests
     }
 
     [Fact]
-    public void Packets_beyond_what_a_datagram_carries_are_not_built()
+    public void Packets_larger_than_a_datagram_are_not_built()
     {
         PacketWriter writer = new(new WireSettings { Compress = false }, null);
         writer.Begin();
@@ -204,7 +204,7 @@ public sealed class PacketTests
         return datagram.ToArray();
     }
 
-    /// <summary>Adds between one and eight messages and gives their encodings.</summary>
+    /// <summary>Adds between one and eight messages and returns their encodings.</summary>
     private static List<byte[]> Fill(PacketWriter writer, int seed)
     {
         WireSamples samples = new(seed);

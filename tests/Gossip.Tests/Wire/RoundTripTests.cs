@@ -4,7 +4,7 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Generated messages come back as they were, and the sizes that packets are filled by are the true ones.</summary>
+/// <summary>Generated messages round-trip, and the sizes used to fill packets match the encoded sizes.</summary>
 public sealed class RoundTripTests
 {
     private delegate void Encode<T>(in T message, IBufferWriter<byte> output);
@@ -15,7 +15,7 @@ public sealed class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Messages_come_back(int seed)
+    public void Messages_round_trip(int seed)
     {
         WireSamples samples = new(seed);
         Check(samples.Ping(), SwimEncoder.Encode, SwimDecoder.TryDecode, m => Show.Of(m));
@@ -32,7 +32,7 @@ public sealed class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void States_come_back(int seed)
+    public void Push_pull_states_round_trip(int seed)
     {
         PushPullState state = new WireSamples(seed).PushPull();
         ArrayBufferWriter<byte> userState = new();
@@ -47,7 +47,7 @@ public sealed class RoundTripTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public void Sizes_are_those_of_the_encoding(int seed)
+    public void Computed_sizes_match_the_encoding(int seed)
     {
         WireSamples samples = new(seed);
         (Ping ping, IndirectPing indirect, AckResp ack) = (samples.Ping(), samples.IndirectPing(), samples.AckResp());

@@ -5,7 +5,7 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Writes decoded messages as the outlines of the vectors show them.</summary>
+/// <summary>Formats decoded messages in the outline format of the test vectors.</summary>
 internal static class Show
 {
     public static string Of(in Ping m) => $"ping(0) {{Node: {Text(m.Node)}, SeqNo: {m.SeqNo}{Source(m.Source, m.SourceNode)}}}";

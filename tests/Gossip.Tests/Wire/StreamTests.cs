@@ -6,7 +6,7 @@ using Consul.Fast.Gossip.Wire.Streams;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Wrapping and unwrapping of stream messages, and what a peer is told of damaged ones.</summary>
+/// <summary>Tests stream message encoding and decoding, and the errors sent to a peer for invalid messages.</summary>
 public sealed class StreamTests
 {
     private static readonly WireSettings s_plain = new();
@@ -17,7 +17,7 @@ public sealed class StreamTests
     [InlineData(true, false, false)]
     [InlineData(false, true, true)]
     [InlineData(true, true, true)]
-    public void Messages_come_through_every_wrapping(bool encrypted, bool labelled, bool compress)
+    public void Messages_round_trip_through_every_envelope(bool encrypted, bool labelled, bool compress)
     {
         WireSettings settings = (encrypted ? s_encrypting : s_plain) with { Compress = compress, Label = labelled ? "pool"u8.ToArray() : default };
         using GossipCipher? cipher = encrypted ? new GossipCipher(settings.Keyring!) : null;
@@ -62,7 +62,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public void Peers_of_other_encryption_are_told_so()
+    public void Encryption_mismatch_is_reported_to_the_peer()
     {
         byte[] plain = Vector.Of("ml-26-stream-ping-uncompressed").Bytes;
         byte[] encrypted = Vector.Of("enc-16-k1-stream-ping-v1").Bytes;
@@ -100,7 +100,7 @@ public sealed class StreamTests
     [InlineData("09c1", nameof(StreamStatus.BadWrapping))]
     [InlineData("0982a4416c676f01a3427566a0", nameof(StreamStatus.BadWrapping))]
     [InlineData("0982a4416c676f00a3427566a300030200", nameof(StreamStatus.BadWrapping))] // expands to nothing
-    public void Impossible_messages_end_at_once(string hex, string expected) =>
+    public void Invalid_messages_fail_immediately(string hex, string expected) =>
         Assert.Equal(expected, Read(s_plain, Convert.FromHexString(hex)).ToString());
 
     [Theory]
@@ -119,7 +119,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public void A_bomb_is_refused_before_it_expands()
+    public void A_compression_bomb_is_rejected_before_it_expands()
     {
         // Twenty-five megabytes of one byte, which compress to less than a hundred kilobytes.
         byte[] bomb = PacketTests.Compressed(new byte[25 * 1024 * 1024]);
@@ -131,11 +131,11 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public void More_than_the_limit_is_not_kept()
+    public void Input_beyond_the_limit_is_not_buffered()
     {
         using StreamMessageReader reader = new(s_plain, null, isReply: false);
         byte[] chunk = new byte[1024 * 1024];
-        // A user state as long as allowed, sent by a peer that does not stop.
+        // Declare a user state of the maximum length, from a peer that never stops sending.
         Assert.Equal(StreamStatus.NeedMore, reader.Append(Convert.FromHexString("0891ce01400000")));
         StreamStatus status = StreamStatus.NeedMore;
         int chunks = 0;

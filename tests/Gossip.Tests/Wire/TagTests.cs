@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Wire;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Tags in node metadata, and the payload of an agent's events.</summary>
+/// <summary>Tests the encoding of node metadata tags and of Consul user event payloads.</summary>
 public sealed class TagTests
 {
     [Fact]
@@ -27,7 +27,7 @@ public sealed class TagTests
     [InlineData("776562", "zone", null)]
     [InlineData("ff", "role", null)]
     [InlineData("ff82a4726f6c65a3776562", "role", null)] // one of two is missing
-    [InlineData("ff81a4726f6c65c403776562", "role", null)] // bytes for text
+    [InlineData("ff81a4726f6c65c403776562", "role", null)] // bin instead of str
     public void A_tag_is_found_in_metadata(string hex, string tag, string? expected)
     {
         bool found = TagCodec.TryFind(Convert.FromHexString(hex), Encoding.ASCII.GetBytes(tag), out ReadOnlyMemory<byte> value);
@@ -35,7 +35,7 @@ public sealed class TagTests
     }
 
     [Fact]
-    public void Recorded_event_payload_is_written_again_to_the_same_bytes()
+    public void Recorded_event_payload_re_encodes_to_the_same_bytes()
     {
         const string Recorded =
             "86a24944d92431393565613432352d323136302d663931312d326164612d613362346361653363393538a16ea66465706c6f79a26e66a5636c692e2aa170c4067265762d3432a27366a6636f6e73756ca17601";
@@ -54,7 +54,7 @@ public sealed class TagTests
     [InlineData(255)]
     [InlineData(256)]
     [InlineData(70_000)]
-    public void Event_payloads_of_any_length_come_back(int length)
+    public void Event_payloads_of_any_length_round_trip(int length)
     {
         ConsulEventPayload payload = new("id", new string('n', length), new byte[length], TagFilter: "t", ServiceFilter: "s");
         ConsulEventPayload? read = ConsulEventPayload.Decode(payload.Encode());
@@ -65,7 +65,7 @@ public sealed class TagTests
     }
 
     [Fact]
-    public void A_cut_event_payload_is_malformed()
+    public void A_truncated_event_payload_is_malformed()
     {
         byte[] encoded = new ConsulEventPayload("id", "name", "payload"u8.ToArray()).Encode();
         for (int length = 0; length < encoded.Length; length++) Assert.Null(ConsulEventPayload.Decode(encoded.AsMemory(0, length)));

@@ -15,11 +15,11 @@ internal sealed record Vector(string Name, bool IsStream, string KeyName, byte[]
     public static readonly GossipKey K1 = KeyOf(0x00, 16);
     public static readonly GossipKey K2 = KeyOf(0x20, 32);
 
-    /// <summary>What no peer would send: name and bytes.</summary>
+    /// <summary>The names and bytes of stored inputs that no well-behaved peer would send.</summary>
     public static IEnumerable<(string Name, byte[] Bytes)> Hostile =>
         Directory.GetFiles(Path.Combine(s_folder, "hostile"), "*.hex").Order().Select(path => (Path.GetFileName(path), ReadHex(path)));
 
-    /// <summary>Both keys, so that every vector opens; null for plain ones.</summary>
+    /// <summary>A keyring with both keys, so that every vector decrypts; null for unencrypted vectors.</summary>
     public Keyring? Ring => KeyName == "-" ? null : new Keyring(K2, K1);
 
     public WireSettings Settings => new() { Keyring = Ring };

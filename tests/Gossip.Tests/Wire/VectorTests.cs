@@ -8,7 +8,9 @@ using Consul.Fast.Gossip.Wire.Streams;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Everything recorded from real agents is understood, and written again to the same bytes where they are determined.</summary>
+/// <summary>
+/// Every vector recorded from Consul agents decodes, and re-encodes to the same bytes where the encoding is deterministic.
+/// </summary>
 public sealed partial class VectorTests
 {
     public static TheoryData<string> Names() => Vector.Names(_ => true);
@@ -30,7 +32,7 @@ public sealed partial class VectorTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void Every_layer_is_written_again_to_the_same_bytes(string name) => Assert.Empty(new VectorWalk(Vector.Of(name)).Differences);
+    public void Every_layer_re_encodes_to_the_same_bytes(string name) => Assert.Empty(new VectorWalk(Vector.Of(name)).Differences);
 
     [Theory]
     [MemberData(nameof(Datagrams))]
@@ -60,7 +62,7 @@ public sealed partial class VectorTests
 
     [Theory]
     [MemberData(nameof(Streams))]
-    public void Stream_reader_gives_the_message_however_the_bytes_come(string name)
+    public void Stream_reader_returns_the_message_for_any_chunk_size(string name)
     {
         Vector vector = Vector.Of(name);
         byte[] expected = Assert.Single(new VectorWalk(vector).Leaves);

@@ -8,10 +8,7 @@ using Consul.Fast.Gossip.Wire.Security;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>
-/// Takes a vector apart layer by layer, writes its outline on the way, and puts every layer together again to compare it with
-/// what was recorded.
-/// </summary>
+/// <summary>Decodes a vector layer by layer to build its outline, and re-encodes each layer to compare it with the recording.</summary>
 internal sealed class VectorWalk
 {
     private readonly Vector _vector;
@@ -31,10 +28,10 @@ internal sealed class VectorWalk
     /// <summary>The unwrapped messages, in order.</summary>
     public List<byte[]> Leaves { get; } = [];
 
-    /// <summary>What encryption was taken off, or the whole.</summary>
+    /// <summary>The decrypted bytes, or the whole vector if it is not encrypted.</summary>
     public byte[] Plain { get; private set; } = [];
 
-    /// <summary>Layers that came out differently when put together again.</summary>
+    /// <summary>The layers that re-encoded to different bytes.</summary>
     public List<string> Differences { get; } = [];
 
     private void WalkDatagram(byte[] datagram)
@@ -277,7 +274,7 @@ internal sealed class VectorWalk
         Line(outline);
         _depth--;
 
-        // Unused slots of the event buffer are not sent again; but for them the bytes are those recorded.
+        // Unused event buffer slots are not re-encoded; otherwise the bytes match the recording.
         WireBuffer userState = new(64);
         SerfEncoder.Encode(state.UserState, userState);
         if (state.UserState.Events.IsEmpty) Compare("user state", WithoutNilEvents(recordedState), userState.Memory);

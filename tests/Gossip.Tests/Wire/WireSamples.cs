@@ -3,7 +3,7 @@ using Consul.Fast.Gossip.Core.Messages;
 
 namespace Consul.Fast.Gossip.Tests.Wire;
 
-/// <summary>Messages of every kind with values from a seeded generator: small and large, present and absent.</summary>
+/// <summary>Generates messages of every type from a seed, with small, large and absent field values.</summary>
 internal sealed class WireSamples(int seed)
 {
     private readonly Random _random = new(seed);

@@ -4,22 +4,24 @@ namespace Consul.Fast.Tests.Harness.History;
 
 internal enum Verdict
 {
-    /// <summary>There is an order of the operations that explains every answer.</summary>
+    /// <summary>Some order of the operations explains every result.</summary>
     Linearizable,
 
-    /// <summary>There is none.</summary>
+    /// <summary>No order of the operations explains every result.</summary>
     Refused,
 
-    /// <summary>The search was given up: nothing is known, least of all that the history is good.</summary>
+    /// <summary>The search exceeded its budget. This does not mean that the history is linearizable.</summary>
     Undecided,
 }
 
-/// <param name="Key">The register that decided it; null when all are linearizable.</param>
-/// <param name="Operations">When refused, a small part of that register's operations that is impossible already.</param>
-/// <param name="Visited">Configurations looked at, over all registers.</param>
+/// <param name="Key">The register that determined the verdict; null when all are linearizable.</param>
+/// <param name="Operations">
+/// For a non-linearizable history, a small subset of that register's operations that is itself not linearizable.
+/// </param>
+/// <param name="Visited">The number of configurations visited, over all registers.</param>
 internal sealed record HistoryCheck(Verdict Verdict, string? Key, IReadOnlyList<Operation> Operations, long Visited)
 {
-    /// <summary>One line when all is well, else the operations that show what is not.</summary>
+    /// <summary>Returns a one-line summary, followed by the counterexample's operations if there is one.</summary>
     public override string ToString()
     {
         StringBuilder text = new($"{Verdict}");
@@ -31,28 +33,24 @@ internal sealed record HistoryCheck(Verdict Verdict, string? Key, IReadOnlyList<
 }
 
 /// <summary>
-/// Decides whether a history of reads, writes and compare-and-sets of registers is linearizable: whether every operation can
-/// be given one moment between its invocation and its return so that, done in that order, each gives the answer it gave.
+/// Decides whether a history of register reads, writes and compare-and-sets is linearizable: whether each operation can be assigned a point
+/// between its invocation and its return such that running the operations in that order yields the recorded results.
 /// </summary>
 /// <remarks>
-/// <para>
-/// Registers are independent, so each key is searched alone, by Wing and Gong's search with Lowe's memory of the
-/// configurations (operations done, value) that led nowhere. Configurations are remembered by a hash of 128 bits.
-/// </para>
-/// <para>
-/// Bounds. Time and memory grow with the number of operations on a key, and with the power of two of the changes of known
-/// outcome that overlap at one moment on it: some fifteen are no trouble. Unknown outcomes stay open to the end; those whose
-/// value nobody ever saw or expected cost next to nothing, equal ones count as one, and others are considered only where
-/// their effect is seen at once, so that thousands are no trouble when values are not written twice. A search that passes
-/// its budget of configurations on a key (16 to 50 bytes each) ends as <see cref="Verdict.Undecided"/>; a refusal of another
-/// key goes before that. Operations that span keys are not covered.
-/// </para>
+/// <para>Registers are independent, so each key is searched separately, using Wing and Gong's algorithm with Lowe's memoization of dead-end
+/// configurations (completed operations and value). Configurations are memoized by a 128-bit hash.</para>
+/// <para>Time and memory grow with the number of operations on a key, and exponentially with the number of concurrent writes of known
+/// outcome on that key; about fifteen are manageable. Operations with an unknown outcome stay open until the end. They cost almost nothing
+/// if their value is never read or expected, identical ones are merged, and the rest are considered only where their effect is observed
+/// immediately, so thousands are manageable if no value is written twice. A search that exceeds its per-key budget of configurations (16 to
+/// 50 bytes each) ends as <see cref="Verdict.Undecided"/>; a violation on another key takes precedence. Multi-key operations are not
+/// supported.</para>
 /// </remarks>
 internal static class Linearizability
 {
     public const int DefaultBudget = 2_000_000;
 
-    /// <param name="budget">Configurations to look at for one key before giving up.</param>
+    /// <param name="budget">The maximum number of configurations to visit per key.</param>
     public static HistoryCheck Check(IReadOnlyList<Operation> history, int budget = DefaultBudget)
     {
         long visited = 0;

@@ -8,19 +8,19 @@ internal enum OperationKind
 }
 
 /// <summary>
-/// One operation of a client on one register. The null value stands for "absent": it is what every register holds at first,
-/// a deletion is a write of null, and a compare-and-set that expects null creates.
+/// One client operation on one register. Null means "absent": it is every register's initial value, a delete is a write of null, and a
+/// compare-and-set that expects null is a create.
 /// </summary>
-/// <param name="Client">Who did it; for people only.</param>
-/// <param name="Value">Of a read what it returned, else what it set or meant to set.</param>
-/// <param name="Expected">Of a compare-and-set, what the register must hold.</param>
-/// <param name="Succeeded">False of a compare-and-set that found something else; true of all else.</param>
-/// <param name="Invoked">A moment before anything of it could take effect, in any unit that grows.</param>
-/// <param name="Returned">A moment after it was known to have taken effect; <see cref="Never"/> when that was never known.</param>
+/// <param name="Client">The client that ran the operation; used only for display.</param>
+/// <param name="Value">For a read, the value returned; otherwise the value written or attempted.</param>
+/// <param name="Expected">For a compare-and-set, the value that the register must hold.</param>
+/// <param name="Succeeded">False for a compare-and-set that found a different value; true otherwise.</param>
+/// <param name="Invoked">A time before the operation could take effect, in any monotonic unit.</param>
+/// <param name="Returned">A time after the operation was known to have taken effect; <see cref="Never"/> if its outcome is unknown.</param>
 internal sealed record Operation(
     int Client, OperationKind Kind, string Key, string? Value, string? Expected, bool Succeeded, long Invoked, long Returned)
 {
-    /// <summary>The outcome is unknown: it may take effect at any time after its invocation, or never.</summary>
+    /// <summary>Marks an unknown outcome: the operation may take effect at any time after its invocation, or never.</summary>
     public const long Never = long.MaxValue;
 
     public bool IsUnknown => Returned == Never;

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Tests.Harness.History;
 
 /// <summary>
-/// Takes down what clients do, for <see cref="Linearizability"/>. Thread safe. Moments are numbers of one counter, so within
-/// one process the order is exact: call <c>Begin…</c> before the request leaves, and the handle's method after the answer came.
+/// Records client operations for <see cref="Linearizability"/>. Thread safe. Timestamps come from a single counter, so the order is exact
+/// within one process. Call <c>Begin…</c> before sending the request, and the handle's method after receiving the response.
 /// </summary>
 internal sealed class Recorder
 {
@@ -12,14 +12,14 @@ internal sealed class Recorder
 
     public OpenOperation BeginRead(int client, string key) => Begin(client, OperationKind.Read, key, null, null);
 
-    /// <param name="value">Null deletes. Values that are written only once make the check sharp and quick.</param>
+    /// <param name="value">The value to write; null deletes. Unique values make the check stricter and faster.</param>
     public OpenOperation BeginWrite(int client, string key, string? value) => Begin(client, OperationKind.Write, key, value, null);
 
-    /// <param name="expected">What the register has to hold; null when it has to be absent.</param>
+    /// <param name="expected">The value that the register must hold; null if it must be absent.</param>
     public OpenOperation BeginCompareAndSet(int client, string key, string? expected, string? value) =>
         Begin(client, OperationKind.CompareAndSet, key, value, expected);
 
-    /// <summary>What was recorded up to now; operations that are still open have an unknown outcome.</summary>
+    /// <summary>The operations recorded so far. Operations still in flight have an unknown outcome.</summary>
     public IReadOnlyList<Operation> Operations
     {
         get
@@ -38,22 +38,24 @@ internal sealed class Recorder
         }
     }
 
-    /// <summary>An operation under way. One left without an end has an unknown outcome, which is right after a lost connection.</summary>
+    /// <summary>
+    /// An operation in flight. If it is never completed, its outcome is unknown, which is correct after a lost connection.
+    /// </summary>
     internal sealed class OpenOperation(Recorder recorder, Operation begun)
     {
-        /// <summary>Null once it is known to have had no effect.</summary>
+        /// <summary>Null once the operation is known to have had no effect.</summary>
         public Operation? Operation { get; private set; } = begun;
 
-        /// <summary>A read is answered; null when the key is absent.</summary>
+        /// <summary>Completes a read with its result; null if the key is absent.</summary>
         public void Returned(string? value) => End(o => o with { Value = value });
 
-        /// <summary>A write or a compare-and-set has taken effect.</summary>
+        /// <summary>Completes a write or compare-and-set that took effect.</summary>
         public void Done() => End(o => o);
 
-        /// <summary>A compare-and-set found another value.</summary>
+        /// <summary>Completes a compare-and-set that found a different value.</summary>
         public void Mismatched() => End(o => o with { Succeeded = false });
 
-        /// <summary>It is certain that nothing of it took or will take effect, for instance because no connection was made.</summary>
+        /// <summary>Discards an operation that certainly had and will have no effect, for example because no connection was made.</summary>
         public void HadNoEffect()
         {
             lock (recorder._lock) Operation = null;

@@ -1,9 +1,9 @@
 namespace Consul.Fast.Tests.Harness.History;
 
-/// <summary>Makes a refused history of one register small enough to read, so that what is left is refused as well.</summary>
+/// <summary>Shrinks one register's non-linearizable history to a readable counterexample that is still not linearizable.</summary>
 internal static class Reduction
 {
-    /// <summary>Tries before what is left is taken as it is: only people want it smaller.</summary>
+    /// <summary>Limits the shrinking attempts, because a smaller result only helps readability.</summary>
     private const int MaxTries = 1000;
 
     public static IReadOnlyList<Operation> Reduce(Operation[] refused, int budget)
@@ -23,7 +23,10 @@ internal static class Reduction
         }
     }
 
-    /// <summary>What a moment of the past knew: what began later is gone, what ended later is unknown. Time heals no refusal.</summary>
+    /// <summary>
+    /// Returns the shortest non-linearizable prefix. A prefix drops operations invoked later and marks those that returned later as
+    /// unknown. Extending a prefix never removes a violation, so binary search works.
+    /// </summary>
     private static Operation[] ShortestPrefix(Operation[] refused, int budget)
     {
         long[] ends = [.. refused.Where(o => !o.IsUnknown).Select(o => o.Returned).Order()];
@@ -46,8 +49,8 @@ internal static class Reduction
     ];
 
     /// <summary>
-    /// Leaves out, of a range, what a good history can do without, so that its absence is not what makes the rest
-    /// impossible: reads, and changes to a value that no other operation speaks of.
+    /// Removes the operations in a range whose absence cannot introduce a violation: reads, and writes of a value that no other operation
+    /// refers to.
     /// </summary>
     private static Operation[] Without(Operation[] history, int start, int count)
     {

@@ -1,15 +1,15 @@
 namespace Consul.Fast.Tests.Harness.History;
 
 /// <summary>
-/// The operations of one register made ready for the search: values as numbers, unknown reads and unknown changes that
-/// nobody can have noticed left out, and the unknown changes that are alike put together.
+/// One register's operations, preprocessed for the search. Values are mapped to integers. Among operations with an unknown outcome, reads
+/// and unobservable writes are dropped, and identical writes are grouped.
 /// </summary>
 internal sealed class RegisterOperations
 {
-    /// <summary>Number of the null value, which the register holds at first.</summary>
+    /// <summary>The ID of the null value, which the register holds initially.</summary>
     public const int Nothing = 0;
 
-    /// <summary>Number of all values that are written but neither read nor expected by anybody: nobody can tell them apart.</summary>
+    /// <summary>The ID shared by all values that are written but never read or expected, because they are indistinguishable.</summary>
     public const int Unseen = 1;
 
     private readonly Dictionary<string, int> _numbers = [];
@@ -17,7 +17,7 @@ internal sealed class RegisterOperations
     private readonly List<UnknownChange> _unknown = [];
     private readonly Dictionary<int, List<UnknownChange>> _unknownByValue = [];
 
-    /// <param name="history">By time of invocation.</param>
+    /// <param name="history">The operations, sorted by invocation time.</param>
     public RegisterOperations(Operation[] history)
     {
         Operation[] known = [.. history.Where(o => !o.IsUnknown)];
@@ -33,17 +33,17 @@ internal sealed class RegisterOperations
         foreach (Step step in unknown.Select(Encode)) AddUnknown(step);
     }
 
-    /// <summary>Operations of known outcome by time of invocation: all of them must find their place.</summary>
+    /// <summary>The operations with a known outcome, sorted by invocation time. All of them must be linearized.</summary>
     public Step[] Known { get; }
 
     public IReadOnlyList<UnknownChange> Unknown => _unknown;
 
-    /// <summary>The unknown changes that lead to a value.</summary>
+    /// <summary>Returns the writes with an unknown outcome that produce the given value.</summary>
     public IReadOnlyList<UnknownChange> UnknownTo(int value) => _unknownByValue.TryGetValue(value, out List<UnknownChange>? found) ? found : [];
 
     /// <summary>
-    /// A change of unknown outcome to a value that nobody saw can be left out of any order that has it, unless it is what made
-    /// a compare-and-set fail.
+    /// Returns the unknown-outcome writes that could have been observed. A write of a value that was never observed can be dropped from any
+    /// order, unless it made a compare-and-set fail.
     /// </summary>
     private Operation[] Noticeable(Operation[] known, Operation[] unknown)
     {
@@ -100,10 +100,10 @@ internal sealed class RegisterOperations
     }
 }
 
-/// <summary>An operation with its values as numbers.</summary>
+/// <summary>An operation with its values mapped to integers.</summary>
 internal readonly record struct Step(OperationKind Kind, int Value, int Expected, bool Succeeded, long Invoked, long Returned)
 {
-    /// <summary>Whether it can have had its answer on a register with this value.</summary>
+    /// <summary>Returns whether the recorded result is possible on a register with this value.</summary>
     public bool IsPossible(int value) => Kind switch
     {
         OperationKind.Read => value == Value,
@@ -111,15 +111,15 @@ internal readonly record struct Step(OperationKind Kind, int Value, int Expected
         _ => Succeeded == (value == Expected),
     };
 
-    /// <summary>True when it leaves every value as it is on which it is possible.</summary>
+    /// <summary>True if the operation never changes the register's value.</summary>
     public bool ChangesNothing => Kind == OperationKind.Read || !Succeeded || (Kind == OperationKind.CompareAndSet && Value == Expected);
 
     public int After(int value) => Kind == OperationKind.Read || !Succeeded ? value : Value;
 }
 
 /// <summary>
-/// Equal changes of unknown outcome. None of them ever returns, so which of them takes effect makes no difference: they are
-/// used up in the order of their invocation.
+/// A group of identical writes with an unknown outcome. None of them ever returns, so they are interchangeable and are consumed in
+/// invocation order.
 /// </summary>
 internal sealed class UnknownChange(bool isCompareAndSet, int value, int expected)
 {
@@ -133,7 +133,7 @@ internal sealed class UnknownChange(bool isCompareAndSet, int value, int expecte
 
     public int Used { get; set; }
 
-    /// <summary>True when one is left that had begun by <paramref name="moment"/> and can take effect on this value.</summary>
+    /// <summary>Returns true if an unused write was invoked by <paramref name="moment"/> and can take effect on this value.</summary>
     public bool IsPossible(int present, long moment) =>
         Used < Invoked.Count && Invoked[Used] <= moment && (!IsCompareAndSet || present == Expected);
 }

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Tests.Harness.History;
 
 /// <summary>
-/// Looks for an order of one register's operations that explains every answer: depth first, never looking twice at the same
-/// operations done with the same value.
+/// Searches depth-first for an order of one register's operations that explains every result. Each configuration (completed operations and
+/// value) is visited at most once.
 /// </summary>
 internal sealed class RegisterSearch
 {
@@ -11,11 +11,11 @@ internal sealed class RegisterSearch
     private readonly int _budget;
     private readonly HashSet<UInt128> _dead = [];
 
-    // The operations not yet placed, in a ring by time of invocation whose head is the last element.
+    // A circular linked list of the operations not yet linearized, in invocation order. The last array element is the list head.
     private readonly int[] _next;
     private readonly int[] _previous;
 
-    // Placed operations in order; ~n stands for one of the unknown changes number n.
+    // The linearized operations in order; ~n denotes a write from unknown-outcome group n.
     private readonly List<int> _placed = [];
     private readonly List<int> _choices = [];
     private readonly Stack<Frame> _frames = [];
@@ -24,7 +24,7 @@ internal sealed class RegisterSearch
     private UInt128 _hash;
     private int _left;
 
-    /// <param name="history">Operations of one key by time of invocation.</param>
+    /// <param name="history">The operations of one key, sorted by invocation time.</param>
     public RegisterSearch(Operation[] history, int budget)
     {
         _operations = new RegisterOperations(history);
@@ -40,7 +40,7 @@ internal sealed class RegisterSearch
         }
     }
 
-    /// <summary>Configurations looked at.</summary>
+    /// <summary>The number of configurations visited.</summary>
     public int Visited { get; private set; }
 
     public Verdict Run()
@@ -68,7 +68,10 @@ internal sealed class RegisterSearch
         return Verdict.Linearizable;
     }
 
-    /// <summary>Goes on from here: places what costs nothing and lists what may come next, nothing when this was seen before.</summary>
+    /// <summary>
+    /// Enters a configuration: linearizes the operations that need no branching, then lists the next choices, or none if the configuration
+    /// was already visited.
+    /// </summary>
     private void Enter(int valueBefore, int placedBefore = 0)
     {
         PlaceFree();
@@ -83,8 +86,8 @@ internal sealed class RegisterSearch
     }
 
     /// <summary>
-    /// What may come now and changes no value anywhere may as well come now: an order in which it comes later stays good when
-    /// it is moved to the front.
+    /// Greedily linearizes eligible operations that never change the value. This is safe because a valid order stays valid when such an
+    /// operation is moved to the front.
     /// </summary>
     private void PlaceFree()
     {
@@ -128,8 +131,8 @@ internal sealed class RegisterSearch
     }
 
     /// <summary>
-    /// An unknown change makes sense only where the next operation needs what it brings, for in all other places it can be
-    /// left out, or moved behind what does not need it.
+    /// Lists unknown-outcome writes as choices only where a next operation needs their value. Anywhere else, such a write can be dropped or
+    /// moved after the operations that do not need it.
     /// </summary>
     private void ListUnknown(long moment, bool anyChange)
     {
@@ -193,7 +196,7 @@ internal sealed class RegisterSearch
         _value = value;
     }
 
-    /// <summary>128 bits that belong to a pair of numbers.</summary>
+    /// <summary>Hashes a pair of numbers to 128 bits.</summary>
     private static UInt128 Mix(int a, uint b)
     {
         ulong low = Scramble(((ulong)(uint)a << 32) | b);
