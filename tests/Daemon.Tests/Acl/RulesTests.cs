@@ -2,7 +2,7 @@ using Consul.Fast.Daemon.Acl;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>The rules language: what is refused, in which words, and what is accepted without effect.</summary>
+/// <summary>The ACL rule language: what is rejected and with which error, and what is accepted but has no effect.</summary>
 public sealed class RulesTests
 {
     private const string Refused = "Failed to parse ACL rules: ";
@@ -42,7 +42,7 @@ public sealed class RulesTests
     [InlineData("acl { policy = \"read\" }", Refused + "At 1:7: root.acl: unknown type for string *ast.ObjectList")]
     [InlineData("revision = 5", Refused + "At 1:12: root.revision: unknown kind to decode into: uint64")]
     [InlineData("{\"key\":", Refused + "unexpected EOF")]
-    public void Fault_has_its_words(string text, string error)
+    public void Invalid_rules_return_the_exact_error(string text, string error)
     {
         Assert.False(AccessRules.TryParse(text, out AccessRules rules, out string found));
         Assert.Equal(error, found);
@@ -50,7 +50,7 @@ public sealed class RulesTests
     }
 
     [Fact]
-    public void First_fault_in_the_order_of_the_resources_wins()
+    public void First_error_in_resource_order_is_reported()
     {
         Assert.False(AccessRules.TryParse("operator = \"x\" service \"s\" { } key \"k\" { } agent \"a\" { }", out _, out string error));
         Assert.StartsWith("Invalid agent policy", error, StringComparison.Ordinal);
@@ -83,7 +83,7 @@ public sealed class RulesTests
     [InlineData("{\"key\":[{\"a\":{\"policy\":\"read\"}},{\"b\":{\"policy\":\"deny\"}}]}")]
     [InlineData("{\"key\":{\"a\":{\"policy\":\"read\"}}} and more")]
     [InlineData(" { \"key\" : { \"a\" : { \"policy\" : \"read\" , } } }")]
-    public void Forms_of_one_rule(string text)
+    public void Equivalent_syntaxes_give_the_same_rule(string text)
     {
         Authorizer authorizer = Rights.Of(text);
         Assert.True(authorizer.MayRead(AccessResource.Key, "a"));
@@ -111,7 +111,7 @@ public sealed class RulesTests
     }
 
     [Fact]
-    public void Old_rules_are_prefixes_and_know_no_acl()
+    public void Legacy_rules_are_prefixes_and_have_no_acl_resource()
     {
         const string Text = "acl = \"write\" key \"a\" { policy = \"read\" } key_prefix \"b\" { policy = \"read\" } operator = \"read\"";
         Authorizer old = Rights.Of(Text, AccessRules.OldSyntax);
@@ -132,9 +132,9 @@ public sealed class RulesTests
         Assert.True(authorizer.ReadsCatalog);
     }
 
-    /// <summary>Texts made of the language's own parts, put together and damaged at random, give rules or an error, never an exception.</summary>
+    /// <summary>Random concatenations of the language's tokens produce either rules or an error, never an exception.</summary>
     [Fact]
-    public void Any_text_is_parsed_or_refused()
+    public void Any_text_is_parsed_or_rejected()
     {
         string[] parts =
         [

@@ -7,7 +7,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>Servers that lag behind their leader: what they do not know is only taken for missing when the leader says so too.</summary>
+/// <summary>
+/// Followers may lag, so a token or policy that a stale read misses is treated as missing only if the leader confirms it.
+/// </summary>
 public sealed class ServerTokenSourceTests
 {
     private readonly List<bool> _asked = [];
@@ -27,7 +29,7 @@ public sealed class ServerTokenSourceTests
     [InlineData(null, null, true, true)]
     [InlineData(null, null, false, false)]
     [InlineData(null, "No cluster leader", true, false)]
-    public async Task Unknown_token_is_asked_for_at_the_leader(string? staleError, string? leaderError, bool exists, bool isFound)
+    public async Task Unknown_token_is_looked_up_on_the_leader(string? staleError, string? leaderError, bool exists, bool isFound)
     {
         (_staleError, _leaderError, _exists) = (staleError, leaderError, exists);
         RpcResult<AclToken?> found = await _source.TokenAsync("s");
@@ -39,7 +41,7 @@ public sealed class ServerTokenSourceTests
     [InlineData(null)]
     [InlineData("rpc error making call: ACL not found")]
     [InlineData("rpc error making call: Permission denied")]
-    public async Task Missing_policy_is_asked_for_at_the_leader(string? staleError)
+    public async Task Missing_policy_is_looked_up_on_the_leader(string? staleError)
     {
         _staleError = staleError;
         Assert.Equal("p", Assert.Single((await _source.PoliciesAsync("s", ["p"])).Value).Id);
@@ -47,7 +49,7 @@ public sealed class ServerTokenSourceTests
     }
 
     [Fact]
-    public async Task Outage_is_not_made_longer()
+    public async Task Connection_error_is_not_retried_on_the_leader()
     {
         _staleError = "rpc error making call: EOF";
         Assert.Equal(_staleError, (await _source.TokenAsync("s")).Error);

@@ -6,15 +6,15 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Acl;
 
-/// <summary>Access control of a test's server.</summary>
+/// <summary>The ACL services of a test server.</summary>
 internal sealed class TestAcl
 {
     public PrimaryRouting Place { get; init; } = new(isEnabled: true, "dc1", "dc1", static () => false);
 
-    /// <summary>Where the file that allows another first token may be; empty for nowhere.</summary>
+    /// <summary>The directory for the ACL bootstrap reset file; empty for none.</summary>
     public string DataDirectory { get; init; } = "";
 
-    /// <summary>The next ids that the server draws; random ones when there are none.</summary>
+    /// <summary>The IDs that the server generates next. When the queue is empty, IDs are random.</summary>
     public Queue<string> Ids { get; } = [];
 
     public AclContext AddTo(
@@ -29,7 +29,7 @@ internal sealed class TestAcl
     }
 }
 
-/// <summary>A clock that stands still until it is set.</summary>
+/// <summary>A clock that changes only when it is set.</summary>
 internal sealed class WallClock(DateTimeOffset now) : TimeProvider
 {
     public DateTimeOffset Now { get; set; } = now;

@@ -17,7 +17,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>The agent's endpoints on the real HTTP interface.</summary>
+/// <summary>The agent endpoints, served by the real HTTP server.</summary>
 internal sealed class AgentApi : IAgentControl, IAsyncDisposable
 {
     private readonly ClusterJoin _join;
@@ -26,7 +26,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     private AgentApi(Func<AgentConfig, AgentConfig>? configure)
     {
         Agent = new AgentHarness(configure);
-        // The clock stands still, so that no metrics interval ends during a test.
+        // The clock is frozen, so that no metrics interval ends during a test.
         Metrics = new MetricsRegistry(Agent.Config.Telemetry, "host", new SteppedTime());
         var anyPort = new IPEndPoint(IPAddress.Loopback, 0);
         AgentConfig config = Agent.Config with
@@ -46,7 +46,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
 
     public HttpTestServer Server => _server;
 
-    /// <summary>The pool of the agent, which is alone in it.</summary>
+    /// <summary>The agent's gossip pools, in which it is the only member.</summary>
     public GossipPools Pools { get; }
 
     public IMembership Lan => Pools.Lan;

@@ -31,7 +31,7 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     [InlineData("""{"Name":"x","TTL":"1s","OutputMaxSize":-1}""", 400, "Invalid check: MaxOutputMaxSize must be positive")]
     [InlineData("""{"Name":"x","TTL":"1s","ServiceID":"zz"}""", 500, "ServiceID \"zz\" does not exist")]
     [InlineData("""{"Name":"x","Args":["true"],"Interval":"1s"}""", 500, "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true")]
-    public async Task Faults_have_their_codes_and_texts(string body, int status, string text)
+    public async Task Invalid_checks_return_the_exact_status_and_error(string body, int status, string text)
     {
         RawAnswer answer = await _api.PutAsync("/v1/agent/check/register", body);
         Assert.Equal((status, text), (answer.Status, answer.Body));
@@ -39,7 +39,7 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ttl_updates_reach_the_catalog_at_once()
+    public async Task Ttl_updates_reach_the_catalog_immediately()
     {
         await _api.PutAsync("/v1/agent/check/register", """{"Name":"mem","TTL":"90s"}""");
         foreach ((string verb, string status) in new[] { ("pass", "passing"), ("warn", "warning"), ("fail", "critical") })
@@ -60,14 +60,14 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     [InlineData("/v1/agent/check/update/nope", "x", 400, "Request decode failed: invalid character 'x' looking for beginning of value")]
     [InlineData("/v1/agent/check/deregister/nope", "", 200, "")]
     [InlineData("/v1/agent/check/deregister/", "", 500, "CheckID missing")]
-    public async Task Plain_answers(string target, string body, int status, string text)
+    public async Task Edge_cases_return_plain_text_responses(string target, string body, int status, string text)
     {
         RawAnswer answer = await _api.PutAsync(target, body);
         Assert.Equal((status, text), (answer.Status, answer.Body));
     }
 
     [Fact]
-    public async Task Wrong_selector_is_noticed_only_with_checks()
+    public async Task Invalid_filter_selector_fails_only_when_checks_exist()
     {
         Assert.Equal("{}", (await _api.GetAsync("/v1/agent/checks?filter=Bogus==x")).Body);
         await _api.PutAsync("/v1/agent/check/register", """{"Name":"mem","TTL":"90s"}""");
@@ -108,7 +108,7 @@ public sealed class AgentCheckEndpointTests : IAsyncLifetime
     [InlineData("name/nope?format=text", 404, "ServiceName nope Not Found", "text/plain")]
     [InlineData("id/", 500, "Bad request: Missing serviceID", "text/plain; charset=utf-8")]
     [InlineData("name/", 500, "Bad request: Missing service Name", "text/plain; charset=utf-8")]
-    public async Task Health_of_the_unknown(string argument, int status, string body, string contentType)
+    public async Task Health_of_an_unknown_or_unnamed_service_is_an_error(string argument, int status, string body, string contentType)
     {
         RawAnswer answer = await _api.GetAsync("/v1/agent/health/service/" + argument);
         Assert.Equal((status, body, contentType), (answer.Status, answer.Body, answer.Header("Content-Type")));

@@ -12,7 +12,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>An agent's local part over a catalog in memory, with a data directory of its own unless told otherwise.</summary>
+/// <summary>An agent's local state on top of an in-memory catalog. Uses a temporary data directory unless one is given.</summary>
 internal sealed class AgentHarness : IAsyncDisposable
 {
     public const string NodeId = "11111111-2222-3333-4444-555555555555";

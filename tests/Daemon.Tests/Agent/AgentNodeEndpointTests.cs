@@ -21,7 +21,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     public async Task DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
-    public async Task Self_tells_who_the_agent_is()
+    public async Task Self_describes_the_agent()
     {
         RawAnswer answer = await _api.GetAsync("/v1/agent/self");
         Assert.Equal(200, answer.Status);
@@ -78,7 +78,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     private string WithPort(string text) => text.Replace("<port>", $"{_api.Lan.Local.Port}", StringComparison.Ordinal);
 
     [Fact]
-    public async Task Name_that_no_host_can_have_is_told()
+    public async Task Join_with_an_invalid_host_name_returns_an_error()
     {
         string name = new('a', 300);
         RawAnswer answer = await _api.PutAsync($"/v1/agent/join/{name}");
@@ -86,7 +86,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Failed_reload_is_told()
+    public async Task Failed_reload_returns_the_error()
     {
         _api.ReloadFault = "no good";
         RawAnswer answer = await _api.PutAsync("/v1/agent/reload");
@@ -103,7 +103,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Metrics_come_in_both_forms()
+    public async Task Metrics_are_served_as_json_and_for_Prometheus()
     {
         await using AgentApi api = await AgentApi.StartAsync(static config => config with
         {
@@ -131,7 +131,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Lines_that_a_slow_reader_of_the_monitor_misses_are_counted_when_it_leaves()
+    public async Task Lines_dropped_for_a_slow_monitor_client_are_counted_on_disconnect()
     {
         using LogSubscription warnings = _api.Logging.Subscribe(LogLevel.Warning, json: false);
         ILogger logger = _api.Logging.CreateLogger("agent.test");
@@ -140,7 +140,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
             await socket.SendAsync(Encoding.ASCII.GetBytes("GET /v1/agent/monitor?loglevel=debug HTTP/1.1\r\nHost: x\r\n\r\n"));
             await ReadUntilAsync(socket, new StringBuilder(), "\r\n\r\n");
             string much = new('x', 64 * 1024);
-            // More than the system keeps for a reader that does not read.
+            // More than can be buffered for a client that does not read.
             for (int i = 0; i < 2000; i++) Hello(logger, much);
         }
 
@@ -150,7 +150,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Host_has_the_members_that_tools_read()
+    public async Task Host_has_the_fields_that_tools_read()
     {
         using JsonDocument document = JsonDocument.Parse((await _api.GetAsync("/v1/agent/host")).Body);
         JsonElement host = document.RootElement;

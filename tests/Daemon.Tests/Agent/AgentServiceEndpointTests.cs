@@ -54,7 +54,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [InlineData("""{"Name":"x","Connect":{"SidecarService":{"Meta":{"consul-x":"1"}}}}""", 500, "Bad request: Invalid SidecarService: Couldn't load metadata pair ('consul-x', '1'): Key prefix 'consul-' is reserved for internal use")]
     [InlineData("""{"Name":"x","TaggedAddresses":{"lan_ipv4":{"Address":"::1"}}}""", 500, "Service tagged address \"lan_ipv4\" must be a valid ipv4 address")]
     [InlineData("""{"Name":"x","Check":{"Args":["true"],"Interval":"10s"}}""", 500, "Scripts are disabled on this agent from remote calls; to enable, configure 'enable_script_checks' to true")]
-    public async Task Faults_have_their_codes_and_texts(string body, int status, string text)
+    public async Task Invalid_services_return_the_exact_status_and_error(string body, int status, string text)
     {
         RawAnswer answer = await _api.PutAsync("/v1/agent/service/register", body);
         Assert.Equal((status, text), (answer.Status, answer.Body));
@@ -66,7 +66,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [InlineData("""{"Name":"web","Check":{}}""")]
     [InlineData("""{"Name":"web","Check":{"TTL":true}}""")]
     [InlineData("""{"Name":"web","Check":{"TTL":15000000000,"Script":""},"Token":"unused"}""")]
-    public async Task Spellings_of_real_clients_are_understood(string body) =>
+    public async Task Payload_variants_of_real_clients_are_accepted(string body) =>
         Assert.Equal(200, (await _api.PutAsync("/v1/agent/service/register", body)).Status);
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Read_waits_for_a_change_of_the_hash()
+    public async Task Blocking_query_waits_for_a_hash_change()
     {
         await _api.PutAsync("/v1/agent/service/register", """{"Name":"web","Port":80}""");
         RawAnswer first = await _api.GetAsync("/v1/agent/service/web");
@@ -143,7 +143,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Removal_ends_a_waiting_read()
+    public async Task Deregistration_wakes_a_blocking_query()
     {
         await _api.PutAsync("/v1/agent/service/register", """{"Name":"web"}""");
         string hash = (await _api.GetAsync("/v1/agent/service/web")).Header("X-Consul-Contenthash")!;
@@ -171,7 +171,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [InlineData("GET", "/v1/agent/service/register", 405, "method GET not allowed")]
     [InlineData("GET", "/v1/agent/services?filter=a==", 500, null)]
     [InlineData("GET", "/v1/agent/services?filter=Bogus==1", 500, "Failed to create boolean expression evaluator: Selector \"Bogus\" is not valid")]
-    public async Task Plain_answers(string method, string target, int status, string? text)
+    public async Task Edge_cases_return_plain_text_responses(string method, string target, int status, string? text)
     {
         RawAnswer answer = await _api.Server.SendRawAsync(method, target);
         Assert.Equal(status, answer.Status);
@@ -190,7 +190,7 @@ public sealed class AgentServiceEndpointTests : IAsyncLifetime
     [InlineData("/v1/agent/health/service/id/caf%C3%A9", "ServiceId caf\u00e9 not found")]
     [InlineData("/v1/agent/health/service/name/%E6%97%A5%F0%9F%98%80", "ServiceName \u65e5\U0001F600 Not Found")]
     [InlineData("/v1/agent/health/service/name/%FF", "ServiceName \ufffd Not Found")]
-    public async Task Health_of_an_unknown_service_tells_its_name_in_a_header(string target, string reason)
+    public async Task Health_of_an_unknown_service_reports_its_name_in_a_header(string target, string reason)
     {
         RawAnswer answer = await _api.GetAsync(target);
         Assert.Equal((404, reason), (answer.Status, answer.Header("X-Consul-Reason")));

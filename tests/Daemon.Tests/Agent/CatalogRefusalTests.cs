@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>What the servers refuse stands alone: the rest reaches the catalog, and the log tells once.</summary>
+/// <summary>A registration that the servers reject does not block the others from syncing, and is logged once.</summary>
 public sealed class CatalogRefusalTests : IDisposable
 {
     private const string Refusal = "Invalid service address";
@@ -18,7 +18,7 @@ public sealed class CatalogRefusalTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public async Task Others_reach_the_catalog()
+    public async Task Rejected_service_does_not_block_other_changes()
     {
         foreach (string id in new[] { "a", "c", "gone" }) _bed.AddService(id);
         _bed.AddCheck("old");
@@ -35,9 +35,9 @@ public sealed class CatalogRefusalTests : IDisposable
         Assert.DoesNotContain("old", _bed.Catalog.Checks.Keys);
     }
 
-    /// <summary>Who reads the log has to find the token, and must not learn it.</summary>
+    /// <summary>The log must identify the token without revealing its secret.</summary>
     [Fact]
-    public async Task Refusal_for_lack_of_rights_names_the_token_by_its_accessor()
+    public async Task Acl_denial_logs_the_tokens_accessor_ID()
     {
         using var bed = new SyncTestBed(new NamedTokens());
         bed.Catalog.FailRegister = static request => request.Service is null && request.Check is null ? null : "Permission denied";
@@ -53,7 +53,7 @@ public sealed class CatalogRefusalTests : IDisposable
     }
 
     [Fact]
-    public async Task Refused_removal_does_not_stop_the_others()
+    public async Task Rejected_deregistration_does_not_stop_the_others()
     {
         foreach (string id in new[] { "a", "b" }) _bed.AddService(id);
         await _bed.FullAsync();
@@ -68,7 +68,7 @@ public sealed class CatalogRefusalTests : IDisposable
     }
 
     [Fact]
-    public async Task Refusal_is_reported_once_and_tried_again_by_full_syncs()
+    public async Task Rejection_is_logged_once_and_retried_by_full_syncs()
     {
         _bed.AddService("b", "0.0.0.0");
         _bed.AddCheck("b1", "b");
@@ -77,7 +77,7 @@ public sealed class CatalogRefusalTests : IDisposable
         await _bed.ChangesAsync();
         Assert.Equal(writes, _bed.Catalog.Writes);
         await _bed.FullAsync();
-        // The same again, as clients do that register every few seconds.
+        // Re-register the same service, as some clients do every few seconds.
         _bed.AddService("b", "0.0.0.0");
         await _bed.ChangesAsync();
         Assert.True(_bed.Catalog.Writes > writes, "nothing was tried again");
@@ -89,7 +89,7 @@ public sealed class CatalogRefusalTests : IDisposable
     }
 
     [Fact]
-    public async Task Changed_service_is_tried_again_at_once()
+    public async Task Changed_service_is_retried_immediately()
     {
         _bed.AddService("b", "0.0.0.0");
         await _bed.FullAsync();
@@ -99,7 +99,7 @@ public sealed class CatalogRefusalTests : IDisposable
     }
 
     [Fact]
-    public async Task Earlier_form_of_a_refused_service_shows_its_failing_check()
+    public async Task Checks_still_sync_when_a_service_update_is_rejected()
     {
         _bed.AddService("b");
         _bed.AddCheck("b1", "b", CheckStatus.Passing);
@@ -115,7 +115,7 @@ public sealed class CatalogRefusalTests : IDisposable
     }
 
     [Fact]
-    public async Task Refused_record_of_the_node_does_not_stop_its_services()
+    public async Task Rejected_node_update_does_not_block_its_services()
     {
         _bed.AddService("a");
         await _bed.FullAsync();
@@ -170,7 +170,7 @@ public sealed class CatalogRefusalTests : IDisposable
     [InlineData("Invalid service address", false)]
     [InlineData("Invalid Service Meta for node n1 and serviceID timeout: Couldn't load metadata pair ('EOF', ''): Key is wrong", false)]
     [InlineData("failed inserting check: Missing service registration on node \"stream closed\"", false)]
-    public void Only_errors_that_hold_for_everything_are_outages(string error, bool expected) =>
+    public void Only_errors_that_affect_all_requests_are_outages(string error, bool expected) =>
         Assert.Equal(expected, CatalogRefusal.IsOutage(error));
 
     private sealed class NamedTokens : ITokenResolver

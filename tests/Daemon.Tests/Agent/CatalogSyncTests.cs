@@ -42,7 +42,7 @@ public sealed class CatalogSyncTests : IDisposable
         Assert.Equal("7", _catalog.Node.Meta![0].Value);
         Assert.Equal(["web"], _catalog.Services.Keys);
         Assert.Equal(["c1", "disk"], _catalog.Checks.Keys);
-        // Node, service with its check in one request, node check.
+        // Three requests: the node, the service with its check, and the node check.
         Assert.Equal(3, _catalog.Registrations.Count);
         Assert.Equal("c1", _catalog.Registrations[1].Check!.CheckId);
         Assert.True(_catalog.Registrations[1].SkipNodeUpdate);
@@ -50,7 +50,7 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task Sync_in_step_writes_nothing()
+    public async Task Sync_without_changes_writes_nothing()
     {
         _state.AddService(Service("web"), "");
         await FullAsync();
@@ -62,7 +62,7 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task Several_checks_travel_with_their_service_only_with_the_same_token()
+    public async Task Checks_are_batched_with_their_service_only_with_the_same_token()
     {
         _state.AddService(Service("web"), "secret");
         _state.AddCheck(Check("a", "web"), "secret");
@@ -92,7 +92,7 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task What_the_catalog_lost_or_changed_is_registered_again()
+    public async Task Entries_lost_or_changed_in_the_catalog_are_reregistered()
     {
         _state.AddService(Service("web"), "");
         _state.AddCheck(Check("c1", "web"), "");
@@ -118,7 +118,7 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task Status_changes_sync_at_once_and_outputs_later()
+    public async Task Status_changes_sync_immediately_and_outputs_are_deferred()
     {
         _state.AddCheck(Check("c1"), "");
         await FullAsync();
@@ -132,7 +132,7 @@ public sealed class CatalogSyncTests : IDisposable
         Assert.Equal("one", _catalog.Checks["c1"].Output);
         int wanted = 0;
         _state.SyncWanted = () => Interlocked.Increment(ref wanted);
-        // At most one and a half intervals.
+        // The output is deferred for at most 1.5 update intervals.
         _time.Advance(TimeSpan.FromMinutes(8));
         await Eventually.TrueAsync(() => Volatile.Read(ref wanted) > 0, "the deferred output is due");
         await ChangesAsync();
@@ -140,12 +140,12 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task First_result_syncs_at_once_even_when_the_status_stays()
+    public async Task First_result_syncs_immediately_even_if_the_status_is_unchanged()
     {
         _state.AddCheck(Check("c1"), "");
         await FullAsync();
         _state.UpdateCheck("c1", "critical", "connection refused");
-        // Registered again, as clients do every few seconds.
+        // Re-register the check, as some clients do every few seconds.
         _state.AddCheck(_state.Check("c1")!, "");
         await ChangesAsync();
         Assert.Equal("connection refused", _catalog.Checks["c1"].Output);
@@ -155,7 +155,7 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task Outputs_sync_at_once_without_an_update_interval()
+    public async Task Outputs_sync_immediately_without_an_update_interval()
     {
         (LocalState state, CatalogSync sync) = Create(TimeSpan.Zero);
         state.AddCheck(Check("c1"), "");
@@ -167,7 +167,7 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task Removal_is_repeated_until_the_servers_confirm_it()
+    public async Task Deregistration_is_retried_until_the_servers_confirm_it()
     {
         _state.AddService(Service("web"), "own");
         _state.AddCheck(Check("c1", "web"), "own");
@@ -189,7 +189,7 @@ public sealed class CatalogSyncTests : IDisposable
     [Theory]
     [InlineData("Unknown service \"web\"")]
     [InlineData("rpc error making call: Unknown service ID \"web\"")]
-    public async Task Unknown_on_removal_counts_as_removed(string error)
+    public async Task Unknown_service_error_counts_as_deregistered(string error)
     {
         _state.AddService(Service("web"), "");
         _state.RemoveService("web");
@@ -201,7 +201,7 @@ public sealed class CatalogSyncTests : IDisposable
     [Theory]
     [InlineData("Permission denied")]
     [InlineData("rpc error making call: ACL not found")]
-    public async Task Refusals_wait_for_the_next_full_sync(string error)
+    public async Task Acl_denials_are_retried_by_the_next_full_sync(string error)
     {
         await FullAsync();
         _state.AddService(Service("web"), "");
@@ -218,7 +218,7 @@ public sealed class CatalogSyncTests : IDisposable
     }
 
     [Fact]
-    public async Task Failure_ends_the_pass_and_the_next_one_repeats_it()
+    public async Task Failure_aborts_the_pass_and_the_next_pass_retries()
     {
         _state.AddService(Service("a"), "");
         _state.AddService(Service("b"), "");
@@ -265,12 +265,12 @@ public sealed class CatalogSyncTests : IDisposable
         release.Release(2);
         Assert.All(await Task.WhenAll(waiting), static error => Assert.Equal("No cluster leader", error));
         Assert.Equal("No cluster leader", await first);
-        // The one that ran, and one for all who came meanwhile.
+        // One pass was already running, and all callers that arrived during it shared a second one.
         Assert.Equal(2, _catalog.Registrations.Count(static request => request.Service is not null));
     }
 
     [Fact]
-    public async Task Added_again_before_anybody_was_told_needs_no_write()
+    public async Task Removing_and_re_adding_between_syncs_needs_no_write()
     {
         _state.AddService(Service("web"), "");
         _state.AddCheck(Check("c1", "web"), "");

@@ -9,13 +9,13 @@ using Consul.Fast.Storage.Tests;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>What configuration entries do to the proxies of an agent.</summary>
+/// <summary>How central config entries are applied to an agent's proxies.</summary>
 public sealed class CentralSettingsTests
 {
     private const string Web = """{"Name":"web","Port":80,"Connect":{"SidecarService":{"Port":81}}}""";
 
     [Fact]
-    public async Task Recorded_registrations_become_what_a_real_agent_made_of_them()
+    public async Task Recorded_registrations_give_the_same_result_as_in_Consul()
     {
         ulong registered = RecordedCluster.MeshLog
             .First(static entry => Encoding.Latin1.GetString(entry.Data.Span).Contains("web1-sidecar-proxy", StringComparison.Ordinal)).Index;
@@ -33,7 +33,7 @@ public sealed class CentralSettingsTests
     }
 
     [Fact]
-    public async Task Changes_are_followed_and_the_registration_stays_as_it_was_made()
+    public async Task Config_changes_are_applied_without_changing_the_persisted_registration()
     {
         var changed = new TaskCompletionSource();
         await using AgentApi api = await AgentApi.StartAsync();
@@ -57,7 +57,7 @@ public sealed class CentralSettingsTests
         string[] kept = [.. Directory.GetFiles(Path.Combine(api.Agent.DataDirectory, "services")).Select(File.ReadAllText)];
         Assert.DoesNotContain(kept, static text => text.Contains("grpc", StringComparison.Ordinal));
 
-        // A restart needs no server to know them.
+        // After a restart, the settings are available without contacting a server.
         await using var again = new AgentHarness(dataDirectory: api.Agent.DataDirectory);
         Assert.Null(again.Host.Load());
         Assert.Equal("grpc", again.Agent.State.Service("web-sidecar-proxy")!.Proxy.Config!.Pairs[0].Value);
@@ -103,7 +103,9 @@ public sealed class CentralSettingsTests
     private static string? Protocol(AgentApi api) =>
         api.Agent.Agent.State.Service("web-sidecar-proxy")!.Proxy.Config!.Pairs[0].Value as string;
 
-    /// <summary>Left out: the hash, which is of our own making, and a flag that is missing where it is false.</summary>
+    /// <summary>
+    /// Sorts the keys and drops two fields: the hash, which differs from Consul's, and a flag that is omitted when false.
+    /// </summary>
     private static string Ordered(string json) => Ordered(JsonNode.Parse(json))!.ToJsonString();
 
     private static JsonNode? Ordered(JsonNode? node) => node switch

@@ -35,7 +35,7 @@ public sealed class CertificateWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task New_certificate_is_in_use_once_its_files_are_settled()
+    public async Task New_certificate_is_loaded_once_its_files_stop_changing()
     {
         AgentTls tls = Load();
         using CertificateWatch watch = Watch(tls);
@@ -72,7 +72,7 @@ public sealed class CertificateWatchTests : IDisposable
     }
 
     [Fact]
-    public async Task End_of_a_certificate_is_announced()
+    public async Task Certificate_expiry_is_reported()
     {
         using (CertificateWatch quiet = Watch(Load())) await LookAsync(times: 2);
         Assert.InRange(_gauges.Last["agent.tls.cert.expiry"], TimeSpan.FromDays(9.9).TotalSeconds, TimeSpan.FromDays(10).TotalSeconds);

@@ -6,7 +6,7 @@ using Consul.Fast.Daemon.Tests.Config;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>What loads and would be refused later is found before the start.</summary>
+/// <summary>Configuration that parses but would be rejected later is detected before startup.</summary>
 public sealed class ConfigPreflightTests
 {
     [Theory]
@@ -16,7 +16,7 @@ public sealed class ConfigPreflightTests
     [InlineData("connect { native = true }", "A Proxy cannot also be Connect Native")]
     [InlineData("address = \"0.0.0.0\"", "0.0.0.0")]
     [InlineData("checks = [{ tcp = \"127.0.0.1:1\" }]", "Interval must be > 0")]
-    public void Sidecars_are_looked_at_as_the_agent_makes_them(string sidecar, string cause) =>
+    public void Sidecars_are_validated_as_the_agent_would_register_them(string sidecar, string cause) =>
         Assert.Contains(cause, Assert.Single(Faults(Service("web", sidecar))), StringComparison.Ordinal);
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class ConfigPreflightTests
     [InlineData("private_key_type = \"dsa\"", "private key type must be either 'ec' or 'rsa'")]
     [InlineData("private_key = \"x\"", "private_key: no PEM-encoded data found")]
     [InlineData("root_cert = \"x\"", "must provide a private key when providing a root cert")]
-    public void Settings_of_the_authority_are_read(string settings, string cause) =>
+    public void CA_config_is_validated(string settings, string cause) =>
         Assert.Equal(["connect.ca_config: " + cause], Faults(Authority(settings)));
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class ConfigPreflightTests
     [InlineData("jwks_url = \"unasked\" claim_assertions = [\"value.a == ${host}\"]", "unknown variable accessed: host")]
     [InlineData("jwks_url = \"unasked\" claim_assertions = [\"other == 1\"]", "claim_assertion \"other == 1\" is invalid")]
     [InlineData("jwks_url = \"unasked\" claim_assertions = [\"\"]", "claim_assertion \"\" is invalid")]
-    public void Settings_for_intro_tokens_are_read(string settings, string cause) => Assert.Contains(
+    public void Intro_token_settings_are_validated(string settings, string cause) => Assert.Contains(
         cause,
         Assert.Single(Faults("cert_file = \"c\"", $"auto_config {{ authorization {{ enabled = true static {{ {settings} }} }} }}")),
         StringComparison.Ordinal);

@@ -8,7 +8,9 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>A catalog of one node in memory that counts writes and can be told to fail. Ids have no case, as in the real one.</summary>
+/// <summary>
+/// An in-memory single-node catalog that counts writes and can be made to fail. IDs are case-insensitive, as in the real catalog.
+/// </summary>
 internal sealed class FakeCatalog
 {
     private readonly Lock _gate = new();
@@ -34,12 +36,12 @@ internal sealed class FakeCatalog
 
     public List<DeregisterRequest> Deregistrations { get; } = [];
 
-    /// <summary>Answers an error for a registration, or null to let it pass.</summary>
+    /// <summary>Returns an error for a registration, or null to accept it.</summary>
     public Func<RegisterRequest, string?> FailRegister { get; set; } = static _ => null;
 
     public Func<DeregisterRequest, string?> FailDeregister { get; set; } = static _ => null;
 
-    /// <summary>What the configuration entries say for a proxy; nothing, unless a test says more.</summary>
+    /// <summary>Resolves the central config for a proxy; empty unless a test overrides it.</summary>
     public Func<ServiceConfigRequest, ValueTask<RpcResult<ServiceConfigResponse>>> Settings { get; set; } = static async request =>
     {
         if (request.MinQueryIndex > 0)

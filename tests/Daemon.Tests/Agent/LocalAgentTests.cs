@@ -64,7 +64,7 @@ public sealed class LocalAgentTests
     }
 
     [Fact]
-    public async Task Refused_check_leaves_no_half_registered_service()
+    public async Task Rejected_check_leaves_no_half_registered_service()
     {
         await using var agent = new AgentHarness();
         var script = new CheckType { ScriptArgs = ["true"], IntervalNs = GoDuration.Hour };
@@ -84,7 +84,7 @@ public sealed class LocalAgentTests
         agent.Time.Advance(TimeSpan.FromSeconds(25));
         Assert.Empty(agent.Agent.ServicesToReap());
         agent.Host.Start();
-        // The wish of ten seconds is raised to a minute.
+        // The requested ten seconds are raised to the one-minute minimum.
         await agent.Agent.UpdateTtlAsync("service:well", "passing", "");
         agent.Time.Advance(TimeSpan.FromSeconds(29));
         await agent.Agent.UpdateTtlAsync("service:well", "passing", "");
@@ -109,7 +109,7 @@ public sealed class LocalAgentTests
     }
 
     [Fact]
-    public async Task Reload_replaces_the_configured_and_keeps_the_registered()
+    public async Task Reload_replaces_configured_services_and_keeps_api_registrations()
     {
         await using var agent = new AgentHarness(
             static config => config with
@@ -130,7 +130,7 @@ public sealed class LocalAgentTests
         Assert.Equal(["new", "registered", "stays"], agent.Catalog.Services.Keys);
         Assert.Equal("passing", agent.Check("service:stays").Status);
         Assert.Equal("warning", agent.Check("service:registered").Status);
-        // One removal and one registration, nothing for what has not changed.
+        // One deregistration and one registration; unchanged services cause no writes.
         Assert.Equal(writes + 2, agent.Catalog.Writes);
     }
 
@@ -139,7 +139,7 @@ public sealed class LocalAgentTests
     [InlineData("lan_ipv6", "10.0.0.1", "Service tagged address \"lan_ipv6\" must be a valid ipv6 address")]
     [InlineData("wan_ipv6", "10.0.0.1", null)]
     [InlineData("other", "anything", null)]
-    public async Task Tagged_addresses_fit_their_names(string name, string address, string? fault)
+    public async Task Tagged_addresses_must_match_their_ip_family(string name, string address, string? fault)
     {
         await using var agent = new AgentHarness();
         var tagged = Storage.Records.SortedMap<Storage.Records.ServiceAddress>.Create([new(name, new(address, 1))]);

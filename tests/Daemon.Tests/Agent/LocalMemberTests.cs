@@ -12,7 +12,7 @@ public sealed class LocalMemberTests
     [InlineData("/etc/ca.pem", "", true, "1")]
     [InlineData("", "/etc/ca", true, "1")]
     [InlineData("/etc/ca.pem", "", false, "")]
-    public void Server_with_authorities_says_that_it_speaks_tls(string file, string path, bool server, string expected)
+    public void Server_with_a_CA_advertises_use_tls(string file, string path, bool server, string expected)
     {
         var config = new AgentConfig
         {
@@ -24,11 +24,13 @@ public sealed class LocalMemberTests
         if (config.Addresses.SerfWanAdvertise is not null) Assert.Equal(expected, LocalMember.CreateWan(config, lan).Tag("use_tls"));
     }
 
-    /// <summary>Consul's agents go on with the old system until all servers, of the primary datacenter too, show the present one.</summary>
+    /// <summary>
+    /// Consul agents stay in legacy ACL mode until all servers, including the primary datacenter's, advertise the new ACL system.
+    /// </summary>
     [Theory]
     [InlineData(true, "1")]
     [InlineData(false, "0")]
-    public void Access_control_is_announced_from_the_start(bool isEnabled, string expected)
+    public void Acl_mode_is_advertised_from_startup(bool isEnabled, string expected)
     {
         var address = new System.Net.IPEndPoint(System.Net.IPAddress.Loopback, 1);
         var config = new AgentConfig

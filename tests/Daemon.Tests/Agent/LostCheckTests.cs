@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>A service never loses a check without a word: it would be healthy for ever.</summary>
+/// <summary>A service never silently loses a check, because it would then appear healthy forever.</summary>
 public sealed class LostCheckTests : IDisposable
 {
     private static readonly CheckType Alive = new() { CheckId = "alive", Name = "alive", TtlNs = GoDuration.Minute };
@@ -21,7 +21,7 @@ public sealed class LostCheckTests : IDisposable
     [Theory]
     [InlineData("alive")]
     [InlineData("ALIVE")]
-    public async Task Id_of_a_check_belongs_to_its_first_service(string id)
+    public async Task Check_ID_belongs_to_the_first_service_that_uses_it(string id)
     {
         await using AgentHarness agent = Create();
         Assert.Null(agent.AddService(Service("a", Alive)));
@@ -32,7 +32,7 @@ public sealed class LostCheckTests : IDisposable
         Assert.Equal(fault, AddCheck(agent, Alive with { CheckId = id, ServiceId = "b" }));
         Assert.StartsWith($"CheckID \"{id}\" of the node belongs to service \"a\"", AddCheck(agent, Alive with { CheckId = id }), StringComparison.Ordinal);
         Assert.Equal("a", agent.Check("alive").ServiceId);
-        // Its own service may define it again, and whoever gives it up makes room.
+        // The owning service may redefine the check, and removing the check frees its ID.
         Assert.Null(agent.AddService(Service("a", Alive with { Notes = "new" })));
         Assert.Null(agent.Agent.RemoveCheck("alive"));
         Assert.Null(agent.AddService(Service("b", Alive)));
@@ -59,7 +59,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task One_registration_gives_an_id_to_one_check()
+    public async Task One_registration_cannot_use_an_ID_for_two_checks()
     {
         await using AgentHarness agent = Create();
         Assert.Null(agent.AddService(Service("a", Alive, Alive)));
@@ -68,7 +68,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_that_share_an_id_give_each_service_its_check()
+    public async Task Duplicate_check_IDs_in_config_files_are_made_unique()
     {
         await using AgentHarness agent = Create(static config => config with
         {
@@ -126,7 +126,7 @@ public sealed class LostCheckTests : IDisposable
     [Theory]
     [InlineData("{\"Check\":{\"Node\"")]
     [InlineData("")]
-    public async Task Damaged_file_is_mended_and_its_check_critical(string damage)
+    public async Task Corrupt_file_is_repaired_and_its_check_is_critical(string damage)
     {
         await using (AgentHarness first = Create())
         {
@@ -160,11 +160,11 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Check_beyond_reading_leaves_its_service_critical_until_it_is_registered_again()
+    public async Task Unreadable_check_leaves_its_service_critical_until_it_is_reregistered()
     {
         ServiceDefinition service = Service("a", Alive with { CheckId = "" });
         await using (AgentHarness first = Create()) first.AddService(service);
-        // As the files of older versions are.
+        // Data directories from older versions have no backup copies.
         Directory.Delete(Path.Combine(_directory, "copies"), recursive: true);
         await File.WriteAllTextAsync(FileOf("checks", "service:a"), "{");
         await using AgentHarness second = Create();
@@ -176,7 +176,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Check_that_may_not_run_any_more_is_critical_and_stays()
+    public async Task Disallowed_script_check_is_retained_as_critical()
     {
         var script = new CheckType { CheckId = "s", Name = "s", ScriptArgs = ["/bin/true"], IntervalNs = GoDuration.Hour };
         Func<AgentConfig, AgentConfig> scripts = static config => config with { Checks = config.Checks with { EnableRemoteScripts = true } };
@@ -194,7 +194,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Configuration_takes_the_id_but_not_the_check()
+    public async Task Configured_check_takes_the_ID_and_the_persisted_check_is_renamed()
     {
         await using (AgentHarness first = Create())
         {
@@ -207,7 +207,7 @@ public sealed class LostCheckTests : IDisposable
         {
             await using AgentHarness agent = Create(configured);
             Assert.Null(agent.Host.Load());
-            // The result was that of the other service.
+            // The persisted result belonged to the other service, so it is not used.
             Assert.Equal(("a", CheckStatus.Critical), (agent.Check("alive").ServiceId, agent.Check("alive").Status));
             Assert.Equal(("b", CheckStatus.Critical), (agent.Check("alive@b").ServiceId, agent.Check("alive@b").Status));
             Assert.Equal(2, agent.Agent.RunningChecks.Ttls);
@@ -237,7 +237,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Check_that_moves_to_another_service_begins_anew()
+    public async Task Check_that_moves_to_another_service_loses_its_status()
     {
         await using AgentHarness agent = Create(static config => config with { ServiceDefinitions = [Service("a", Alive), Service("b")] });
         Assert.Null(agent.Host.Load());
@@ -247,7 +247,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Renamed_check_is_in_the_catalog_before_the_old_one_goes()
+    public async Task Renamed_check_is_registered_before_the_old_one_is_deregistered()
     {
         await using AgentHarness agent = Create(static config => config with { ServiceDefinitions = [Service("a", Alive)] });
         Assert.Null(agent.Host.Load());
@@ -265,7 +265,7 @@ public sealed class LostCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Other_spelling_of_an_id_takes_the_place_of_the_first()
+    public async Task ID_that_differs_only_in_case_replaces_the_original()
     {
         await using (AgentHarness first = Create())
         {

@@ -1,6 +1,6 @@
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>A clock that stands until it is moved. Timers made from it are real ones.</summary>
+/// <summary>A clock that only advances manually. Timers created from it run in real time.</summary>
 internal sealed class ManualTime : TimeProvider
 {
     private static readonly DateTimeOffset Start = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
@@ -14,7 +14,7 @@ internal sealed class ManualTime : TimeProvider
 
     public override long GetTimestamp() => Volatile.Read(ref _ticks);
 
-    /// <summary>Sets the time of day alone, as an operator may.</summary>
+    /// <summary>Steps only the wall clock, as an operator might.</summary>
     public void Step(TimeSpan time) => Interlocked.Add(ref _fault, time.Ticks);
 
     public void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);

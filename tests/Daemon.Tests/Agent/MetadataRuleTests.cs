@@ -4,7 +4,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>Files, the agent and the catalog take the same metadata.</summary>
+/// <summary>Config files, the agent API and the catalog apply the same metadata rules.</summary>
 public sealed class MetadataRuleTests : IAsyncLifetime
 {
     private const string Reserved = "Key prefix 'consul-' is reserved for internal use";

@@ -12,7 +12,7 @@ public sealed class PersistenceTests : IDisposable
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
     [Fact]
-    public async Task Services_and_checks_outlive_the_process()
+    public async Task Services_and_checks_survive_a_restart()
     {
         var service = new ServiceDefinition
         {
@@ -46,7 +46,7 @@ public sealed class PersistenceTests : IDisposable
     }
 
     [Fact]
-    public async Task Files_have_their_names_and_content()
+    public async Task Files_have_the_expected_names_and_content()
     {
         await using AgentHarness agent = Create();
         agent.AddService(new ServiceDefinition { Name = "web", Port = 80 });
@@ -68,7 +68,7 @@ public sealed class PersistenceTests : IDisposable
     }
 
     [Fact]
-    public async Task Torn_and_temporary_files_stop_nothing()
+    public async Task Torn_and_temporary_files_do_not_prevent_startup()
     {
         await using (AgentHarness first = Create())
         {
@@ -83,7 +83,7 @@ public sealed class PersistenceTests : IDisposable
         await using AgentHarness second = Create();
         Assert.Null(second.Host.Load());
         Assert.Equal(["good"], second.Agent.State.Services().Select(static service => service.Id));
-        // A check without its service cannot be added. It waits for the service as long as that may only be damaged.
+        // A check cannot be loaded without its service. Its file is retained while the service's file may just be corrupt.
         Assert.Empty(second.Agent.State.Checks());
         Assert.True(File.Exists(FileOf("checks", "service:torn")));
         Assert.True(File.Exists(torn));
@@ -110,14 +110,14 @@ public sealed class PersistenceTests : IDisposable
         await using AgentHarness agent = Create();
         agent.AddService(new ServiceDefinition { Name = "web", Checks = [new CheckType { TtlNs = GoDuration.Minute }] });
         await agent.Agent.UpdateTtlAsync("service:web", "passing", "");
-        // The service and its check with their copies, and the result.
+        // The service and check files, their backup copies, and the check state.
         Assert.Equal(5, Directory.GetFiles(_directory, "*", SearchOption.AllDirectories).Length);
         Assert.Null(agent.Agent.RemoveService("web"));
         Assert.Empty(Directory.GetFiles(_directory, "*", SearchOption.AllDirectories));
     }
 
     [Fact]
-    public async Task Expired_ttl_state_counts_no_more()
+    public async Task Expired_ttl_state_is_discarded()
     {
         await using (AgentHarness first = Create())
         {
@@ -133,7 +133,7 @@ public sealed class PersistenceTests : IDisposable
     }
 
     [Fact]
-    public async Task Older_names_forms_and_sources_are_understood()
+    public async Task Legacy_file_names_and_formats_load_and_unknown_sources_are_purged()
     {
         Directory.CreateDirectory(Path.Combine(_directory, "services"));
         // The MD5 sum of "web".
@@ -151,7 +151,7 @@ public sealed class PersistenceTests : IDisposable
     }
 
     [Fact]
-    public async Task What_cannot_be_kept_is_not_done()
+    public async Task Registration_that_cannot_be_persisted_has_no_effect()
     {
         await using AgentHarness agent = Create();
         var service = new ServiceDefinition { Name = "web", Port = 1, Checks = [new CheckType { TtlNs = GoDuration.Minute, Notes = "old" }] };
@@ -171,7 +171,7 @@ public sealed class PersistenceTests : IDisposable
     }
 
     [Fact]
-    public async Task Checks_and_maintenance_that_cannot_be_kept_are_not_done()
+    public async Task Checks_and_maintenance_that_cannot_be_persisted_have_no_effect()
     {
         await using AgentHarness agent = Create();
         Assert.Null(agent.AddService(new ServiceDefinition { Name = "web" }));
@@ -186,7 +186,7 @@ public sealed class PersistenceTests : IDisposable
         Assert.Equal(0, agent.Agent.RunningChecks.Ttls);
     }
 
-    /// <summary>Nothing can be written to a folder any more: what a full disk does, for every user.</summary>
+    /// <summary>Makes all writes to a folder fail, like a full disk. This works for every user, including root.</summary>
     private void Refuse(string folder)
     {
         string path = Path.Combine(_directory, folder);

@@ -18,7 +18,7 @@ public sealed class SidecarRegistrationTests
     };
 
     [Fact]
-    public void Empty_definition_gets_all_from_its_service()
+    public void Empty_definition_inherits_from_its_service()
     {
         SidecarRegistration sidecar = Register(new ServiceDefinition())!;
         NodeService service = sidecar.Service;
@@ -35,7 +35,7 @@ public sealed class SidecarRegistrationTests
     }
 
     [Fact]
-    public void What_is_given_stays()
+    public void Explicit_values_override_the_defaults()
     {
         SidecarRegistration sidecar = Register(new ServiceDefinition
         {
@@ -54,7 +54,7 @@ public sealed class SidecarRegistrationTests
     }
 
     [Fact]
-    public void Ports_are_given_in_order_and_kept()
+    public void Ports_are_assigned_in_order_and_reused()
     {
         NodeService first = Sidecar("a", 21000), own = Sidecar("web-1", 21002);
         Assert.Equal(21001, Register(new ServiceDefinition(), registered: [first])!.Service.Port);
@@ -71,7 +71,7 @@ public sealed class SidecarRegistrationTests
     }
 
     [Fact]
-    public async Task Configured_service_brings_its_sidecar_and_takes_it_along()
+    public async Task Sidecar_is_registered_and_removed_with_its_configured_service()
     {
         await using var harness = new AgentHarness();
         LocalAgent agent = harness.Host.Agent;

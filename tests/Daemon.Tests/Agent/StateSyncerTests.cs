@@ -62,7 +62,7 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     public void Scale_grows_with_the_logarithm_of_the_cluster(int members, int scale) => Assert.Equal(scale, StateSyncer.Scale(members));
 
     [Fact]
-    public async Task Local_change_is_synced_at_once()
+    public async Task Local_change_is_synced_immediately()
     {
         Start(Slow);
         await Eventually.TrueAsync(() => _catalog.Node is not null, "the first full sync");
@@ -79,7 +79,7 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
         syncer.Pause();
         _state.AddService(new NodeService { Id = "web", Service = "web" }, "");
         syncer.Resume();
-        // What is announced second is looked at when the first has been dealt with.
+        // The second trigger is consumed only after the first has been fully handled.
         await Eventually.TrueAsync(() => !syncer.IsChangeWaiting, "the change is looked at");
         syncer.TriggerChanges();
         await Eventually.TrueAsync(() => !syncer.IsChangeWaiting, "the next look");
@@ -89,7 +89,7 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Full_sync_that_meets_a_pause_follows_it()
+    public async Task Full_sync_due_while_paused_runs_after_the_resume()
     {
         var syncer = new StateSyncer(_sync, Slow, static () => 1, TimeProvider.System, NullLogger.Instance);
         syncer.Pause();
@@ -116,7 +116,7 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task New_server_brings_a_full_sync_also_after_a_failure()
+    public async Task New_server_triggers_a_full_sync_even_after_a_failure()
     {
         bool fail = true;
         _catalog.FailRead = () => Volatile.Read(ref fail) ? "No cluster leader" : null;

@@ -9,12 +9,12 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>The local state of node <c>n1</c> and its sync with a catalog in memory.</summary>
+/// <summary>A fixture with the local state of node <c>n1</c> and its anti-entropy sync to an in-memory catalog.</summary>
 internal sealed class SyncTestBed : IDisposable
 {
     private readonly TimerWheel _wheel;
 
-    /// <param name="callers">Knows the tokens; null for nobody.</param>
+    /// <param name="callers">Resolves tokens; null disables ACLs.</param>
     public SyncTestBed(ITokenResolver? callers = null)
     {
         _wheel = new TimerWheel(Time);
@@ -36,7 +36,7 @@ internal sealed class SyncTestBed : IDisposable
 
     public LogLines Log { get; } = new();
 
-    /// <summary>What the log warns of, in order.</summary>
+    /// <summary>The logged warnings, in order.</summary>
     public IEnumerable<string> Warnings => Log.Lines.Where(static line => line.StartsWith("Warning: ", StringComparison.Ordinal));
 
     public Task<string?> FullAsync() => Sync.SyncFullAsync(CancellationToken.None);

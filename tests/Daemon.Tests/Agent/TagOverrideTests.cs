@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
 
-/// <summary>With EnableTagOverride the tags that others set in the catalog stay, whatever the agent syncs.</summary>
+/// <summary>With EnableTagOverride, tags set externally in the catalog survive every agent sync.</summary>
 public sealed class TagOverrideTests : IDisposable
 {
     private readonly SyncTestBed _bed = new();
@@ -12,7 +12,7 @@ public sealed class TagOverrideTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public async Task Tags_of_the_catalog_outlive_all_that_the_agent_does()
+    public async Task Catalog_tags_survive_updates_reloads_and_full_syncs()
     {
         Add(isNew: true);
         _bed.AddCheck("c", "redis", CheckStatus.Passing);
@@ -42,7 +42,7 @@ public sealed class TagOverrideTests : IDisposable
     }
 
     [Fact]
-    public async Task Tags_of_the_catalog_outlive_a_restart_of_the_agent()
+    public async Task Catalog_tags_survive_an_agent_restart()
     {
         await _bed.Catalog.Calls.CallAsync(CatalogMethods.Register, new RegisterRequest { Id = "id-1", Node = "n1", Service = Redis(1, "master") });
         Add(isNew: false);
@@ -52,7 +52,7 @@ public sealed class TagOverrideTests : IDisposable
     }
 
     [Fact]
-    public async Task Tags_that_change_in_a_registration_count()
+    public async Task Tags_changed_by_a_registration_take_precedence()
     {
         Add(isNew: true);
         await _bed.FullAsync();

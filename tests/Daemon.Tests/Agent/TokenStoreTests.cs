@@ -23,7 +23,7 @@ public sealed class TokenStoreTests : IDisposable
     }
 
     [Fact]
-    public void The_file_has_what_was_set_and_nothing_else()
+    public void Only_tokens_set_through_the_api_are_persisted()
     {
         TokenStore tokens = Start(new AclTokens { Default = "configured" });
         Assert.Null(tokens.Set(Kind("agent"), "a"));
@@ -36,7 +36,7 @@ public sealed class TokenStoreTests : IDisposable
     }
 
     [Fact]
-    public void What_was_set_outlasts_a_restart_and_a_reload()
+    public void Persisted_tokens_survive_a_restart_and_a_reload()
     {
         var configured = new AclTokens { Default = "configured", Agent = "a" };
         Start(configured).Set(Kind("default"), "set");
@@ -50,7 +50,7 @@ public sealed class TokenStoreTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_file_a_reload_brings_the_configured_tokens_back()
+    public void Without_persistence_a_reload_restores_the_configured_tokens()
     {
         var configured = new AclTokens { Default = "configured" };
         TokenStore tokens = Start(configured, keeps: false);
@@ -63,7 +63,7 @@ public sealed class TokenStoreTests : IDisposable
     [Theory]
     [InlineData("{\"default\":", "unexpected end of JSON input")]
     [InlineData("{\"default\":7}", "json: cannot unmarshal number into Go struct field persistedTokens.default of type string")]
-    public void A_damaged_file_is_reported_and_left_aside(string content, string error)
+    public void A_corrupt_file_is_logged_and_ignored(string content, string error)
     {
         File.WriteAllText(FilePath, content);
         Assert.Equal("configured", Start(new AclTokens { Default = "configured" }).User);
@@ -73,7 +73,7 @@ public sealed class TokenStoreTests : IDisposable
     }
 
     [Fact]
-    public void A_file_that_cannot_be_written_is_an_error_though_the_token_counts()
+    public void A_failure_to_persist_is_an_error_but_the_token_takes_effect()
     {
         TokenStore tokens = Start(new AclTokens());
         Directory.CreateDirectory(FilePath);
@@ -82,7 +82,7 @@ public sealed class TokenStoreTests : IDisposable
     }
 
     [Fact]
-    public void Only_a_new_default_or_agent_token_wants_a_sync()
+    public void Only_a_new_default_or_agent_token_triggers_a_sync()
     {
         TokenStore tokens = Start(new AclTokens());
         int wanted = 0;

@@ -22,7 +22,7 @@ public sealed class AgentCacheTests : IDisposable
     public void Dispose() => _cache.Dispose();
 
     [Fact]
-    public async Task All_who_wait_share_one_fetch_and_later_ones_ask_nobody()
+    public async Task Concurrent_misses_share_one_fetch_and_later_requests_hit()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>>[] asked = [.. Enumerable.Range(0, 200).Select(_ => GetAsync(Request()))];
         (await _catalog.NextAsync()).Answer(5, "web");
@@ -34,14 +34,14 @@ public sealed class AgentCacheTests : IDisposable
 
         CacheResult<IReadOnlyList<ServiceTags>> hit = await GetAsync(Request());
         Assert.Equal((true, 5UL, TimeSpan.Zero), (hit.IsHit, hit.Result.Meta.Index, hit.Age));
-        // The only other call is the one that waits for the next change.
+        // The only other RPC is the background refresh's blocking query.
         Call refresh = await _catalog.NextAsync();
         Assert.Equal((5UL, true, TimeSpan.FromMinutes(10)), (refresh.Request.MinQueryIndex, refresh.Request.AllowStale, refresh.Request.MaxQueryTime));
         Assert.Equal(0, _catalog.Waiting);
     }
 
     [Fact]
-    public async Task Change_wakes_who_waits_for_it()
+    public async Task Change_wakes_blocking_queries()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
@@ -55,7 +55,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Restored_older_state_is_news()
+    public async Task Lower_index_after_a_restore_wakes_blocking_queries()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(50, "web");
@@ -80,7 +80,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Wait_without_a_change_ends_with_the_last_answer()
+    public async Task Blocking_query_times_out_with_the_cached_result()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
@@ -95,7 +95,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_any_answer_a_wait_ends_with_an_error()
+    public async Task Timeout_without_a_cached_result_is_an_error()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(wait: TimeSpan.FromSeconds(2)));
         await _catalog.NextAsync();
@@ -105,7 +105,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Outage_is_told_to_who_waits_and_shows_as_age_to_others()
+    public async Task Outage_fails_blocking_queries_and_ages_cache_hits()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
@@ -123,14 +123,14 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Failure_is_not_remembered()
+    public async Task Errors_are_not_cached()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         for (int i = 0; i < 6; i++)
         {
             (await _catalog.NextAsync()).Fail(RpcErrors.NoServers);
             Assert.Equal(RpcErrors.NoServers, (await first.WaitAsync(Patience)).Result.Error);
-            // The pause after so many failures is not for who asks.
+            // A client request bypasses the backoff after repeated failures.
             first = GetAsync(Request());
         }
 
@@ -140,7 +140,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Deleted_token_reads_nothing_any_more()
+    public async Task Deleted_token_evicts_its_cached_result()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
@@ -154,7 +154,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public async Task Entry_that_has_to_go_sends_its_waiters_to_the_next_one()
+    public async Task Waiters_of_an_evicted_entry_move_to_its_replacement()
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> first = GetAsync(Request());
         (await _catalog.NextAsync()).Answer(5, "web");
@@ -171,7 +171,7 @@ public sealed class AgentCacheTests : IDisposable
     }
 
     [Fact]
-    public void Key_holds_all_that_changes_the_answer()
+    public void Cache_key_includes_every_field_that_affects_the_result()
     {
         var same = new ServiceSpecificRequest { ServiceName = "web", ServiceTags = ["b", "a"], TagFilter = true };
         ServiceSpecificRequest[] others =
@@ -208,7 +208,7 @@ public sealed class AgentCacheTests : IDisposable
             ? answer
             : await _cache.WaitAsync(CacheTypes.CatalogListServices, request);
 
-    /// <summary>Servers whose answers the test gives.</summary>
+    /// <summary>Fake servers whose replies the test supplies.</summary>
     private sealed class Catalog
     {
         private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
@@ -217,7 +217,7 @@ public sealed class AgentCacheTests : IDisposable
 
         public RpcServices Services { get; }
 
-        /// <summary>Calls that the test has not taken.</summary>
+        /// <summary>The number of RPCs that the test has not yet dequeued.</summary>
         public int Waiting => _calls.Reader.Count;
 
         public Task<Call> NextAsync() => _calls.Reader.ReadAsync().AsTask().WaitAsync(Patience);

@@ -11,7 +11,7 @@ public sealed class CacheCoreTests
     private TimeSpan _now = TimeSpan.FromHours(1);
 
     [Fact]
-    public void Refreshed_answer_serves_every_age_and_waits_for_a_newer_index()
+    public void Refreshed_entry_ignores_max_age_and_blocks_for_a_newer_index()
     {
         Entry entry = Fetched(s_refreshed, index: 7);
         _now += TimeSpan.FromHours(1);
@@ -21,7 +21,7 @@ public sealed class CacheCoreTests
     }
 
     [Fact]
-    public void Simple_answer_knows_age_and_no_index()
+    public void Simple_entry_honors_max_age_and_ignores_the_index()
     {
         Entry entry = Fetched(s_simple, index: 7);
         _now += TimeSpan.FromSeconds(5);
@@ -38,7 +38,7 @@ public sealed class CacheCoreTests
     }
 
     [Fact]
-    public void One_caller_fetches_whoever_waits()
+    public void Only_one_of_several_waiters_fetches()
     {
         Entry entry = Open(s_refreshed);
         Assert.True(CacheCore.Want(entry, _now));
@@ -46,12 +46,12 @@ public sealed class CacheCoreTests
         Begin(entry);
         Assert.False(CacheCore.Want(entry, _now));
         Assert.True(_core.Succeeded(entry, "a", 1, 10, _now, 0));
-        // It goes on by itself.
+        // The entry keeps refreshing in the background.
         Assert.False(CacheCore.Want(entry, _now));
     }
 
     [Fact]
-    public void Failures_in_a_row_are_followed_by_longer_pauses_that_a_request_ends()
+    public void Consecutive_failures_back_off_until_a_request_arrives()
     {
         Entry entry = Fetched(s_refreshed, index: 1);
         List<double> pauses = [];
@@ -74,7 +74,7 @@ public sealed class CacheCoreTests
     }
 
     [Fact]
-    public void Server_that_does_not_block_is_not_asked_without_end()
+    public void Server_that_does_not_block_is_polled_with_backoff()
     {
         Entry entry = Fetched(s_refreshed, index: 0);
         Assert.Equal(1UL, entry.Index);
@@ -110,7 +110,7 @@ public sealed class CacheCoreTests
     }
 
     [Fact]
-    public void Refused_token_leaves_nothing_to_read()
+    public void Denied_token_evicts_the_entry()
     {
         Entry entry = Fetched(s_refreshed, index: 1);
         Begin(entry);
@@ -122,7 +122,7 @@ public sealed class CacheCoreTests
     }
 
     [Fact]
-    public void Answer_lives_as_long_as_it_is_asked_for()
+    public void Entry_expires_only_when_unused()
     {
         Entry asked = Fetched(s_refreshed, index: 1, subject: "asked");
         Entry forgotten = Fetched(s_refreshed, index: 1, subject: "forgotten");
@@ -131,14 +131,14 @@ public sealed class CacheCoreTests
         _now += TimeSpan.FromHours(1);
         Assert.Same(asked, Open(s_refreshed, "asked"));
         Assert.Equal((true, 1), (forgotten.IsDropped, _core.Expired));
-        // Its refresh ends even when no request comes that would sweep it out.
+        // The background refresh stops even if no request arrives to trigger eviction.
         Begin(asked);
         _now += TimeSpan.FromHours(72);
         Assert.False(_core.Succeeded(asked, "a", 2, 10, _now, 0));
     }
 
     [Fact]
-    public void Too_many_bytes_drop_what_was_not_asked_for_the_longest()
+    public void Size_limit_evicts_the_least_recently_used_entries()
     {
         _core.Limits = CacheLimits.Default with { Bytes = 25 };
         Entry first = Fetched(s_simple, index: 1, subject: "first");
@@ -152,12 +152,12 @@ public sealed class CacheCoreTests
         Begin(huge);
         _core.Succeeded(huge, "huge", 1, 26, _now, 0);
         Assert.Equal((0, 0L), (_core.Count, _core.Bytes));
-        // Who waits for it gets it all the same.
+        // Waiting requests still get the value.
         Assert.Equal("huge", huge.Value);
     }
 
     [Fact]
-    public void Limit_of_fetches_holds_for_existing_entries()
+    public void Fetch_rate_limit_applies_to_existing_entries()
     {
         Entry entry = Fetched(s_refreshed, index: 1);
         Assert.Equal(TimeSpan.Zero, _core.Begin(entry, _now));
@@ -169,11 +169,11 @@ public sealed class CacheCoreTests
     }
 
     /// <summary>
-    /// Random requests, fetches, failures and pauses: never two fetches for one entry, never more bytes than allowed, the sum always right,
-    /// and nobody who waits is forgotten.
+    /// Under random requests, fetches, failures and backoffs, an entry never has two concurrent fetches, the byte count stays accurate and
+    /// within the limit, and no waiter is left without a fetch.
     /// </summary>
     [Fact]
-    public void Random_course_keeps_the_rules()
+    public void Invariants_hold_under_random_operations()
     {
         for (int seed = 0; seed < 200; seed++)
         {
@@ -240,10 +240,10 @@ public sealed class CacheCoreTests
 
     private sealed class Entry(CacheKey key, CacheRules rules) : CacheEntry(key, rules)
     {
-        /// <summary>How often it was told to stop.</summary>
+        /// <summary>The number of times the entry was dropped.</summary>
         public int Stops { get; private set; }
 
-        /// <summary>Who fetches for it.</summary>
+        /// <summary>The number of fetch loops running for the entry.</summary>
         public int Loops { get; set; }
 
         internal override void OnDropped() => Stops++;

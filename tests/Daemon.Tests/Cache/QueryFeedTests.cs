@@ -11,9 +11,9 @@ namespace Consul.Fast.Daemon.Tests.Cache;
 
 public sealed class QueryFeedTests
 {
-    /// <summary>A server gives the last answer then, at once: whoever asks again would do so for ever.</summary>
+    /// <summary>A cancelled query returns the last result immediately, so a feed that queried again would spin forever.</summary>
     [Fact]
-    public async Task View_that_nobody_wants_any_more_is_not_followed()
+    public async Task Cancelled_feed_stops_querying()
     {
         int calls = 0;
         RpcServices services = new MethodTable().Serve(HealthMethods.ServiceNodes, AnswerAsync).AsServices();

@@ -15,14 +15,14 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Consul.Fast.Daemon.Tests.Cache;
 
 /// <summary>
-/// Requests that were sent to a real client agent, one after the other, with its answers: ours have the same status and headers. Long
-/// lists are left out of the recording.
+/// Replays a sequence of requests recorded from a real Consul client agent and expects the same status and headers. Long lists are omitted
+/// from the recording.
 /// </summary>
 public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
 {
     private const string LeftOut = "...";
 
-    /// <summary>Time that passed before a request.</summary>
+    /// <summary>The time that elapsed before a request, by request number.</summary>
     private static readonly Dictionary<int, TimeSpan> s_pauses = new()
     {
         [4] = TimeSpan.FromSeconds(2),
@@ -59,7 +59,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Answers_are_as_recorded()
+    public async Task Responses_match_the_recording()
     {
         Recorded[] all = [.. Recorded.Read("Vectors/http/agent-cache.txt")];
         Assert.Equal(40, all.Length);
@@ -74,7 +74,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
                 await Task.Delay(1);
             }
 
-            // One view serves all filters here, where a real agent makes another one.
+            // Here one view serves all filters, whereas Consul creates a separate view.
             if (recorded.Number == 8) (recorded.Headers["X-Cache"], recorded.Headers["Age"]) = ("HIT", "0");
             RawAnswer answer = await asked;
             Assert.Equal($"{recorded.Number}: {recorded.Status}", $"{recorded.Number}: {answer.Status}");
@@ -90,7 +90,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
     [GeneratedRegex(@"^== (\d+)")]
     private static partial Regex Title { get; }
 
-    /// <param name="Sent">Headers of the request.</param>
+    /// <param name="Sent">The request headers.</param>
     private sealed record Recorded(int Number, string Target, string[] Sent, int Status, Dictionary<string, string> Headers, string Body)
     {
         public static IEnumerable<Recorded> Read(string path)
@@ -112,7 +112,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
         }
     }
 
-    /// <summary>Servers with the lists of the recording, as far as it shows them. Nothing ever changes.</summary>
+    /// <summary>Fake servers with the data that is visible in the recording. The data never changes.</summary>
     private sealed class Servers
     {
         private const string Known = "11111111-1111-1111-1111-111111111111";

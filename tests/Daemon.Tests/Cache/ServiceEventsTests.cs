@@ -9,7 +9,7 @@ public sealed class ServiceEventsTests
     private readonly ServiceEvents _events = new();
 
     [Fact]
-    public void Nothing_is_shown_before_all_is_told()
+    public void View_has_no_state_before_the_end_of_the_snapshot()
     {
         Assert.Equal(0UL, _events.Begin());
         Apply(SubscriptionEvent.Register(5, Instance("n2", "web", 1)));
@@ -33,7 +33,7 @@ public sealed class ServiceEventsTests
     }
 
     [Fact]
-    public void Resumed_subscription_goes_on_or_starts_anew_without_a_gap()
+    public void Resumed_subscription_continues_or_takes_a_new_snapshot_without_a_gap()
     {
         Load(5, Instance("n1", "web", 1));
         Assert.Equal(5UL, _events.Begin());
@@ -47,7 +47,7 @@ public sealed class ServiceEventsTests
     }
 
     [Fact]
-    public void What_makes_no_sense_is_refused()
+    public void Out_of_sequence_events_are_rejected()
     {
         Load(5, Instance("n1", "web", 1));
         Assert.False(_events.Apply(SubscriptionEvent.EndOfSnapshot(6)));
@@ -61,11 +61,11 @@ public sealed class ServiceEventsTests
     }
 
     /// <summary>
-    /// A naive server changes instances at random, alone and in batches, while the subscription breaks, resumes, gets new snapshots and is
-    /// reset. After every event that ends a step the view is the server's state.
+    /// A reference server changes instances at random, singly and in batches, while the subscription disconnects, resumes, gets new
+    /// snapshots and is reset. After each step the view must equal the server's state.
     /// </summary>
     [Fact]
-    public void View_follows_any_course_of_events()
+    public void View_tracks_any_sequence_of_events()
     {
         for (int seed = 0; seed < 300; seed++)
         {
@@ -84,7 +84,7 @@ public sealed class ServiceEventsTests
                 }
                 else
                 {
-                    // The changes were missed.
+                    // The subscriber missed these changes.
                     if (random.Next(3) == 0) view.Reset();
                     Snapshot(view.Begin() > 0);
                 }

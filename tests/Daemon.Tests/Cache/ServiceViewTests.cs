@@ -34,7 +34,7 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
-    public async Task Lost_connection_is_hidden_from_who_waits_while_the_next_one_works()
+    public async Task Successful_reconnect_is_invisible_to_blocking_queries()
     {
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(5);
         Subscription first = await _feed.NextAsync();
@@ -46,13 +46,13 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
-    public async Task Outage_is_told_and_the_last_state_stays_with_its_age()
+    public async Task Outage_is_reported_and_the_last_state_is_retained_with_its_age()
     {
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(5);
         for (int i = 0; i < 3; i++)
         {
             (await _feed.NextAsync()).End(FeedEnd.Lost("gone"));
-            // The pause before the third attempt.
+            // Skip the backoff before the third attempt.
             if (i == 1) await AdvanceUntilAsync(() => _feed.Waiting > 0);
         }
 
@@ -62,7 +62,7 @@ public sealed class ServiceViewTests : IDisposable
         TimeSpan age = view.Age;
         _time.Advance(TimeSpan.FromMilliseconds(1));
         Assert.Equal(age + TimeSpan.FromMilliseconds(1), view.Age);
-        // A request that has to wait ends the pause.
+        // A blocking query cuts the backoff short.
         waiting = AskAsync(index: 5);
         (await _feed.NextAsync()).View.Replace(6, []);
         Assert.Equal(6UL, (await waiting.WaitAsync(s_patience)).Value.Index);
@@ -70,7 +70,7 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
-    public async Task First_failure_of_a_new_view_is_told_at_once()
+    public async Task First_failure_of_a_new_view_is_reported_immediately()
     {
         Task<RpcResult<ServiceState>> waiting = AskAsync();
         (await _feed.NextAsync()).End(FeedEnd.Lost(RpcErrors.NoServers));
@@ -78,7 +78,7 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
-    public async Task Changed_rights_hide_the_old_state_and_disturb_nobody()
+    public async Task Acl_reset_discards_the_old_state_without_failing_requests()
     {
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(50);
         (await _feed.NextAsync()).End(new FeedEnd(FeedEndKind.Reset, "reset"));
@@ -88,7 +88,7 @@ public sealed class ServiceViewTests : IDisposable
         Task<RpcResult<ServiceState>> late = AskAsync(index: 50);
         second.View.Replace(20, []);
         _feed.ReplyAsLeader(20);
-        // A restored state has a smaller index, and is news all the same.
+        // A restored state has a lower index but still counts as a change.
         Assert.Equal(20UL, (await waiting.WaitAsync(s_patience)).Value.Index);
         Assert.Equal(20UL, (await late.WaitAsync(s_patience)).Value.Index);
     }
@@ -148,7 +148,7 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
-    public async Task Time_that_runs_out_gives_the_last_state_or_an_error()
+    public async Task Timeout_returns_the_last_state_or_an_error()
     {
         Task<RpcResult<ServiceState>> unknown = AskAsync(wait: TimeSpan.FromSeconds(2));
         Subscription subscription = await _feed.NextAsync();
@@ -175,7 +175,7 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
-    public async Task Too_many_views_drop_those_that_nobody_waits_for()
+    public async Task Views_without_waiters_are_evicted_at_capacity()
     {
         Task<RpcResult<ServiceState>> waiting = await LoadedAsync(5);
         await _feed.NextAsync();
@@ -185,7 +185,7 @@ public sealed class ServiceViewTests : IDisposable
     }
 
     [Fact]
-    public void Pauses_grow_to_a_minute()
+    public void Backoff_grows_to_a_minute()
     {
         int[] failures = [1, 2, 3, 4, 9, 10, 11, 99];
         double[] pauses = [.. failures.Select(static count => ServiceView.Pause(count, 0).TotalSeconds)];
@@ -210,7 +210,7 @@ public sealed class ServiceViewTests : IDisposable
         Assert.Equal(5UL, (await waiting.WaitAsync(s_patience)).Value.Index);
     }
 
-    /// <summary>Loads the view and waits for its next state.</summary>
+    /// <summary>Loads the view, then starts a blocking query for its next state.</summary>
     private async Task<Task<RpcResult<ServiceState>>> LoadedAsync(ulong index)
     {
         Task<RpcResult<ServiceState>> first = AskAsync();
@@ -237,14 +237,14 @@ public sealed class ServiceViewTests : IDisposable
         }
     }
 
-    /// <summary>Subscriptions that the test answers and ends.</summary>
+    /// <summary>A fake feed whose subscriptions the test updates and ends.</summary>
     private sealed class ScriptedFeed : IViewFeed
     {
         private readonly Channel<Subscription> _begun = Channel.CreateUnbounded<Subscription>();
         private readonly Channel<RpcResult<IReadOnlyList<CheckServiceNode>>> _leaderReplies =
             Channel.CreateUnbounded<RpcResult<IReadOnlyList<CheckServiceNode>>>();
 
-        /// <summary>Subscriptions that the test has not taken.</summary>
+        /// <summary>The number of subscriptions that the test has not yet dequeued.</summary>
         public int Waiting => _begun.Reader.Count;
 
         public Task<Subscription> NextAsync() => _begun.Reader.ReadAsync().AsTask().WaitAsync(s_patience);

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Daemon.Tests.Cache;
 
-/// <summary>A clock that stands still until a test moves it, which fires what is due.</summary>
+/// <summary>A clock that only advances manually. Advancing it fires the timers that are due.</summary>
 internal sealed class SteppedTime : TimeProvider
 {
     private readonly Lock _gate = new();
     private readonly List<SteppedTimer> _timers = [];
     private long _ticks;
 
-    /// <summary>Timers that are set.</summary>
+    /// <summary>The number of pending timers.</summary>
     public int Waiting
     {
         get

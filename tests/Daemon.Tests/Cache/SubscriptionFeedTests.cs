@@ -17,7 +17,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Cache;
 
-/// <summary>Subscriptions against frames that a real server sent.</summary>
+/// <summary>Tests streaming subscriptions against frames recorded from a real Consul server.</summary>
 public sealed class SubscriptionFeedTests : IDisposable
 {
     private const string Token = "11111111-1111-1111-1111-111111111111";
@@ -60,7 +60,7 @@ public sealed class SubscriptionFeedTests : IDisposable
         ServiceState state = (await asked.WaitAsync(s_patience)).Value;
         Assert.Equal((9UL, "p4", "consul"), (state.Index, state.Instances[0].Node.Name, Assert.Single(state.Instances).Service.Service));
 
-        // The server's rights or state have changed: what was known does not count, and nobody who waits hears of it.
+        // The server resets the subscription after an ACL or state change. The view is discarded, and blocking queries see no error.
         Task<RpcResult<ServiceState>> waiting = AskAsync(9);
         await server.SendAsync(FrameConnection.Headers, FrameConnection.EndHeaders | FrameConnection.EndStream, stream, Aborted);
         (int next, byte[] again) = await server.ReadDataAsync();
@@ -73,7 +73,7 @@ public sealed class SubscriptionFeedTests : IDisposable
     }
 
     [Fact]
-    public async Task Server_without_streaming_is_asked_by_queries()
+    public async Task Server_without_streaming_gets_blocking_queries()
     {
         Task<RpcResult<ServiceState>> asked = AskAsync(0);
         await RefuseAsync();
@@ -83,7 +83,7 @@ public sealed class SubscriptionFeedTests : IDisposable
     }
 
     [Fact]
-    public async Task Server_that_dies_before_its_first_word_is_asked_again()
+    public async Task Connection_closed_before_the_first_frame_is_retried()
     {
         Task<RpcResult<ServiceState>> asked = AskAsync(0);
         await RefuseAsync();
@@ -96,7 +96,7 @@ public sealed class SubscriptionFeedTests : IDisposable
     }
 
     [Fact]
-    public async Task Server_that_is_away_is_told_in_known_words()
+    public async Task Unreachable_server_returns_Consuls_error_text()
     {
         _listener.Stop();
         string error = (await AskAsync(0).WaitAsync(s_patience)).Error!;
@@ -108,7 +108,7 @@ public sealed class SubscriptionFeedTests : IDisposable
         Assert.EndsWith("connect: connection refused\"", error, StringComparison.Ordinal);
     }
 
-    /// <summary>Takes a connection and closes it.</summary>
+    /// <summary>Accepts a connection and closes it.</summary>
     private async Task RefuseAsync()
     {
         using TcpClient refused = await _listener.AcceptTcpClientAsync().WaitAsync(s_patience);
@@ -145,7 +145,7 @@ public sealed class SubscriptionFeedTests : IDisposable
             return connection;
         }
 
-        /// <summary>The content of the next data frame that has any, with its stream.</summary>
+        /// <summary>Returns the stream ID and payload of the next non-empty DATA frame.</summary>
         public async Task<(int Stream, byte[] Content)> ReadDataAsync()
         {
             while (true)

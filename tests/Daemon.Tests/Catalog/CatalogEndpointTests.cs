@@ -25,7 +25,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [InlineData("/v1/catalog/node/none", "null")]
     [InlineData("/v1/catalog/node-services/none", "{\"Node\":null,\"Services\":null}")]
     [InlineData("/v1/catalog/datacenters", "[\"dc1\"]")]
-    public async Task Empty_catalog_has_the_known_empty_forms(string path, string expected)
+    public async Task Empty_catalog_returns_Consuls_empty_responses(string path, string expected)
     {
         RawAnswer answer = await _server.GetRawAsync(path);
         Assert.Equal((200, expected), (answer.Status, answer.Body));
@@ -33,7 +33,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Reads_carry_metadata_and_the_mode_in_effect()
+    public async Task Reads_carry_metadata_and_the_effective_consistency()
     {
         RawAnswer answer = await _server.GetRawAsync("/v1/catalog/nodes");
         Assert.Equal("7", answer.Header("X-Consul-Index"));
@@ -64,7 +64,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [InlineData("/v1/catalog/nodes?index=x", "Invalid index")]
     [InlineData("/v1/catalog/nodes?wait=x", "Invalid wait time")]
     [InlineData("/v1/catalog/services?ns=x", "Bad request: Invalid query parameter: \"ns\" - Namespaces are a Consul Enterprise feature")]
-    public async Task Bad_request_is_told(string path, string expected)
+    public async Task Bad_request_returns_400(string path, string expected)
     {
         RawAnswer answer = await _server.GetRawAsync(path);
         Assert.Equal((400, expected), (answer.Status, answer.Body));
@@ -79,7 +79,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Datacenters_follow_the_text_of_a_conflict()
+    public async Task Datacenter_list_is_appended_to_a_consistency_conflict_error()
     {
         RawAnswer answer = await _server.GetRawAsync("/v1/catalog/datacenters?stale&consistent");
         Assert.Equal(400, answer.Status);
@@ -123,7 +123,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Repeated_answer_follows_the_rows()
+    public async Task Cached_response_tracks_row_changes()
     {
         Node node = new() { Name = "n", Address = "10.0.0.1" };
         _catalog.Instances = [new ServiceInstance(node, new NodeService { Id = "a", Service = "web", Port = 1 })];
@@ -139,7 +139,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Pretty_answer_is_indented_by_four()
+    public async Task Pretty_response_is_indented_by_four_spaces()
     {
         _catalog.Services = [new ServiceTags("web", ["a"])];
         Assert.Equal("{\n    \"web\": [\n        \"a\"\n    ]\n}\n", (await _server.GetRawAsync("/v1/catalog/services?pretty")).Body);
@@ -173,7 +173,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     [InlineData("register", "{\"namespace\":\"x\"}", "Request decode failed: json: unknown field \"namespace\"")]
     [InlineData("deregister", "{bad}", "Request decode failed: invalid character 'b' looking for beginning of object key string")]
     [InlineData("deregister", "{\"Namespace\":\"x\"}", "Request decode failed: json: unknown field \"Namespace\" - Namespaces are a Consul Enterprise feature")]
-    public async Task Bad_body_is_told(string endpoint, string body, string expected)
+    public async Task Bad_body_returns_the_decode_error(string endpoint, string body, string expected)
     {
         RawAnswer answer = await _server.SendRawAsync("PUT", "/v1/catalog/" + endpoint, body, "Content-Type: application/x-www-form-urlencoded");
         Assert.Equal((400, expected), (answer.Status, answer.Body));
@@ -189,7 +189,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Failed_write_is_told_as_it_is()
+    public async Task Write_error_is_returned_verbatim()
     {
         _catalog.Error = "failed inserting check: Missing service registration on node \"e1\"";
         RawAnswer answer = await _server.SendRawAsync("PUT", "/v1/catalog/register", "{}");
@@ -197,7 +197,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Large_answer_is_compressed_on_request()
+    public async Task Large_response_is_compressed_on_request()
     {
         _catalog.Instances = [.. Enumerable.Range(0, 50).Select(i => new ServiceInstance(new Node { Name = $"n{i}" }, new NodeService { Id = "web", Service = "web" }))];
         RawAnswer plain = await _server.GetRawAsync("/v1/catalog/service/web");

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Catalog;
 
-/// <summary>The catalog over the real state and the real HTTP interface.</summary>
+/// <summary>Tests the catalog through the real HTTP API and state store.</summary>
 public sealed class CatalogTests : IAsyncLifetime
 {
     private const string IdA = "aaaaaaaa-0000-0000-0000-000000000001";
@@ -35,7 +35,7 @@ public sealed class CatalogTests : IAsyncLifetime
     [InlineData(
         """{"Node":"e1","Address":"a","Service":{"Service":"w","Connect":{"sidecar_service":{"ID":"x"}}}}""",
         "1 error occurred:\n\t* A SidecarService cannot specify an ID as this is managed by the agent\n\n")]
-    public async Task Bad_registration_is_refused(string body, string expected)
+    public async Task Bad_registration_is_rejected(string body, string expected)
     {
         Reply reply = await _server.PutAsync("/v1/catalog/register", body);
         Assert.Equal((500, expected), (reply.Status, reply.Body));
@@ -45,7 +45,7 @@ public sealed class CatalogTests : IAsyncLifetime
     [Theory]
     [InlineData("/v1/catalog/connect/web")]
     [InlineData("/v1/health/connect/web?tag=none")]
-    public async Task Over_the_mesh_a_service_is_found_through_its_proxy(string path)
+    public async Task Connect_query_finds_a_service_through_its_proxy(string path)
     {
         await RegisterAsync("""{"Node":"e1","Address":"10.0.0.1","Service":{"Service":"web"}}""");
         Assert.Equal("[]", (await _server.GetAsync(path)).Body);
@@ -58,7 +58,7 @@ public sealed class CatalogTests : IAsyncLifetime
     [Theory]
     [InlineData("/v1/catalog/connect/")]
     [InlineData("/v1/health/connect/")]
-    public async Task Lookup_over_the_mesh_needs_a_name(string path)
+    public async Task Connect_query_needs_a_service_name(string path)
     {
         Reply reply = await _server.GetAsync(path);
         Assert.Equal((400, "Missing service name"), (reply.Status, reply.Body));
@@ -137,7 +137,7 @@ public sealed class CatalogTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Name_of_a_living_node_is_reserved()
+    public async Task Name_of_a_healthy_node_is_reserved()
     {
         await RegisterAsync(
             $$"""{"Node":"x","ID":"{{IdA}}","Address":"1.1.1.1","Check":{"CheckID":"serfHealth","Name":"s","Status":"passing"} }""");
@@ -147,7 +147,7 @@ public sealed class CatalogTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deregistration_removes_what_it_names_and_forgives_what_is_unknown()
+    public async Task Deregistration_removes_the_named_entry_and_ignores_unknown_ones()
     {
         await RegisterAsync(
             """{"Node":"e1","Address":"a","Service":{"ID":"a/b","Service":"web"},"Checks":[{"Name":"c1","ServiceID":"a/b"},{"Name":"c2"}]}""");
@@ -196,7 +196,7 @@ public sealed class CatalogTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Bad_filter_fails_even_on_nothing()
+    public async Task Bad_filter_fails_even_without_results()
     {
         Reply reply = await _server.GetAsync("/v1/catalog/service/none?filter=Nope==1");
         Assert.Equal((500, "Failed to create boolean expression evaluator: Selector \"Nope\" is not valid"), (reply.Status, reply.Body));
@@ -205,7 +205,7 @@ public sealed class CatalogTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Renamed_service_leaves_the_answer_of_its_old_name()
+    public async Task Renamed_service_disappears_from_results_for_its_old_name()
     {
         await RegisterAsync("""{"Node":"e1","Address":"a","Service":{"ID":"1","Service":"old"}}""");
         await RegisterAsync("""{"Node":"e2","Address":"a","Service":{"ID":"1","Service":"old"}}""");

@@ -37,7 +37,7 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     [InlineData("/v1/health/state/", "Missing check state")]
     [InlineData("/v1/health/service/", "Missing service name")]
     [InlineData("/v1/health/service/web?cached&consistent", "Cannot specify ?cached with ?consistent, conflicting semantics.")]
-    public async Task Bad_request_is_told(string path, string expected)
+    public async Task Bad_request_returns_400(string path, string expected)
     {
         RawAnswer answer = await _server.GetRawAsync(path);
         Assert.Equal((400, expected), (answer.Status, answer.Body));
@@ -62,7 +62,7 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Bad_value_for_passing_is_told_with_metadata()
+    public async Task Bad_value_for_passing_returns_400_with_metadata()
     {
         RawAnswer answer = await _server.GetRawAsync("/v1/health/service/web?passing=maybe");
         Assert.Equal((400, "Invalid value for ?passing"), (answer.Status, answer.Body));
@@ -82,7 +82,7 @@ public sealed class HealthEndpointTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Changed_check_changes_the_repeated_answer()
+    public async Task Changed_check_invalidates_the_cached_response()
     {
         _health.Instances = [Instance("a", "passing")];
         Assert.Contains("\"Status\":\"passing\"", (await _server.GetRawAsync("/v1/health/service/web")).Body);

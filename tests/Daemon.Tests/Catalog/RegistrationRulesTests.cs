@@ -35,14 +35,14 @@ public class RegistrationRulesTests
     [InlineData("x", "web", "", "mesh-gateway", 1, null)]
     [InlineData("x", "web", "", "connect-proxy", 1, "1 error occurred:\n\t* Proxy.DestinationServiceName must be non-empty for Connect proxy services\n\n")]
     [InlineData("x", "web", "", "connect-proxy", 0, "2 errors occurred:\n\t* Proxy.DestinationServiceName must be non-empty for Connect proxy services\n\t* Port or SocketPath must be set for a Connect proxy\n\n")]
-    public void Service_is_judged(string id, string name, string address, string kind, int port, string? expected)
+    public void Service_is_validated(string id, string name, string address, string kind, int port, string? expected)
     {
         var service = new NodeService { Id = id, Service = name, Address = address, Kind = kind, Port = port };
         Assert.Equal(expected, RegistrationRules.Prepare(ref service));
     }
 
     [Fact]
-    public void Check_takes_its_node_and_id_from_what_is_there()
+    public void Check_node_and_ID_get_defaults()
     {
         HealthCheck check = RegistrationRules.Complete(new HealthCheck { Name = "c" }, "n");
         Assert.Equal(("n", "c", ""), (check.Node, check.CheckId, check.Type));

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Catalog;
 
-/// <summary>The texts are those of Consul 1.10.12, in its order.</summary>
+/// <summary>The error messages and their order match Consul 1.10.12.</summary>
 public sealed class ServiceKindRulesTests
 {
     private static readonly ServiceProxy OfWeb = new() { DestinationServiceName = "web" };
@@ -46,7 +46,7 @@ public sealed class ServiceKindRulesTests
 
     [Theory]
     [MemberData(nameof(Upstreams))]
-    public void Upstream_is_judged(ProxyUpstream upstream, string fault) =>
+    public void Upstream_is_validated(ProxyUpstream upstream, string fault) =>
         Assert.Equal([fault], Proxy(OfWeb with { Upstreams = [upstream] }));
 
     [Fact]
@@ -108,7 +108,7 @@ public sealed class ServiceKindRulesTests
     [InlineData(ServiceKinds.MeshGateway)]
     [InlineData(ServiceKinds.TerminatingGateway)]
     [InlineData(ServiceKinds.IngressGateway)]
-    public void Gateway_has_nothing_of_a_proxy(string kind)
+    public void Gateway_rejects_proxy_fields(string kind)
     {
         var proxy = new ServiceProxy
         {
@@ -130,7 +130,7 @@ public sealed class ServiceKindRulesTests
     }
 
     [Fact]
-    public void Sidecar_is_named_by_the_agent_and_has_none_itself()
+    public void Sidecar_cannot_have_an_ID_or_a_nested_sidecar()
     {
         var nested = new ServiceDefinition { Id = "x", Connect = new ServiceConnect(false, new ServiceDefinition()) };
         Assert.Equal(

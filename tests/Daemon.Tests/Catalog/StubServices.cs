@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Catalog;
 
-/// <summary>A catalog that answers what a test puts in and remembers what it was asked.</summary>
+/// <summary>A stub catalog service that returns preset results and records the last request.</summary>
 internal sealed class StubCatalog
 {
     public StubCatalog() => Calls = new MethodTable()
@@ -61,7 +61,7 @@ internal sealed class StubCatalog
     private ValueTask<RpcResult<T>> Answer<T>(T value) => new(Error is null ? RpcResult<T>.Ok(value, Meta) : RpcResult<T>.Fail(Error));
 }
 
-/// <summary>The same for health.</summary>
+/// <summary>A stub health service that returns preset results and records the last request.</summary>
 internal sealed class StubHealth
 {
     public StubHealth() => Calls = new MethodTable()

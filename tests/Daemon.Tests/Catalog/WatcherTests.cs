@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Catalog;
 
-/// <summary>What programs that watch the catalog rely on.</summary>
+/// <summary>Blocking query behavior that catalog watchers rely on.</summary>
 public sealed class WatcherTests : IAsyncLifetime
 {
     private TestServer _server = null!;
@@ -32,7 +32,7 @@ public sealed class WatcherTests : IAsyncLifetime
     [InlineData("/v1/health/state/any")]
     [InlineData("/v1/health/service/web")]
     [InlineData("/v1/health/service/none?passing")]
-    public async Task Every_read_has_an_index_and_a_fruitless_wait_returns_the_same(string path)
+    public async Task Every_read_has_an_index_and_a_timed_out_query_returns_the_same_result(string path)
     {
         Reply first = await _server.GetAsync(path);
         Assert.True(first.Index >= 1);
@@ -67,7 +67,7 @@ public sealed class WatcherTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Other_services_do_not_wake_the_watcher_of_one()
+    public async Task Changes_to_other_services_do_not_wake_a_service_watcher()
     {
         Reply first = await _server.GetAsync("/v1/health/service/web");
         Task<Reply> waiting = _server.GetAsync($"/v1/health/service/web?index={first.Index}&wait=60s");
@@ -103,7 +103,7 @@ public sealed class WatcherTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Checks_of_an_instance_are_those_of_its_node_then_its_own()
+    public async Task Instance_lists_node_checks_before_service_checks()
     {
         await _server.PutAsync(
             "/v1/catalog/register",

@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 
-/// <summary>HTTPS checks of an agent whose certificates they are to use, against a server that wants to see one.</summary>
+/// <summary>HTTPS checks that use the agent's TLS certificates, against a server that requires a client certificate.</summary>
 public sealed class AgentTlsCheckTests : IDisposable
 {
     private readonly TestAuthority _root = new("Root");
@@ -23,7 +23,7 @@ public sealed class AgentTlsCheckTests : IDisposable
 
     public AgentTlsCheckTests()
     {
-        // Not a root: whoever names an authority trusts that one.
+        // An intermediate CA: a configured CA is trusted even if it is not a root.
         _authority = new TestAuthority("Authority", _root);
         _options = new SslServerAuthenticationOptions
         {
@@ -54,7 +54,7 @@ public sealed class AgentTlsCheckTests : IDisposable
     [InlineData("n2", "web.test", "passing", "Output: ok")]
     [InlineData("n2", "", "critical", "x509: certificate is valid for n1, web.test, not n2")]
     [InlineData(null, "n1", "critical", "x509: certificate signed by unknown authority")]
-    public async Task Certificates_of_the_agent_count_when_it_says_so(string? agent, string named, string status, string output)
+    public async Task Agent_certificates_are_used_when_enabled_for_checks(string? agent, string named, string status, string output)
     {
         using var harness = new CheckHarness(tls: new CheckTls(Load()));
         harness.Environment.Tls.UseAgent(agent);
@@ -103,7 +103,7 @@ public sealed class AgentTlsCheckTests : IDisposable
             }
             catch (Exception fault) when (fault is IOException or AuthenticationException)
             {
-                // The client did not like the certificate.
+                // The client rejected the certificate.
             }
             catch (Exception fault) when (fault is SocketException or ObjectDisposedException)
             {

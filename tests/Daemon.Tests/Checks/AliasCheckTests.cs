@@ -35,7 +35,7 @@ public sealed class AliasCheckTests : IDisposable
     [InlineData("", "passing")]
     [InlineData("n1", "passing")]
     [InlineData("", "critical")]
-    public async Task Unknown_service_is_critical_whatever_the_node_says(string node, string status)
+    public async Task Unknown_service_is_critical_regardless_of_node_checks(string node, string status)
     {
         _harness.SetChecks(Check("x", "passing", "other"), Check("y", status, ""));
         Start("alias", node, "web");
@@ -46,7 +46,7 @@ public sealed class AliasCheckTests : IDisposable
     [InlineData("n1", "")]
     [InlineData("", "web")]
     [InlineData("n1", "web")]
-    public async Task Alias_of_the_own_node_does_not_look_at_itself(string node, string service)
+    public async Task Alias_of_the_local_node_ignores_itself(string node, string service)
     {
         _harness.SetChecks(Check("alias", "critical", ""), Check("w", "passing"));
         Start("alias", node, service);
@@ -62,9 +62,9 @@ public sealed class AliasCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Aliases_that_look_at_each_other_follow_what_both_look_at()
+    public async Task Cyclic_aliases_follow_the_underlying_checks()
     {
-        // All begin critical: a and b as checks of the node, c and d as checks of the services that they mirror crosswise.
+        // All aliases start critical: a and b are node checks, and c and d are service checks that alias each other's service.
         HealthCheck[] aliases =
             [Check("a", "critical", ""), Check("b", "critical", ""), Check("c", "critical", "web"), Check("d", "critical", "api")];
         _harness.SetChecks([.. aliases, Check("w", "passing", "web"), Check("x", "passing", "api")]);

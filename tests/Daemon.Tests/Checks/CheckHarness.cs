@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Tests.Checks;
 
 internal sealed record CheckResult(string CheckId, string Status, string Output);
 
-/// <summary>Everything that a check needs to run, with intervals of milliseconds, and the results it has published.</summary>
+/// <summary>Provides the environment to run a check at millisecond intervals, and collects the published results.</summary>
 internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
 {
     private volatile IRunningCheck? _once;
@@ -77,7 +77,7 @@ internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
         return Results[index];
     }
 
-    /// <summary>Runs a check until its first result; no second run begins.</summary>
+    /// <summary>Runs a check until its first result, and stops it before a second run starts.</summary>
     public async Task<CheckResult> RunOnceAsync(IRunningCheck check)
     {
         _once = check;

@@ -21,7 +21,7 @@ public sealed class CheckSetTests : IDisposable
     }
 
     [Fact]
-    public async Task Reloads_forget_no_results_in_a_row()
+    public async Task Reloads_preserve_the_consecutive_failure_count()
     {
         using var closed = new Socket(SocketType.Stream, ProtocolType.Tcp);
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
@@ -40,7 +40,7 @@ public sealed class CheckSetTests : IDisposable
     }
 
     [Fact]
-    public async Task Reload_ends_what_is_defined_no_more()
+    public async Task Reload_stops_checks_that_were_removed()
     {
         using var open = new Socket(SocketType.Stream, ProtocolType.Tcp);
         open.Bind(new IPEndPoint(IPAddress.Loopback, 0));

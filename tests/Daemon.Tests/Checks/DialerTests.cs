@@ -25,18 +25,18 @@ public sealed class DialerTests : IDisposable
     }
 
     [Fact]
-    public async Task Dead_family_is_overtaken_by_the_other()
+    public async Task Dead_address_family_falls_back_to_the_other()
     {
         IPEndPoint alive = Listen(IPAddress.IPv6Loopback);
         var watch = Stopwatch.StartNew();
         using Socket socket = await Dialer.ConnectAsync([Dead(), alive], Deadline(TimeSpan.FromMinutes(5)));
         Assert.Equal(alive, socket.RemoteEndPoint);
-        // Its share would have been minutes.
+        // The dead address's share of the timeout would have been minutes.
         Assert.InRange(watch.Elapsed, TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(60));
     }
 
     [Fact]
-    public async Task Refusal_lets_the_other_family_begin_at_once_and_names_the_first_fault()
+    public async Task Refused_connection_falls_back_immediately_and_reports_the_first_error()
     {
         IPEndPoint first = Closed(IPAddress.Loopback), second = Closed(IPAddress.IPv6Loopback);
         DialException fault = await Assert.ThrowsAsync<DialException>(
@@ -45,7 +45,7 @@ public sealed class DialerTests : IDisposable
     }
 
     [Fact]
-    public async Task Caller_who_gives_up_is_not_told_of_a_timeout()
+    public async Task Cancellation_is_not_reported_as_a_timeout()
     {
         Task<Socket> connecting = Dialer.ConnectAsync("127.0.0.1", Dead().Port, _end.Token);
         await _end.CancelAsync();
@@ -57,7 +57,7 @@ public sealed class DialerTests : IDisposable
     [InlineData("[::1]:443", "::1", 443)]
     [InlineData(":80", "", 80)]
     [InlineData("a:", "a", 0)]
-    public void Target_is_a_host_and_a_port_or_its_name(string target, string host, int port)
+    public void Target_splits_into_a_host_and_a_numeric_or_named_port(string target, string host, int port)
     {
         Assert.True(Dialer.TrySplit(target, out string foundHost, out int foundPort, out string error), error);
         Assert.Equal((host, port), (foundHost, foundPort));
@@ -70,7 +70,7 @@ public sealed class DialerTests : IDisposable
     [InlineData("a:70000", "dial tcp: address 70000: invalid port")]
     [InlineData("a:-1", "dial tcp: address -1: invalid port")]
     [InlineData("a:no-such-name", "dial tcp: address tcp/no-such-name: unknown port")]
-    public void Bad_target_is_refused_with_its_reason(string target, string expected)
+    public void Bad_target_is_rejected_with_a_reason(string target, string expected)
     {
         Assert.False(Dialer.TrySplit(target, out _, out _, out string error));
         Assert.Equal(expected, error);
@@ -91,7 +91,7 @@ public sealed class DialerTests : IDisposable
 
     private IPEndPoint Closed(IPAddress address) => (IPEndPoint)Bind(address).LocalEndPoint!;
 
-    /// <summary>An address that never answers: its queue of connections is full.</summary>
+    /// <summary>Returns an address that never accepts, because its listen backlog is full.</summary>
     private IPEndPoint Dead()
     {
         Socket socket = Bind(IPAddress.Loopback);

@@ -47,7 +47,7 @@ public sealed class DockerCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Refusal_of_the_engine_is_critical() => Assert.Equal(
+    public async Task Docker_api_error_is_critical() => Assert.Equal(
         new CheckResult("c", "critical", "create exec failed for unknown container none"), await RunAsync("none"));
 
     private Task<CheckResult> RunAsync(string container) => _harness.RunOnceAsync(new DockerCheck(_harness.Environment, new CheckType

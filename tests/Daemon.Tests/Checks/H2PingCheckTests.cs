@@ -27,7 +27,7 @@ public sealed class H2PingCheckTests : IDisposable
     {
         Task serving = ServeAsync(SslApplicationProtocol.Http2, static async stream =>
         {
-            // Preface, settings frame, ping frame with its eight bytes.
+            // The preface, a SETTINGS frame, and a PING frame with its eight-byte payload.
             var opening = new byte[24 + 9 + 9 + 8];
             await stream.ReadExactlyAsync(opening);
             Assert.StartsWith("PRI * HTTP/2.0", System.Text.Encoding.ASCII.GetString(opening), StringComparison.Ordinal);
@@ -42,7 +42,7 @@ public sealed class H2PingCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Ping_goes_without_TLS_when_the_definition_says_so()
+    public async Task Ping_uses_plaintext_when_TLS_is_disabled()
     {
         Task<CheckResult> running = RunAsync(skipVerify: false, useTls: false);
         using TcpClient client = await _listener.AcceptTcpClientAsync().WaitAsync(TimeSpan.FromSeconds(30));

@@ -98,7 +98,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
         Assert.Equal(status, (await RunAsync(new CheckType { Http = Url("/moved"), DisableRedirects = disabled })).Status);
 
     [Fact]
-    public async Task User_in_the_url_is_told_to_the_server()
+    public async Task Url_credentials_are_sent_as_basic_auth()
     {
         await RunAsync(new CheckType { Http = $"http://me:secret@{_server.EndPoint}/moved" });
         Assert.Contains("Authorization: Basic bWU6c2VjcmV0", _seen, StringComparison.Ordinal);
@@ -106,7 +106,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Server_without_tls_is_named_as_such()
+    public async Task Https_to_a_plaintext_server_reports_a_tls_error()
     {
         string url = $"https://{_server.EndPoint}/status/200";
         Assert.Equal(
@@ -125,7 +125,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData("X Y", "1", "net/http: invalid header field name \"X Y\"")]
     [InlineData("X-Y", "1\r\nZ: 2", "net/http: invalid header field value for \"X-Y\"")]
-    public async Task Header_that_would_break_the_request_is_refused(string name, string value, string reason)
+    public async Task Invalid_header_is_rejected(string name, string value, string reason)
     {
         string url = Url("/status/200");
         CheckResult result = await RunAsync(new CheckType
@@ -137,7 +137,7 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Time_out_is_critical()
+    public async Task Timeout_is_critical()
     {
         string url = Url("/slow");
         CheckResult result = await RunAsync(new CheckType { Http = url, TimeoutNs = 200 * GoDuration.Millisecond });

@@ -6,7 +6,9 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 
-/// <summary>A certificate may name an address for its issuer's one. Whoever answers a check could send the agent anywhere.</summary>
+/// <summary>
+/// A certificate can contain a URL for its issuer's certificate (AIA). Fetching it would let a check target send the agent anywhere.
+/// </summary>
 public sealed class IssuerDownloadTests : IDisposable
 {
     private readonly CheckHarness _harness = new();
@@ -27,7 +29,7 @@ public sealed class IssuerDownloadTests : IDisposable
     [InlineData("grpc", false)]
     [InlineData("h2ping", true)]
     [InlineData("h2ping", false)]
-    public async Task No_address_in_a_certificate_is_asked(string kind, bool skipVerify)
+    public async Task Issuer_url_in_a_certificate_is_never_fetched(string kind, bool skipVerify)
     {
         using var server = new TestTlsServer($"http://{_trap.LocalEndpoint}/issuer.cer");
         var definition = new CheckType

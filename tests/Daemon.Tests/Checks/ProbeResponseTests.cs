@@ -15,14 +15,14 @@ public sealed class ProbeResponseTests
     [InlineData("HTTP/1.1 204 None\r\n\r\nabc", "204 None|")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2;x=y\r\nab\r\n01\r\nc\r\n0\r\n\r\nd", "200 OK|abc")]
     [InlineData("HTTP/1.1 103 Early\r\nLocation: x\r\n\r\nHTTP/1.1 299 Fine So\r\n\r\nabc", "299 Fine So|abc")]
-    public async Task Answer_is_read_to_its_end(string text, string expected) =>
+    public async Task Response_is_read_to_its_end(string text, string expected) =>
         Assert.Equal(expected, await ReadAsync(Encoding.UTF8.GetBytes(text)));
 
     [Theory]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nabc")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nabc")]
     [InlineData("HTTP/1.1 200 OK\r\nX")]
-    public async Task Answer_that_ends_too_early_is_a_fault(string text) =>
+    public async Task Truncated_response_is_an_error(string text) =>
         await Assert.ThrowsAsync<EndOfStreamException>(() => ReadAsync(Encoding.UTF8.GetBytes(text)));
 
     [Theory]
@@ -33,13 +33,13 @@ public sealed class ProbeResponseTests
     [InlineData("HTTP/1.1 200 OK\r\nNoColon\r\n\r\n", Broken + "malformed MIME header: missing colon: \"NoColon\"")]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n", Broken + "bad Content-Length \"-1\"")]
     [InlineData("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nzz\r\n", "invalid byte in chunk length")]
-    public async Task What_is_no_answer_is_a_fault_with_its_reason(string text, string reason) =>
+    public async Task Malformed_response_is_an_error_with_a_reason(string text, string reason) =>
         Assert.Equal(reason, (await Assert.ThrowsAsync<IOException>(() => ReadAsync(Encoding.UTF8.GetBytes(text)))).Message);
 
     [Theory]
     [InlineData("", "200 OK|packed")]
     [InlineData("gzip", null)]
-    public async Task Packed_answer_is_unpacked_unless_the_operator_asked_for_it(string accepted, string? expected)
+    public async Task Gzip_response_is_decompressed_unless_the_check_sets_accept_encoding(string accepted, string? expected)
     {
         using var packed = new MemoryStream();
         using (var gzip = new GZipStream(packed, CompressionMode.Compress, leaveOpen: true)) gzip.Write("packed"u8);
@@ -48,7 +48,7 @@ public sealed class ProbeResponseTests
     }
 
     [Fact]
-    public async Task Endless_head_is_a_fault()
+    public async Task Endless_headers_are_an_error()
     {
         await using var endless = new Repeating("HTTP/1.1 200 OK\r\n"u8.ToArray(), "X: y\r\n"u8.ToArray());
         IOException fault = await Assert.ThrowsAsync<IOException>(
@@ -57,7 +57,7 @@ public sealed class ProbeResponseTests
     }
 
     [Fact]
-    public async Task Endless_body_leaves_the_thread_to_others_and_ends_with_its_time()
+    public async Task Endless_body_yields_the_thread_and_stops_on_cancellation()
     {
         await using var endless = new Repeating([], "x"u8.ToArray());
         using var end = new CancellationTokenSource();
@@ -84,7 +84,7 @@ public sealed class ProbeResponseTests
         return new ProbeRequest("GET", url) { Headers = acceptEncoding.Length == 0 ? [] : [new("Accept-Encoding", acceptEncoding)] };
     }
 
-    /// <summary>Begins with one text and goes on with another for ever, always at once.</summary>
+    /// <summary>A stream that returns a prefix and then repeats another text forever. Reads always complete synchronously.</summary>
     private sealed class Repeating(byte[] start, byte[] rest) : MemoryStream
     {
         private bool _started = start.Length == 0;

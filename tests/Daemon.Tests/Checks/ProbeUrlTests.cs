@@ -17,7 +17,7 @@ public sealed class ProbeUrlTests
     [InlineData("http://a/x'y", "a", 80, "/x'y")]
     [InlineData("http://a/x'y\"%2f%ff", "a", 80, "/x%27y%22/%FF")]
     [InlineData("http://a/x?a=b c&d=é", "a", 80, "/x?a=b c&d=é")]
-    public void What_was_written_is_sent_and_escaped_only_where_it_must_be(string text, string host, int port, string target)
+    public void Url_is_sent_as_written_and_escaped_only_where_required(string text, string host, int port, string target)
     {
         Assert.True(ProbeUrl.TryParse(text, out ProbeUrl url, out string error), error);
         Assert.Equal((host, port, target), (url.HostName, url.Port, url.Target));
@@ -34,7 +34,7 @@ public sealed class ProbeUrlTests
     [InlineData("http://a%41/", "invalid URL escape \"%41\"")]
     [InlineData("http://u p@a/", "net/url: invalid userinfo")]
     [InlineData("http://a/\r\nX: y", "net/url: invalid control character in URL")]
-    public void Bad_url_is_refused_with_its_reason(string text, string reason)
+    public void Bad_url_is_rejected_with_a_reason(string text, string reason)
     {
         Assert.False(ProbeUrl.TryParse(text, out _, out string error));
         Assert.StartsWith("parse \"", error, StringComparison.Ordinal);

@@ -8,7 +8,7 @@ public sealed class ProcessEndTests
     [InlineData("exit 3", 3, "exit status 3")]
     [InlineData("kill -9 $$", -1, "signal: killed")]
     [InlineData("kill -34 $$", -1, "signal: signal 34")]
-    public async Task How_a_process_ended_is_told(string script, int code, string text)
+    public async Task Exit_status_or_signal_is_reported(string script, int code, string text)
     {
         OwnProcess? process = OwnProcess.Start(new ProcessLaunch(["/bin/sh", "-c", script]), out string error);
         Assert.Equal("", error);

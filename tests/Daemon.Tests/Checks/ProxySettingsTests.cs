@@ -12,7 +12,7 @@ public sealed class ProxySettingsTests
     [InlineData("http", "127.1.2.3", null)]
     [InlineData("https", "::1", null)]
     [InlineData("http", "localhost.test", "http://up:1")]
-    public void Scheme_decides_and_this_host_needs_none(string scheme, string host, string? proxy) => Assert.Equal(
+    public void Scheme_selects_the_proxy_and_loopback_bypasses_it(string scheme, string host, string? proxy) => Assert.Equal(
         proxy,
         Create(("HTTP_PROXY", "up:1"), ("http_proxy", "http://low:1"), ("https_proxy", "https://low:2"), ("ALL_PROXY", "http://all:3"))
             .For(scheme, host, 80)?.ToString());
@@ -39,11 +39,11 @@ public sealed class ProxySettingsTests
     [InlineData("10.", "10.1.2.3", 80, true)]
     [InlineData(":80", "a.test", 80, true)]
     [InlineData("", "a.test", 80, true)]
-    public void Exceptions_are_names_addresses_and_networks(string exceptions, string host, int port, bool proxied) =>
+    public void No_proxy_matches_names_addresses_and_networks(string exceptions, string host, int port, bool proxied) =>
         Assert.Equal(proxied, Create(("http_proxy", "p"), ("no_proxy", exceptions)).For("http", host, port) is not null);
 
     [Fact]
-    public void Below_a_web_server_the_variable_is_not_trusted()
+    public void Http_proxy_is_not_trusted_in_a_CGI_environment()
     {
         ProxySettings settings = Create(("HTTP_PROXY", "http://p"), ("HTTPS_PROXY", "http://p"), ("REQUEST_METHOD", "GET"));
         Assert.Contains("CGI", Assert.Throws<DialException>(() => settings.For("http", "a.test", 80)).Message, StringComparison.Ordinal);

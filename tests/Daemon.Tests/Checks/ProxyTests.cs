@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 
-/// <summary>Checks of a host that only the proxy knows.</summary>
+/// <summary>HTTP checks of a host that only the proxy can resolve.</summary>
 public sealed class ProxyTests : IDisposable
 {
     private readonly TcpListener _proxy = new(IPAddress.Loopback, 0);
@@ -22,7 +22,7 @@ public sealed class ProxyTests : IDisposable
     }
 
     [Fact]
-    public async Task Plain_page_is_fetched_by_the_proxy()
+    public async Task Http_request_is_forwarded_by_the_proxy()
     {
         Task<string> seen = ServeAsync(static async stream =>
         {
@@ -37,7 +37,7 @@ public sealed class ProxyTests : IDisposable
     }
 
     [Fact]
-    public async Task Secure_page_comes_through_a_tunnel()
+    public async Task Https_request_uses_a_connect_tunnel()
     {
         Task<string> seen = ServeAsync(async stream =>
         {
@@ -53,7 +53,7 @@ public sealed class ProxyTests : IDisposable
     }
 
     [Fact]
-    public async Task Refused_tunnel_is_critical_with_the_proxys_reason()
+    public async Task Rejected_tunnel_is_critical_with_the_proxys_reason()
     {
         _ = ServeAsync(static async stream =>
         {
@@ -67,7 +67,7 @@ public sealed class ProxyTests : IDisposable
     }
 
     [Fact]
-    public async Task Socks_proxy_is_told_the_name()
+    public async Task Socks_proxy_is_sent_the_host_name()
     {
         Task<string> seen = ServeAsync(async stream =>
         {
@@ -84,7 +84,7 @@ public sealed class ProxyTests : IDisposable
             return $"{Encoding.ASCII.GetString(login)}|{Encoding.ASCII.GetString(request)}|{await _target.ServeAsync(stream)}";
         });
         Assert.Equal("passing", (await RunAsync("https_proxy", "socks5://me:secret@", "https://check.test/x")).Status);
-        // The port is 443: 1 and 187, of which ASCII knows only the first.
+        // Port 443 is the bytes 1 and 187. The second is not ASCII, so it decodes as '?'.
         const string Expected = "\u0001\u0002me\u0006secret|\u0005\u0001\0\u0003\ncheck.test\u0001?|GET /x ";
         Assert.StartsWith(Expected, await seen, StringComparison.Ordinal);
     }

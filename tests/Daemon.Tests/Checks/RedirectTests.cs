@@ -27,7 +27,7 @@ public sealed class RedirectTests
     [InlineData("http://a.test/x", "http://ba.test/y", false)]
     [InlineData("http://a.test/x", "http://a.test:81/y", false)]
     [InlineData("https://a.test/x", "http://a.test/y", false)]
-    public void Secrets_stay_with_their_host(string from, string location, bool kept)
+    public void Sensitive_headers_are_not_sent_to_other_hosts(string from, string location, bool kept)
     {
         ProbeRequest request = Follow(Request(from), 302, location);
         Assert.Equal(kept ? "secret" : "", request.Header("Authorization"));
@@ -36,7 +36,7 @@ public sealed class RedirectTests
     }
 
     [Fact]
-    public void Secrets_left_out_once_do_not_come_back()
+    public void Stripped_headers_stay_stripped_on_later_redirects()
     {
         ProbeRequest first = Request("http://a.test/x");
         ProbeRequest other = Follow(first, 302, "http://b.test/x");
@@ -47,13 +47,13 @@ public sealed class RedirectTests
     [Theory]
     [InlineData("/y", "own.test")]
     [InlineData("http://a.test/y", "")]
-    public void Host_header_is_for_relative_places(string location, string host) =>
+    public void Host_header_is_preserved_only_for_relative_redirects(string location, string host) =>
         Assert.Equal(host, Follow(Request("http://a.test/x") with { HostHeader = "own.test" }, 302, location).HostHeader);
 
     [Theory]
     [InlineData("http://u:p@a.test/x", "/y", "http://a.test/x")]
     [InlineData("https://a.test/x", "http://a.test/y", "")]
-    public void Referer_tells_where_it_came_from_but_no_secret(string from, string location, string referer) =>
+    public void Referer_omits_credentials_and_is_dropped_on_a_downgrade(string from, string location, string referer) =>
         Assert.Equal(referer, Follow(Request(from), 302, location).Header("Referer"));
 
     private static ProbeRequest Follow(ProbeRequest request, int code, string location)

@@ -40,7 +40,7 @@ public sealed class ScriptCheckTests : IDisposable
         Assert.Equal(new CheckResult("c", "critical", output), await _harness.RunOnceAsync(Create(TimeSpan.FromSeconds(10), file)));
 
     [Fact]
-    public async Task Time_out_ends_the_whole_group()
+    public async Task Timeout_kills_the_whole_process_group()
     {
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         string script = $"sleep 300 & echo $! > {mark}; echo started; sleep 300";
@@ -52,7 +52,7 @@ public sealed class ScriptCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Stopped_check_ends_its_whole_group_at_once()
+    public async Task Stopping_a_check_kills_its_process_group_immediately()
     {
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         string script = $"sleep 300 & echo $! $$ > {mark}.new; mv {mark}.new {mark}; wait";
@@ -68,11 +68,11 @@ public sealed class ScriptCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task No_more_scripts_run_at_once_than_there_are_places()
+    public async Task Concurrent_scripts_are_limited()
     {
         using var harness = new CheckHarness(scripts: new ScriptLauncher(runningMax: 2));
         string folder = Directory.CreateTempSubdirectory().FullName;
-        // Each counts those that run beside it, and takes longer than its time-out when it had to wait for the others within it.
+        // Each script counts the scripts running concurrently. It would time out if the wait for a slot counted towards its timeout.
         string script = $"touch {folder}/$$; ls {folder} | wc -l; sleep 0.3; rm {folder}/$$";
         ScriptCheck[] checks =
             [.. Enumerable.Range(0, 8).Select(i => Create(harness, $"{i}", TimeSpan.FromMilliseconds(900), "/bin/sh", "-c", script))];
@@ -93,7 +93,7 @@ public sealed class ScriptCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Many_scripts_at_once_hold_no_thread_each()
+    public async Task Concurrent_scripts_do_not_each_hold_a_thread()
     {
         int before = ThreadPool.ThreadCount;
         ScriptCheck[] checks = [.. Enumerable.Range(0, 60).Select(_ => Create(TimeSpan.FromSeconds(20), "/bin/sleep", "1"))];
@@ -129,7 +129,7 @@ public sealed class ScriptCheckTests : IDisposable
         try
         {
             using Process process = Process.GetProcessById(pid);
-            // A killed orphan may stay as a zombie until its new parent looks.
+            // A killed orphan may remain a zombie until its new parent reaps it.
             return !File.ReadAllText($"/proc/{pid}/stat").Contains(") Z ", StringComparison.Ordinal);
         }
         catch (Exception fault) when (fault is ArgumentException or IOException)

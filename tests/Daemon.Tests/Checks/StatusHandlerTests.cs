@@ -15,7 +15,7 @@ public sealed class StatusHandlerTests
     [InlineData("passing", "critical critical critical", "c")]
     [InlineData("critical", "passing", "")]
     [InlineData("", "passing warning", "w")]
-    public void Status_to_begin_with_holds_like_any_other(string first, string statuses, string expected) =>
+    public void Thresholds_also_apply_to_the_initial_status(string first, string statuses, string expected) =>
         Assert.Equal(expected, Run(2, 3, first, statuses.Split(' ')));
 
     [Fact]
@@ -30,7 +30,7 @@ public sealed class StatusHandlerTests
     public void Without_thresholds_every_result_is_published() => Assert.Equal("pcp", Run(0, 0, "", "passing", "critical", "passing"));
 
     [Fact]
-    public void Failures_may_warn_before_they_count() => Assert.Equal("wwcp", Run(0, 4, "passing", 2, "critical", "critical", "critical", "critical", "passing"));
+    public void Failures_can_warn_before_turning_critical() => Assert.Equal("wwcp", Run(0, 4, "passing", 2, "critical", "critical", "critical", "critical", "passing"));
 
     private static string Run(int successes, int failures, string first, params string[] statuses) =>
         Run(successes, failures, first, 0, statuses);

@@ -34,7 +34,7 @@ public sealed class TcpCheckTests : IDisposable
         await _harness.RunOnceAsync(Create("nothing")));
 
     [Fact]
-    public async Task With_tls_the_handshake_counts()
+    public async Task With_tls_the_handshake_must_succeed()
     {
         using var server = new TestTlsServer();
         var type = new CheckType { CheckId = "c", Tcp = server.EndPoint.ToString(), TcpUseTls = true, IntervalNs = 20 * GoDuration.Millisecond };

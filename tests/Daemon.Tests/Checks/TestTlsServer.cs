@@ -8,16 +8,16 @@ using System.Text;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 
-/// <summary>Accepts TLS with a certificate whose issuer nobody knows, and answers every request with 200.</summary>
+/// <summary>A TLS server with a certificate from an unknown issuer. Responds to every request with 200.</summary>
 internal sealed class TestTlsServer : IDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
     private readonly SslServerAuthenticationOptions _options;
 
-    /// <param name="issuerAddress">Where the certificate says that its issuer's certificate is; null for nowhere.</param>
+    /// <param name="issuerAddress">The issuer certificate URL to put in the certificate; null for none.</param>
     public TestTlsServer(string? issuerAddress = null)
     {
-        // Offline, or this side would look for the issuer. Handshakes may outlive the test, so nobody disposes it.
+        // Offline, or the server would fetch the issuer itself. The certificate is never disposed, because handshakes may outlive the test.
         X509Certificate2 certificate = CreateCertificate(issuerAddress);
         _options = new() { ServerCertificateContext = SslStreamCertificateContext.Create(certificate, null, offline: true) };
         _listener.Start();
@@ -26,7 +26,7 @@ internal sealed class TestTlsServer : IDisposable
 
     public IPEndPoint EndPoint => (IPEndPoint)_listener.LocalEndpoint;
 
-    /// <summary>Plays the server on a connection that is open already. Answers the request that came.</summary>
+    /// <summary>Serves one request on an existing connection and returns the request's head.</summary>
     public async Task<string> ServeAsync(Stream connection)
     {
         await using var stream = new SslStream(connection);
@@ -94,7 +94,7 @@ internal sealed class TestTlsServer : IDisposable
             }
             catch (Exception fault) when (fault is IOException or AuthenticationException)
             {
-                // The client did not like the certificate.
+                // The client rejected the certificate.
             }
         }
     }

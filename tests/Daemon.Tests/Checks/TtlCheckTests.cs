@@ -15,7 +15,7 @@ public sealed class TtlCheckTests : IDisposable
     public void Dispose() => _harness.Dispose();
 
     [Fact]
-    public async Task Silence_turns_it_critical()
+    public async Task Expired_ttl_is_critical()
     {
         TtlCheck check = Create("");
         check.Start();
@@ -35,7 +35,7 @@ public sealed class TtlCheckTests : IDisposable
     }
 
     [Fact]
-    public async Task Update_starts_the_time_anew()
+    public async Task Update_resets_the_ttl()
     {
         TtlCheck check = Create("");
         check.Start();

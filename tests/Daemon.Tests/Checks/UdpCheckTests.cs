@@ -6,7 +6,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Checks;
 
-/// <summary>Datagrams that somebody takes, and those that are refused.</summary>
+/// <summary>UDP checks against open and closed ports.</summary>
 public sealed class UdpCheckTests : IDisposable
 {
     private readonly CheckHarness _harness = new();
@@ -14,7 +14,7 @@ public sealed class UdpCheckTests : IDisposable
     public void Dispose() => _harness.Dispose();
 
     [Fact]
-    public async Task Silence_is_passing_and_a_refusal_critical()
+    public async Task No_response_is_passing_and_connection_refused_is_critical()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));

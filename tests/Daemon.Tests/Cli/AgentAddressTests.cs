@@ -16,14 +16,14 @@ public sealed class AgentAddressTests
     [InlineData("h?x", "http://h%3Fx", "dial tcp: lookup h?x: no such host")]
     [InlineData("%zz", "http://%25zz", "dial tcp: lookup %zz: no such host")]
     [InlineData("127.0.0.1:1", "http://127.0.0.1:1", "dial tcp 127.0.0.1:1: connect: connection refused")]
-    public async Task Address_that_leads_nowhere_is_shown_as_it_was_given(string address, string shown, string reason)
+    public async Task Unreachable_address_is_shown_in_the_error_as_given(string address, string shown, string reason)
     {
         CliRun run = await CliRun.Of(["kv", "get", "x"], new() { ["CONSUL_HTTP_ADDR"] = address });
         Assert.Equal(new CliRun(1, "", $"Error querying Consul agent: Get \"{shown}/v1/kv/x\": {reason}\n"), run);
     }
 
     [Fact]
-    public async Task Address_that_no_uri_can_have_is_dialled_all_the_same()
+    public async Task Address_that_is_not_a_valid_uri_is_still_dialed()
     {
         if (!Socket.OSSupportsIPv6) return;
         using var listener = new Socket(AddressFamily.InterNetworkV6, SocketType.Stream, ProtocolType.Tcp);

@@ -19,7 +19,7 @@ public sealed class BenchCommandTests
 
         CliRun run = await agent.Run("bench", "-duration=200ms", "-connections=2", "-format=json");
 
-        // The stub ends each connection after a hundred answers, which is no failure.
+        // The stub closes each connection after 100 responses, which must not count as a failure.
         Assert.True(run.Exit == 0, run.Error + run.Out);
         using JsonDocument report = JsonDocument.Parse(run.Out);
         long requests = report.RootElement.GetProperty("Requests").GetInt64();
@@ -30,7 +30,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Failed_answers_are_named_and_fail_the_command()
+    public async Task Error_responses_are_reported_and_fail_the_command()
     {
         using var agent = new StubAgent { Otherwise = (403, "Permission denied") };
 
@@ -44,7 +44,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Chart_that_cannot_be_written_does_not_cost_the_figures()
+    public async Task Results_are_printed_even_if_the_chart_cannot_be_written()
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
 
@@ -56,7 +56,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Each_of_several_processes_counts()
+    public async Task Every_pid_flag_is_used()
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
 
@@ -70,7 +70,7 @@ public sealed class BenchCommandTests
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
         using Process server = Process.Start(new ProcessStartInfo("cat") { RedirectStandardInput = true, RedirectStandardOutput = true })!;
-        // Once it answers, it has all its memory.
+        // Once the process echoes a line, its memory usage is stable.
         await server.StandardInput.WriteLineAsync();
         await server.StandardOutput.ReadLineAsync();
 
@@ -83,7 +83,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Process_that_ends_does_not_cost_the_figures()
+    public async Task Results_are_printed_even_if_a_process_exits()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -104,7 +104,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Answer_that_is_due_at_the_end_is_waited_for_and_counts()
+    public async Task Request_in_flight_at_the_end_is_awaited_and_counted()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -120,7 +120,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Answer_that_never_comes_is_a_failure()
+    public async Task Missing_response_is_a_failure()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -135,7 +135,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Connection_that_is_renewed_at_the_end_is_no_failure()
+    public async Task Connection_closed_at_the_end_is_not_a_failure()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -152,7 +152,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Run_that_is_over_before_its_threads_begin_still_asks_once()
+    public async Task Run_that_ends_before_its_threads_start_still_sends_one_request()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -167,7 +167,7 @@ public sealed class BenchCommandTests
     }
 
     [Fact]
-    public async Task Run_without_any_answer_says_so()
+    public async Task Run_without_any_response_reports_an_error()
     {
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
@@ -185,7 +185,7 @@ public sealed class BenchCommandTests
     [InlineData("-connections=0", "-connections must be from 1 to 10000, not 0")]
     [InlineData("-pid=one", "-pid takes numbers of processes with commas between them, not \"one\"")]
     [InlineData("-duration=0s", "-duration must be above zero")]
-    public async Task Wrong_flags_are_refused_before_anything_is_asked(string flag, string error)
+    public async Task Invalid_flags_are_rejected_before_any_request(string flag, string error)
     {
         using var agent = new StubAgent();
 
@@ -193,9 +193,12 @@ public sealed class BenchCommandTests
         Assert.Empty(agent.Requests);
     }
 
-    /// <summary>A server that stops for a while at a fixed rate makes all requests of that time wait, though one connection sends one at a time.</summary>
+    /// <summary>
+    /// At a fixed rate, a server stall delays every request that was due during it, even though a connection sends one at a time
+    /// (coordinated omission).
+    /// </summary>
     [Fact]
-    public async Task Pause_of_the_server_counts_for_every_request_that_was_due()
+    public async Task Server_stall_counts_for_every_request_that_was_due()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();
@@ -206,12 +209,12 @@ public sealed class BenchCommandTests
 
         await serving;
         Assert.Empty(result.Failures);
-        // 50 were due in the pause, 40 of them more than 100 ms before its end.
+        // 50 requests were due during the stall, 40 of them more than 100 ms before it ended.
         Assert.InRange(result.Latencies.At(1 - (35.0 / result.Latencies.Count)), 100_000_000, long.MaxValue);
     }
 
     [Fact]
-    public void Histogram_is_right_within_its_steps() =>
+    public void Histogram_is_accurate_to_its_bucket_width() =>
         Gen.Select(Gen.Int[0, 60], Gen.Double[0, 1]).Select(static (bits, part) => (long)(Math.Pow(2, bits) * (1 + part))).Array[1, 200].Holds(times =>
         {
             var histogram = new LatencyHistogram();
@@ -226,9 +229,9 @@ public sealed class BenchCommandTests
             Assert.Equal((times.Length, sorted[^1]), (histogram.Count, histogram.Max));
         });
 
-    /// <summary>However the bytes arrive, with whatever kind of length.</summary>
+    /// <summary>Covers any fragmentation, with both Content-Length and chunked encoding.</summary>
     [Fact]
-    public void Answers_are_read_to_their_ends() =>
+    public void Responses_are_read_completely() =>
         Gen.Select(Gen.Int[0, 300].Array[1, 8], Gen.Int[1, 60], Gen.Bool).Holds((lengths, step, inPieces) =>
         {
             var text = new StringBuilder();
@@ -259,7 +262,7 @@ public sealed class BenchCommandTests
         },
     };
 
-    /// <summary>The next connection, once it has sent a request.</summary>
+    /// <summary>Accepts the next connection and waits until it has sent a request.</summary>
     private static async Task<TcpClient> AskedAsync(TcpListener listener)
     {
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
@@ -280,7 +283,7 @@ public sealed class BenchCommandTests
         }
     }
 
-    /// <summary>Gives a few bytes at a time.</summary>
+    /// <summary>A stream that returns a few bytes per read.</summary>
     private sealed class SlowStream(byte[] bytes, int step) : MemoryStream(bytes)
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>

@@ -20,19 +20,19 @@ public sealed class LeafLifeTests
     }
 
     [Fact]
-    public void New_root_renews_within_half_a_minute_or_at_once()
+    public void New_root_triggers_renewal_within_30_seconds_or_immediately()
     {
         _life.Accept(Certificate(100), "a", Start, 0);
         DateTimeOffset due = _life.DueAt("b", Start, 0.5, atOnce: false);
         Assert.Equal(Start.AddSeconds(15), due);
-        // The moment stays, however often it is asked for.
+        // The renewal time is stable across calls.
         Assert.Equal(due, _life.DueAt("b", Start.AddSeconds(3), 0.9, atOnce: false));
         Assert.Equal(Start, _life.DueAt("b", Start, 0.9, atOnce: true));
         Assert.Equal(Start.AddHours(60), _life.DueAt("", Start, 0.9, atOnce: true));
     }
 
     [Fact]
-    public void Refusals_move_the_next_attempt_away()
+    public void Rejections_delay_the_next_attempt()
     {
         _life.Accept(Certificate(100), "a", Start, 0);
         DateTimeOffset late = Start.AddHours(99);

@@ -9,7 +9,7 @@ public sealed class ExecutionOutputTests
     private readonly List<int> _pieces = [];
 
     [Fact]
-    public async Task Output_goes_out_in_full_pieces_and_a_rest()
+    public async Task Output_is_sent_in_full_chunks_and_a_remainder()
     {
         Task<bool> sending = Send(TimeSpan.FromHours(1));
         await _pipe.Writer.WriteAsync(new byte[10_000]);
@@ -19,7 +19,7 @@ public sealed class ExecutionOutputTests
     }
 
     [Fact]
-    public async Task Little_output_is_not_kept_for_long()
+    public async Task Small_output_is_flushed_promptly()
     {
         Task<bool> sending = Send(TimeSpan.FromHours(1));
         await _pipe.Writer.WriteAsync(new byte[3]);
@@ -35,7 +35,7 @@ public sealed class ExecutionOutputTests
     [InlineData(0)]
     [InlineData(-1)]
     [InlineData(20)]
-    public async Task Silence_gives_signs_of_life_but_no_flood(int milliseconds)
+    public async Task Idle_command_sends_rate_limited_heartbeats(int milliseconds)
     {
         long start = Environment.TickCount64;
         Task<bool> sending = Send(TimeSpan.FromMilliseconds(milliseconds));

@@ -41,7 +41,7 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
     [InlineData("{", "Error: failed to decode remote exec event: error=\"unexpected EOF\"")]
     [InlineData("""{"Prefix":"p","Session":"other"}""", "Debug: remote exec aborted, job spec missing")]
     [InlineData("""{"Prefix":"broken","Session":"s"}""", "Error: failed to decode remote exec spec: error=EOF")]
-    public async Task What_cannot_be_executed_is_logged(string order, string line)
+    public async Task Invalid_or_missing_job_is_logged(string order, string line)
     {
         _keys["broken/s/job"] = "";
         Fire(order);
@@ -50,7 +50,7 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Nothing_runs_on_when_the_agent_ends()
+    public async Task Agent_shutdown_kills_the_command_and_its_children()
     {
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         _keys["p/s/job"] = $$"""{"Command":"sleep 300 & echo $! $$ > {{mark}}.new; mv {{mark}}.new {{mark}}; wait","Wait":20000000}""";
@@ -65,7 +65,7 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
     }
 
     [Fact]
-    public async Task Command_goes_on_when_the_sender_is_gone()
+    public async Task Command_keeps_running_after_the_session_ends()
     {
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         _keys["p/s/job"] = $$"""{"Command":"while [ ! -e {{mark}} ]; do sleep 0.01; done; head -c 200000 /dev/zero; rm {{mark}}","Wait":20000000}""";

@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Agent.Execution;
 
-/// <summary>Keys that one session may write, and remembers in which order.</summary>
+/// <summary>A fake KV store that accepts writes from one session and records their order.</summary>
 internal sealed class StoredKeys
 {
     private readonly string _session;
@@ -25,7 +25,7 @@ internal sealed class StoredKeys
 
     public ConcurrentQueue<(string Key, string Value)> Written { get; } = new();
 
-    /// <summary>Whether only the leader has what is stored.</summary>
+    /// <summary>When true, only the leader has the stored keys, so stale reads miss them.</summary>
     public bool LeaderOnly { get; init; }
 
     /// <summary>False once the session has ended.</summary>

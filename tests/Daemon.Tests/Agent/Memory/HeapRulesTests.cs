@@ -12,7 +12,7 @@ public sealed class HeapRulesTests
     private TimeSpan _cpu;
 
     [Fact]
-    public void Deleted_data_goes_back_to_the_system()
+    public void Memory_of_deleted_data_is_returned_to_the_OS()
     {
         Assert.Equal(Enumerable.Repeat(HeapAction.Nothing, 7), Looks(7, committed: 700, live: 690));
         Assert.Equal(HeapAction.Collect, Look(committed: 700, live: 690));
@@ -26,7 +26,7 @@ public sealed class HeapRulesTests
     public void Small_heap_is_left_alone() => Assert.All(Looks(200, committed: 60, live: 10), Expect(HeapAction.Nothing));
 
     [Fact]
-    public void Small_idle_agent_trims_when_garbage_has_gathered()
+    public void Small_idle_agent_trims_when_garbage_has_accumulated()
     {
         Assert.Equal(HeapAction.Trim, Look(committed: 5, live: 2, allocated: 4));
         Assert.Equal(HeapAction.Nothing, Look(committed: 5, live: 2));
@@ -38,14 +38,14 @@ public sealed class HeapRulesTests
     }
 
     [Fact]
-    public void Agent_with_a_state_is_not_paused_to_rest()
+    public void Idle_agent_with_live_data_is_not_paused_for_a_trim()
     {
         Assert.Equal(HeapAction.Nothing, Look(committed: 40, live: 0, allocated: 30));
         Assert.All(Looks(20, committed: 40, live: 30), Expect(HeapAction.Nothing));
     }
 
     [Fact]
-    public void Heap_under_load_keeps_its_room()
+    public void Heap_under_load_keeps_its_headroom()
     {
         _fullCollections++;
         Assert.Equal(HeapAction.Trim, Look(committed: 300, live: 40, allocated: 50));
@@ -53,7 +53,7 @@ public sealed class HeapRulesTests
     }
 
     [Fact]
-    public void Busy_agent_is_paused_only_for_much_waste()
+    public void Busy_agent_is_paused_only_when_much_memory_is_wasted()
     {
         Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, allocated: 20, shareOfCore: 0.3));
         Assert.Equal(HeapAction.Nothing, Look(committed: 230, live: 100, shareOfCore: 0.02));
@@ -65,7 +65,7 @@ public sealed class HeapRulesTests
     }
 
     [Fact]
-    public void Large_heap_is_never_trimmed_and_rarely_searched()
+    public void Large_heap_is_never_trimmed_and_rarely_collected()
     {
         HeapAction[] looks = [.. Looks(4 * 60, committed: 9000, live: 2000)];
         Assert.DoesNotContain(HeapAction.Trim, looks);
@@ -73,7 +73,7 @@ public sealed class HeapRulesTests
     }
 
     [Fact]
-    public void Collections_of_others_count()
+    public void Full_GCs_by_the_runtime_postpone_forced_ones()
     {
         for (int minute = 0; minute < 20; minute++)
         {
@@ -83,7 +83,7 @@ public sealed class HeapRulesTests
     }
 
     [Fact]
-    public void The_heap_of_this_process_has_plausible_figures()
+    public void Heap_statistics_of_this_process_are_plausible()
     {
         GC.Collect();
         HeapState heap = HeapState.Now();
