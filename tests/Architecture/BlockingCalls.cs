@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 namespace Consul.Fast.Architecture.Tests;
 
 /// <summary>A call that blocks its thread until an external event occurs.</summary>
-/// <param name="Place">The <c>path::Type.Member</c> that contains the call.</param>
+/// <param name="Place">The <c>path::Member</c> that contains the call.</param>
 internal sealed record BlockingCall(string Place, string Kind, string What);
 
 /// <summary>Finds blocking framework calls, including those that only appear to be asynchronous.</summary>
