@@ -1,6 +1,8 @@
 namespace Consul.Fast.Storage.Generator.Tests;
 
-/// <summary>The code for configuration files and their dump, against stand-ins for the helpers it calls, which are not public.</summary>
+/// <summary>
+/// Tests the code generated for config file readers and the config dump. Compiles against stubs, because the real helpers are not public.
+/// </summary>
 public sealed class BlockTests
 {
     private const string Records = """
@@ -81,7 +83,7 @@ public sealed class BlockTests
         Host("[BlockReaders(typeof(Sample))] internal static partial class Host;"), StringComparison.Ordinal);
 
     [Fact]
-    public void Reader_written_by_hand_may_use_the_generated_one()
+    public void Handwritten_reader_can_call_the_generated_reader()
     {
         string code = Host("""
             [BlockReaders(typeof(Sample))]
@@ -91,7 +93,7 @@ public sealed class BlockTests
     }
 
     [Fact]
-    public void Dump_has_every_member_but_those_that_are_only_given() => Assert.Contains(
+    public void Dump_includes_all_members_except_input_only_fields() => Assert.Contains(
         """
             public static DebugGroup Sample(global::Sample.Sample value) => new(
             [

@@ -1,10 +1,10 @@
 namespace Consul.Fast.Storage.Generator.Tests;
 
-/// <summary>What requests and replies need beyond records.</summary>
+/// <summary>Tests the generator features that RPC requests and replies need beyond plain records.</summary>
 public sealed class CallTests
 {
     [Fact]
-    public void Fields_of_a_part_stand_among_those_of_the_structure()
+    public void Inline_fields_are_flattened_into_the_parent_struct()
     {
         var generated = Generated.From("""
             [ConsulStruct]
@@ -29,7 +29,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void Fields_of_a_base_class_stand_among_those_of_the_structure()
+    public void Base_class_fields_are_flattened_into_the_struct()
     {
         var generated = Generated.From("""
             [ConsulStruct]
@@ -55,7 +55,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void Metadata_stand_among_the_fields_of_a_reply()
+    public void Query_metadata_is_flattened_into_the_reply()
     {
         var generated = Generated.From("[ConsulStruct(IsReply = true)] public sealed record Sample(string Entries, string Zone);");
         Assert.Empty(generated.Errors);
@@ -85,7 +85,7 @@ public sealed class CallTests
     }
 
     [Fact]
-    public void Name_that_a_part_does_not_have_is_told()
+    public void Unknown_inline_field_name_is_reported()
     {
         var generated = Generated.From("""
             [ConsulStruct] public sealed record Sample([property: Inline("ID", "Nmae")] Part Part);

@@ -112,7 +112,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void What_is_read_with_nothing_set_becomes_the_shared_instance()
+    public void Zero_value_decodes_to_the_shared_None_instance()
     {
         var generated = Generated.From("""
             [ConsulStruct]
@@ -129,7 +129,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void What_may_be_missing_is_left_out_and_not_counted()
+    public void Omit_empty_fields_are_skipped_and_not_counted()
     {
         var generated = Generated.From("[ConsulStruct] public sealed record Sample(string A, [property: Field(OmitEmptyInMsgPack = true)] long B);");
         Assert.Empty(generated.Errors);
@@ -139,14 +139,14 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Names_that_mean_something_else_in_code_do_no_harm()
+    public void Field_names_may_match_keywords_and_locals()
     {
         var generated = Generated.From("[ConsulStruct] public sealed record Sample(string Default, string Reader, string Value, string Writer);");
         Assert.Empty(generated.Errors);
     }
 
     [Fact]
-    public void Codec_written_by_hand_stands()
+    public void Handwritten_codec_takes_precedence()
     {
         var generated = Generated.From("[ConsulStruct] public sealed record Sample(string Text); public static class SampleCodec;");
         Assert.Empty(generated.Files);
@@ -154,7 +154,7 @@ public sealed class CodecTests
     }
 
     [Fact]
-    public void Code_is_made_anew_only_when_a_declaration_changed()
+    public void Code_is_regenerated_only_when_a_declaration_changes()
     {
         const string declarations = "[ConsulStruct] public sealed record Sample(string Text); [ConsulStruct] public sealed record Other(long N);";
         Assert.Equal(0, Generated.Remade(declarations, declarations + " public sealed record Unmarked(string Text);"));

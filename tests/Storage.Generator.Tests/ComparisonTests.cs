@@ -19,7 +19,7 @@ public sealed class ComparisonTests
         """;
 
     [Fact]
-    public void Structures_and_their_parts_are_compared_by_content()
+    public void Structs_and_nested_structs_are_compared_by_value()
     {
         var generated = Generated.From(Records + Host + "}");
         Assert.Empty(generated.Errors);
@@ -33,7 +33,7 @@ public sealed class ComparisonTests
     }
 
     [Fact]
-    public void Comparison_written_by_hand_stands()
+    public void Handwritten_comparison_takes_precedence()
     {
         var generated = Generated.From(Records + Host + "private static bool Same(Part? left, Part? right) => true; }");
         Assert.Empty(generated.Errors);

@@ -1,6 +1,8 @@
 namespace Consul.Fast.Storage.Generator.Tests;
 
-/// <summary>Wrong declarations are told as such, where they stand, and never become code that does not compile.</summary>
+/// <summary>
+/// Checks that invalid declarations produce a diagnostic at their location, and never generate code that fails to compile.
+/// </summary>
 public sealed class FindingTests
 {
     [Theory]
@@ -29,7 +31,7 @@ public sealed class FindingTests
         "public sealed class Sample(int size) { public int Count { get; init; } = size; }",
         "CONSUL006 4: Sample needs a constructor without parameters, or one whose parameters are its first properties")]
     [InlineData("public sealed record Sample<T>(string Text);", "CONSUL001 4: Sample must be a type of its own, neither inside another nor generic")]
-    public void Wrong_declaration_is_told(string declaration, string finding)
+    public void Invalid_declaration_is_reported(string declaration, string finding)
     {
         var generated = Generated.From("[ConsulStruct]\n" + declaration);
         Assert.Equal([finding], generated.Findings);
@@ -38,7 +40,7 @@ public sealed class FindingTests
     }
 
     [Fact]
-    public void Class_that_asks_for_code_of_no_structure_is_told()
+    public void Reference_to_an_unmarked_type_is_reported()
     {
         var generated = Generated.From("[Comparisons(typeof(Plain))] static partial class Host; public sealed record Plain;");
         Assert.Equal(["CONSUL007 3: Host names Plain, which is not marked [ConsulStruct]"], generated.Findings);

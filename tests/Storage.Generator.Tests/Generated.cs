@@ -3,7 +3,7 @@ using Microsoft.CodeAnalysis.CSharp;
 
 namespace Consul.Fast.Storage.Generator.Tests;
 
-/// <summary>What the generator makes of some declarations, compiled against the project that it serves.</summary>
+/// <summary>The generator's output for a set of declarations, compiled against the project that uses the generator.</summary>
 internal sealed class Generated
 {
     private const string Usings = """
@@ -29,16 +29,16 @@ internal sealed class Generated
         Errors = [.. output.GetDiagnostics().Where(static d => d.Severity >= DiagnosticSeverity.Warning).Select(static d => d.ToString())];
     }
 
-    /// <summary>What the compiler has against the declarations and the generated code together.</summary>
+    /// <summary>Compiler errors and warnings for the declarations and the generated code.</summary>
     public IReadOnlyList<string> Errors { get; }
 
-    /// <summary>What the generator has against the declarations.</summary>
+    /// <summary>The generator's diagnostics for the declarations.</summary>
     public IReadOnlyList<string> Findings =>
         [.. _result.Diagnostics.Select(static f => $"{f.Id} {f.Location.GetLineSpan().StartLinePosition.Line}: {f.GetMessage()}")];
 
     public IReadOnlyList<string> Files => [.. _result.GeneratedTrees.Select(static tree => Path.GetFileName(tree.FilePath))];
 
-    /// <param name="declarations">In the namespace Sample.</param>
+    /// <param name="declarations">Source code to place in the Sample namespace.</param>
     public static Generated From(string declarations) => FromFile(Usings + declarations);
 
     public static Generated FromFile(string file)
@@ -48,7 +48,9 @@ internal sealed class Generated
         return new Generated(driver.GetRunResult(), output);
     }
 
-    /// <summary>How many outputs were made anew after <paramref name="declarations"/> were followed by <paramref name="next"/>.</summary>
+    /// <summary>
+    /// Returns the number of outputs regenerated when <paramref name="declarations"/> is changed to <paramref name="next"/>.
+    /// </summary>
     public static int Remade(string declarations, string next)
     {
         CSharpCompilation compilation = Compile(Usings + declarations);
@@ -60,7 +62,7 @@ internal sealed class Generated
             .Count(static output => output.Reason is IncrementalStepRunReason.Modified or IncrementalStepRunReason.New);
     }
 
-    /// <summary>The generated file of that name.</summary>
+    /// <summary>The contents of the named generated file.</summary>
     public string this[string file] =>
         _result.GeneratedTrees.Single(tree => Path.GetFileName(tree.FilePath) == file).ToString().ReplaceLineEndings("\n");
 

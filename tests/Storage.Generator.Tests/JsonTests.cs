@@ -1,6 +1,6 @@
 namespace Consul.Fast.Storage.Generator.Tests;
 
-/// <summary>The code for JSON, against stand-ins for the helpers it calls, which are not public.</summary>
+/// <summary>Tests the generated JSON code. Compiles against stubs, because the real helpers are not public.</summary>
 public sealed class JsonTests
 {
     private const string Helpers = """
@@ -55,7 +55,7 @@ public sealed class JsonTests
         """;
 
     [Fact]
-    public void Fields_are_shown_in_their_declared_order()
+    public void Fields_are_written_in_declaration_order()
     {
         string code = Host("[JsonWriters(typeof(Sample))] internal static partial class Host;");
         Assert.Contains(
@@ -73,7 +73,7 @@ public sealed class JsonTests
     }
 
     [Fact]
-    public void Fields_of_a_part_may_be_shown_as_users_write_them()
+    public void Inline_fields_are_written_in_their_input_format()
     {
         string code = Host("""
             [ConsulStruct] public sealed record Outer([property: Inline("Delay", "Part", IfSet = true)] Sample Inner);
@@ -87,7 +87,7 @@ public sealed class JsonTests
     }
 
     [Fact]
-    public void Fields_are_read_by_all_their_names()
+    public void Fields_are_read_by_name_and_alias()
     {
         string code = Host("[JsonReaders(typeof(Sample))] internal static partial class Host;");
         Assert.Contains("fields.Lenient();", code, StringComparison.Ordinal);
@@ -99,7 +99,7 @@ public sealed class JsonTests
     }
 
     [Fact]
-    public void Reader_written_by_hand_may_use_the_generated_one()
+    public void Handwritten_reader_can_call_the_generated_reader()
     {
         string code = Host("""
             [JsonReaders(typeof(Sample))]

@@ -64,7 +64,7 @@ public sealed class ProtobufTests
         """;
 
     [Fact]
-    public void Fields_with_numbers_are_written_in_their_order()
+    public void Fields_are_written_in_field_number_order()
     {
         var generated = Generated.From("""
             [ConsulStruct(RaftIndex = 7, EnterpriseMeta = 9)]
@@ -84,7 +84,7 @@ public sealed class ProtobufTests
     }
 
     [Fact]
-    public void Number_given_twice_is_refused()
+    public void Duplicate_field_number_is_rejected()
     {
         var generated = Generated.From(
             "[ConsulStruct] public sealed record Sample([property: Field(Number = 1)] long A, [property: Field(Number = 1)] long B);");

@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.Tests;
 
-/// <summary>Commands written by hand.</summary>
+/// <summary>Builds manually encoded Raft commands.</summary>
 internal static class CommandBytes
 {
     public delegate void BodyWriter(MsgPackWriter writer);

@@ -3,7 +3,7 @@ using Consul.Fast.Net.MsgPack;
 
 namespace Consul.Fast.Storage.Tests;
 
-/// <summary>Msgpack objects as text with map keys in order, to compare contents whatever the order of free-form maps.</summary>
+/// <summary>Formats msgpack values as text with sorted map keys, so that comparisons ignore the order of free-form maps.</summary>
 internal static class MsgPackText
 {
     public static string Of(ReadOnlySpan<byte> encoded)
@@ -15,7 +15,7 @@ internal static class MsgPackText
         return text;
     }
 
-    /// <summary>All objects inside a byte string.</summary>
+    /// <summary>Formats all values nested in a byte string.</summary>
     public static string OfWrapped(ReadOnlySpan<byte> encoded)
     {
         var outer = new MsgPackReader(encoded);
@@ -42,7 +42,7 @@ internal static class MsgPackText
                 return reader.ReadFloat64().ToString("R") + "f";
             case MsgPackKind.Raw:
                 ReadOnlySpan<byte> raw = reader.ReadBytesInPlace(out _);
-                // No text begins with such a byte: it is an object inside a byte string.
+                // No text starts with a map header byte, so this is an encoded value nested in a byte string.
                 return unwraps && raw is [>= 0x80 and < 0x90 or 0xde, ..] ? Of(raw) : '"' + Encoding.Latin1.GetString(raw) + '"';
             case MsgPackKind.Array:
                 var items = new List<string>();

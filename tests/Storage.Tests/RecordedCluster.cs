@@ -6,7 +6,7 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Storage.Tests;
 
-/// <summary>A log recorded from a real cluster, and the snapshot that the cluster made of it.</summary>
+/// <summary>A Raft log recorded from a real Consul cluster, and that cluster's snapshot of it.</summary>
 internal static class RecordedCluster
 {
     private static readonly Lazy<IReadOnlyList<LogEntry>> Entries = new(static () => ReadLog("log.jsonl.gz"));
@@ -18,17 +18,17 @@ internal static class RecordedCluster
 
     public static byte[] State => Snapshot.Value;
 
-    /// <summary>The archive that holds it.</summary>
+    /// <summary>The path of the snapshot archive.</summary>
     public static string SnapshotFile => PathOf("snapshot.tgz");
 
-    /// <summary>The log of a server that was used for its service mesh.</summary>
+    /// <summary>The Raft log of a server with service mesh activity.</summary>
     public static IReadOnlyList<LogEntry> MeshLog => MeshEntries.Value;
 
     public static byte[] MeshState => MeshSnapshot.Value;
 
     public static string TextOf(string name) => Encoding.UTF8.GetString(BytesOf(name));
 
-    /// <summary>The content of a compressed file.</summary>
+    /// <summary>Returns the decompressed contents of a test vector file.</summary>
     public static byte[] BytesOf(string name)
     {
         using FileStream file = File.OpenRead(PathOf(name));

@@ -1,13 +1,13 @@
 namespace Consul.Fast.Storage.Tests;
 
-/// <summary>A directory of its own for one test, removed at its end.</summary>
+/// <summary>A temporary directory for one test, deleted on dispose.</summary>
 internal sealed class TemporaryDirectory : IDisposable
 {
     public string Path { get; } = Directory.CreateTempSubdirectory("consul-fast-storage-").FullName;
 
     public string Sub(string name) => System.IO.Path.Combine(Path, name);
 
-    /// <summary>Copies a directory with all below it, as a crash would leave it.</summary>
+    /// <summary>Copies a directory recursively, capturing the state that a crash would leave.</summary>
     public static void Copy(string from, string to)
     {
         if (Directory.Exists(to)) Directory.Delete(to, recursive: true);

@@ -26,7 +26,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Stale_read_is_refused() =>
+    public void Stale_read_is_rejected() =>
         AssertVerdict(
             Verdict.Refused,
             Write("a", 0, 1),
@@ -34,7 +34,7 @@ public class LinearizabilityTests
             Read("a", 4, 5));
 
     [Fact]
-    public void Read_that_goes_back_is_refused_although_the_write_still_runs() =>
+    public void Non_monotonic_read_is_rejected_even_with_the_write_in_flight() =>
         AssertVerdict(
             Verdict.Refused,
             Write("a", 0, 1),
@@ -43,7 +43,7 @@ public class LinearizabilityTests
             Read("a", 5, 6));
 
     [Fact]
-    public void Lost_update_is_refused()
+    public void Lost_update_is_rejected()
     {
         AssertVerdict(
             Verdict.Refused,
@@ -58,10 +58,10 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Value_from_nowhere_is_refused() => AssertVerdict(Verdict.Refused, Write("a", 0, 1), Read("x", 2, 3));
+    public void Read_of_a_never_written_value_is_rejected() => AssertVerdict(Verdict.Refused, Write("a", 0, 1), Read("x", 2, 3));
 
     [Fact]
-    public void Compare_and_set_follows_the_value_it_found()
+    public void Compare_and_set_result_must_match_the_current_value()
     {
         AssertVerdict(
             Verdict.Linearizable,
@@ -80,9 +80,9 @@ public class LinearizabilityTests
         Operation lost = Write("b", 2, Operation.Never);
         AssertVerdict(Verdict.Linearizable, Write("a", 0, 1), lost, Read("a", 3, 4), Read("b", 50, 51));
         AssertVerdict(Verdict.Linearizable, Write("a", 0, 1), lost, Read("a", 3, 4), Read("a", 50, 51));
-        // It happened once and was replaced: it cannot happen again.
+        // A write that took effect and was overwritten cannot take effect again.
         AssertVerdict(Verdict.Refused, Write("a", 0, 1), lost, Read("b", 3, 4), Write("c", 5, 6), Read("c", 7, 8), Read("b", 9, 10));
-        // Not before it was begun.
+        // A write cannot take effect before it is invoked.
         AssertVerdict(Verdict.Refused, Read("b", 0, 1), lost);
     }
 
@@ -97,23 +97,23 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Unknown_changes_explain_one_another()
+    public void Writes_with_unknown_outcome_can_explain_later_results()
     {
         Operation write = Write("a", 0, Operation.Never);
         Operation set = Set("a", "b", true, 1, Operation.Never);
         AssertVerdict(Verdict.Linearizable, write, set, Read(null, 2, 3), Read("b", 4, 5));
         AssertVerdict(Verdict.Refused, set, Read("b", 4, 5));
-        // Nobody reads the value of the lost write, but it is why the other failed.
+        // No read returns the lost write's value, but that write explains the failed check-and-set.
         AssertVerdict(Verdict.Linearizable, Write("x", 0, 1), Write("y", 2, Operation.Never), Set("x", "z", false, 3, 4));
         AssertVerdict(Verdict.Linearizable, Write("y", 2, Operation.Never), Read("y", 3, 4), Write("x", 5, 6), Set("x", "z", true, 7, 8));
     }
 
     [Fact]
-    public void Unknown_read_says_nothing() =>
+    public void Read_with_unknown_outcome_is_ignored() =>
         AssertVerdict(Verdict.Linearizable, Write("a", 0, 1), new Operation(1, OperationKind.Read, "k", null, null, true, 2, Operation.Never));
 
     [Fact]
-    public void Keys_are_separate_and_the_bad_one_is_named()
+    public void Keys_are_checked_separately_and_the_failing_key_is_reported()
     {
         HistoryCheck check = Linearizability.Check(
             [Write("a", 0, 1), Read("a", 2, 3), Write("b", 0, 1) with { Key = "q" }, Read("a", 2, 3) with { Key = "q" }]);
@@ -123,7 +123,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Refused_history_is_printed_small()
+    public void Rejected_history_is_minimized_for_printing()
     {
         List<Operation> history = HistoryMaker.Make(seed: 5, clients: 5, operations: 2000, unknownPerMille: 20);
         Operation[] cut = [.. history.Where(o => o is { Kind: OperationKind.Read, Value: not null })];
@@ -136,9 +136,9 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public void Exhausted_search_is_undecided_and_never_good()
+    public void Exhausted_search_budget_gives_an_undecided_verdict()
     {
-        // All overlap, and the last read has an impossible value: every order has to be tried.
+        // All operations overlap and the last read returns an impossible value, so every order must be tried.
         List<Operation> history = [.. Enumerable.Range(0, 24).Select(i => Write($"v{i}", i, 1000 + i))];
         history.AddRange(Enumerable.Range(0, 24).Select(i => Read($"v{i}", 100 + i, 1100 + i)));
         history.Add(Read("v1", 2000, 2001));
@@ -146,13 +146,13 @@ public class LinearizabilityTests
         HistoryCheck check = Linearizability.Check(history, budget: 1000);
         Assert.Equal(Verdict.Undecided, check.Verdict);
         Assert.Equal("k", check.Key);
-        // A refusal elsewhere is certain all the same.
+        // A violation on another key is still reported.
         history.AddRange([Write("a", 0, 1) with { Key = "z" }, Read("b", 2, 3) with { Key = "z" }]);
         Assert.Equal(Verdict.Refused, Linearizability.Check(history, budget: 1000).Verdict);
     }
 
     [Fact]
-    public void Same_verdict_as_trying_all_orders()
+    public void Verdict_matches_a_brute_force_search()
     {
         Dictionary<Verdict, int> verdicts = [];
         for (int seed = 0; seed < 10000; seed++)
@@ -164,7 +164,7 @@ public class LinearizabilityTests
             verdicts[expected] = verdicts.GetValueOrDefault(expected) + 1;
         }
 
-        // Both happen often enough to mean something.
+        // Both verdicts must be frequent enough for the comparison to be meaningful.
         Assert.All([Verdict.Linearizable, Verdict.Refused], v => Assert.InRange(verdicts[v], 1000, 9000));
     }
 
@@ -172,7 +172,7 @@ public class LinearizabilityTests
     [InlineData(16, 20_000, 0)]
     [InlineData(16, 20_000, 100)]
     [InlineData(5, 20_000, 300)]
-    public void Long_histories_take_little_search(int clients, int operations, int unknownPerMille)
+    public void Long_histories_visit_few_search_states(int clients, int operations, int unknownPerMille)
     {
         List<Operation> history = HistoryMaker.Make(11, clients, operations, unknownPerMille);
         HistoryCheck check = Linearizability.Check(history);
@@ -181,7 +181,7 @@ public class LinearizabilityTests
     }
 
     [Fact]
-    public async Task Recorder_takes_operations_of_many_threads()
+    public async Task Recorder_is_thread_safe()
     {
         Recorder recorder = new();
         Lock register = new();

@@ -2,7 +2,7 @@ using Consul.Fast.Tests.Harness.History;
 
 namespace Consul.Fast.Simulation.Tests.History;
 
-/// <summary>The definition of linearizability tried out on all orders, with nothing clever; for a handful of operations.</summary>
+/// <summary>A brute-force linearizability check that tries every order. Only for a handful of operations.</summary>
 internal static class NaiveSearch
 {
     public static bool IsLinearizable(Operation[] history) => Search([.. history], null);

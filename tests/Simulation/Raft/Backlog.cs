@@ -4,8 +4,8 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// What waits for a machine that stands still. When it goes on, timers, messages and the ends of its own doings come in any order
-/// among each other, and messages, which come by many connections, in any order at all; its own doings end as they began.
+/// The work queued for a paused server. On resume, timers, messages and completions of local work run in random order relative to each
+/// other. Messages arrive on many connections, so they may also be shuffled. Local completions keep their order.
 /// </summary>
 internal sealed class Backlog(SeededRandom random)
 {
@@ -20,7 +20,7 @@ internal sealed class Backlog(SeededRandom random)
 
     public void KeepTick(Action action) => _tick = action;
 
-    /// <summary>Decides on the order.</summary>
+    /// <summary>Chooses the order in which the queued work runs.</summary>
     public void Open()
     {
         bool tickFirst = random.Below(2) == 0;

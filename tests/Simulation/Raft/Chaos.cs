@@ -5,8 +5,8 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// Does to a cluster what the world does, at random times, and finally repairs everything. Every run leaves out some kinds of
-/// harm, so that the others are not always disturbed by them.
+/// Injects faults into a cluster at random times, and finally heals them. Each run omits some fault types, so that the remaining types are
+/// also tested without interference.
 /// </summary>
 internal sealed class Chaos
 {
@@ -26,7 +26,7 @@ internal sealed class Chaos
         Add(3, () => WithLeader(leader => Crash(leader, Duration())));
         Add(2, () => _cluster.Pick().Pause(Duration()));
         Add(2, () => WithLeader(leader => leader.Pause(Duration())));
-        // Long enough for another to lead and to change things.
+        // Long enough for a new leader to be elected and apply changes.
         Add(3, () => WithLeader(leader => leader.Pause(TimeSpan.FromMilliseconds(2500 + _random.Below(3000)))));
         Add(3, SplitNetwork);
         Add(3, CutOneWay);
@@ -60,7 +60,7 @@ internal sealed class Chaos
         HarmForEver();
     }
 
-    /// <summary>All servers up, all disks good, the network whole.</summary>
+    /// <summary>Restarts all servers, repairs all disks and heals the network.</summary>
     public void Heal()
     {
         _stopped = true;
@@ -79,7 +79,7 @@ internal sealed class Chaos
         }
     }
 
-    /// <summary>A kind of harm with a weight; left out in some runs.</summary>
+    /// <summary>Registers a fault type with a weight. Some runs omit it at random.</summary>
     private void Add(int weight, Action harm)
     {
         if (_random.Below(3) == 0) return;
@@ -163,13 +163,13 @@ internal sealed class Chaos
         ConfigurationChange change = new((ConfigurationChangeKind)_random.Below(4), member.Id, member.Address);
         if (_cluster.Leader is not { } leader) return;
         bool takesVote = change.Kind is ConfigurationChangeKind.Demote or ConfigurationChangeKind.Remove;
-        // A leader that takes its own vote away and then loses leadership no longer stands for election, yet its longer log
-        // keeps the other of two from winning: known of this protocol version, so more voters have to be left.
+        // A leader that demotes or removes itself and then loses leadership cannot run for election, yet its longer log keeps a single
+        // remaining voter from winning. This is a known limitation of this protocol version, so more voters must remain.
         if (takesVote && member == leader && ConfigurationRules.CountVoters(leader.Core.Latest.Configuration) < 4) return;
         leader.Change(change);
     }
 
-    /// <summary>The leader goes down while its change is on the way to disks.</summary>
+    /// <summary>Crashes the leader while its configuration change is still being persisted.</summary>
     private void ChangeMemberAndCrash()
     {
         if (_cluster.Leader is not { } leader) return;
@@ -177,7 +177,7 @@ internal sealed class Chaos
         _cluster.Time.After(TimeSpan.FromMicroseconds(_random.Below(8000)), () => Crash(leader, Duration()));
     }
 
-    /// <summary>A server comes back under another address, and whoever leads then writes that down.</summary>
+    /// <summary>Restarts a server with a new address, which the leader at that time writes to the configuration.</summary>
     private void Move()
     {
         SimServer server = _cluster.Pick();
@@ -192,6 +192,6 @@ internal sealed class Chaos
 
     private ulong Sometimes(ulong upTo) => _random.Below(3) == 0 ? 0 : _random.Below(upTo);
 
-    /// <summary>Mostly shorter than an election takes, sometimes long enough for several.</summary>
+    /// <summary>Returns a fault duration: usually shorter than an election, sometimes long enough for several.</summary>
     private TimeSpan Duration() => TimeSpan.FromMilliseconds(100 + _random.Below(_random.Below(3) == 0 ? 8000u : 1800u));
 }

@@ -4,12 +4,12 @@ using Consul.Fast.Consensus.Core;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// What was ever committed by a leader, once for all servers and lives, and what must hold of it: every server commits and
-/// applies exactly this, and every later leader has it.
+/// Records every entry that any leader committed, across all servers and restarts. Checks that every server commits and applies exactly
+/// these entries, and that every later leader has them.
 /// </summary>
 internal sealed class CommitLedger(SimCluster cluster)
 {
-    // The entry of index i is at i - 1.
+    // The entry with log index i is at position i - 1.
     private readonly List<Line> _lines = [];
     private readonly Dictionary<ulong, string> _leaders = [];
     private readonly HashSet<ulong> _termsWithCommits = [];
@@ -18,12 +18,12 @@ internal sealed class CommitLedger(SimCluster cluster)
     /// <summary>Highest index that any leader has committed.</summary>
     public ulong CommitIndex => (ulong)_lines.Count;
 
-    /// <summary>Terms that had a leader.</summary>
+    /// <summary>The number of terms that had a leader.</summary>
     public int Leaders => _leaders.Count;
 
     public bool HasCommitOf(ulong term) => _termsWithCommits.Contains(term);
 
-    /// <summary>One leader per term, and it holds everything that leaders before it have committed.</summary>
+    /// <summary>Checks that a term has at most one leader, and that the leader has every entry committed in earlier terms.</summary>
     public void OnLeader(SimServer server)
     {
         ulong term = server.Core.Term;
@@ -36,7 +36,7 @@ internal sealed class CommitLedger(SimCluster cluster)
         for (ulong index = astray ? 1 : server.Core.SnapshotIndex + 1; index <= CommitIndex; index++)
         {
             Line line = _lines[(int)index - 1];
-            // What a user restores takes the place of everything up to its term.
+            // A user restore replaces everything committed up to its term.
             if (line.CommittedIn >= term || (astray && line.CommittedIn <= server.Core.SnapshotTerm)) continue;
             if (!server.Core.TryTermAt(index, out ulong held) || held != line.Term)
             {
@@ -47,12 +47,14 @@ internal sealed class CommitLedger(SimCluster cluster)
     }
 
     /// <summary>
-    /// True when a snapshot ends where the ledger has it. Only one that a user restores can do otherwise: until something after it
-    /// is committed, it is the leader's alone, and without that leader it is as if it had never been.
+    /// Returns true if the snapshot's last index and term match the ledger. Only a user-restored snapshot can mismatch: until a later entry
+    /// is committed, it exists only on the leader and is lost with that leader.
     /// </summary>
     public bool IsOfThis(ulong index, ulong term) => index == 0 || (index <= CommitIndex && _lines[(int)index - 1].Term == term);
 
-    /// <summary>All servers apply the same entries, without gaps, and only what is committed and on their disk.</summary>
+    /// <summary>
+    /// Checks that all servers apply the same entries, without gaps, and only entries that are committed and on their own disk.
+    /// </summary>
     public void OnApply(SimServer server, LogEntry entry)
     {
         if (entry.Index != server.AppliedIndex + 1)
@@ -79,7 +81,7 @@ internal sealed class CommitLedger(SimCluster cluster)
         }
     }
 
-    /// <summary>The same applied prefix gives the same state.</summary>
+    /// <summary>Checks that applying the same log prefix produces the same state.</summary>
     public void OnState(SimServer server)
     {
         if (server.AppliedIndex == 0) return;
@@ -88,7 +90,7 @@ internal sealed class CommitLedger(SimCluster cluster)
         if (line.State != server.Machine.State) throw new InvariantException($"{server.Id} has another state at {server.AppliedIndex}");
     }
 
-    /// <summary>After every step of a server.</summary>
+    /// <summary>Checks the invariants after each step of a server.</summary>
     public void OnStep(SimServer server)
     {
         RaftCore core = server.Core;
@@ -110,13 +112,13 @@ internal sealed class CommitLedger(SimCluster cluster)
     }
 
     /// <summary>
-    /// Once a server that started says that its state is complete, stale reads show all that they showed before. A user's restore
-    /// may take something back.
+    /// Checks that once a restarted server reports its state as complete, stale reads are at least as new as before the restart. A user
+    /// restore may roll state back.
     /// </summary>
     private void CheckStaleReads(SimServer server, RaftCore core)
     {
         bool served = core.Witness is { } witness && server.AppliedIndex >= witness.Index;
-        // A snapshot's state is there before the snapshot is stored, and goes again when that fails.
+        // A snapshot is restored into the FSM before it is persisted, and is rolled back if persisting fails.
         if (!served || server.IsReplacingState || server.HearsPast || cluster.Shape.Restores) return;
         if (server.AppliedIndex < server.Record.Shown)
         {
@@ -126,7 +128,7 @@ internal sealed class CommitLedger(SimCluster cluster)
         server.Record.Shown = server.AppliedIndex;
     }
 
-    /// <summary>A term exists because somebody stood for election in it, and for no other reason.</summary>
+    /// <summary>Checks that every term was started by a candidate.</summary>
     private void CheckNewTerm(SimServer server, RaftCore core)
     {
         bool stands = core.HardState.VoteTerm == core.Term && core.HardState.VotedFor == server.Address;
@@ -136,7 +138,7 @@ internal sealed class CommitLedger(SimCluster cluster)
 
     private void OnCommit(SimServer server, RaftCore core)
     {
-        // A user's snapshot counts as committed where it is, and is committed with the first entry after it.
+        // A user-restored snapshot is treated as committed locally, but commits cluster-wide only with the next entry.
         if (core.CommitIndex == core.SnapshotIndex && cluster.Shape.Restores && !IsOfThis(core.SnapshotIndex, core.SnapshotTerm)) return;
         ulong known = CommitIndex;
         for (ulong index = Math.Min(server.Record.CommitIndex, known) + 1; index <= core.CommitIndex; index++)
@@ -159,7 +161,7 @@ internal sealed class CommitLedger(SimCluster cluster)
             }
             else if (_lines[(int)index - 1].Term == 0)
             {
-                // A leader before the restore learns late that this was committed in its term, and then replaced.
+                // A leader from before the restore learns late that this entry was committed in its term and then replaced.
                 _lines[(int)index - 1] = new Line(term, server.Record.Term);
             }
             else if (_lines[(int)index - 1].Term != term && index > server.Record.CommitIndex)
@@ -173,7 +175,7 @@ internal sealed class CommitLedger(SimCluster cluster)
     }
 
     /// <summary>
-    /// What is new to all is committed by a leader, whose term's it is, and is on the disks of a majority of its voters.
+    /// Checks that a newly committed entry was committed by the leader of the entry's term, and is durable on a quorum of its voters.
     /// </summary>
     private void CheckRightToCommit(SimServer server, RaftCore core)
     {
@@ -200,12 +202,12 @@ internal sealed class CommitLedger(SimCluster cluster)
     {
         public ulong Term => term;
 
-        /// <summary>Term of the leader that committed it.</summary>
+        /// <summary>The term of the leader that committed the entry.</summary>
         public ulong CommittedIn => committedIn;
 
         public LogEntry? Entry { get; set; }
 
-        /// <summary>State of every machine that has applied it.</summary>
+        /// <summary>The FSM state after applying the entry, which must be the same on every server.</summary>
         public ulong? State { get; set; }
     }
 }

@@ -2,7 +2,7 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>Disks that now and then have no room for entries, while term and vote still get through.</summary>
+/// <summary>Simulates disks that occasionally have no space for log entries but can still persist the term and vote.</summary>
 internal sealed class LimitHarm(SimCluster cluster, SeededRandom random)
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(4);

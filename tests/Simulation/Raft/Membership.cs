@@ -2,10 +2,10 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>What a leader does about its configuration when it learns of the others by gossip.</summary>
+/// <summary>Simulates how a leader reconciles the Raft configuration with gossip membership.</summary>
 internal static class Membership
 {
-    /// <summary>Writes down one address that is not true any more.</summary>
+    /// <summary>Updates one stale server address in the configuration.</summary>
     public static void CorrectAddresses(SimCluster cluster, SimServer leader)
     {
         foreach (RaftServer member in leader.Core.Latest.Configuration.Servers)

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>Checks what a core lets out, at the moment it does.</summary>
+/// <summary>Checks the output of a Raft core as it is emitted.</summary>
 internal sealed class OutputChecks(SimCluster cluster)
 {
     private readonly Dictionary<(ulong Index, ulong Term), (LogEntry Entry, ulong PrevTerm)> _entries = [];
@@ -15,21 +15,23 @@ internal sealed class OutputChecks(SimCluster cluster)
         foreach (PeerReply reply in output.Replies) CheckReply(server, (SimCall)reply.Token, reply.Response);
         foreach (PeerRequest request in output.Requests)
         {
-            // A question about a candidacy speaks of a term that may never be.
+            // A pre-vote request carries a term that may never start.
             if (request.Request is not PreVoteRequest) CheckTerm(server, request.Request.Term);
             if (request.Request is TimeoutNowRequest) CheckHandOver(server, request.Peer.Id);
             if (request.Request is VoteRequest vote) CheckVote(server, vote.Term, vote.Candidate);
         }
     }
 
-    /// <summary>A snapshot from elsewhere is ahead of the state it replaces.</summary>
+    /// <summary>Checks that an installed snapshot is ahead of the state it replaces.</summary>
     public void OnRestore(SimServer server, ulong index)
     {
         bool astray = !cluster.Ledger.IsOfThis(server.Core.SnapshotIndex, server.Core.SnapshotTerm);
         if (index <= server.AppliedIndex && !astray) throw new InvariantException($"{server.Id} goes back to a snapshot of {index}, applied is {server.AppliedIndex}");
     }
 
-    /// <summary>A leader alone may use an index again when the entry was never durable: nobody else saw it.</summary>
+    /// <summary>
+    /// Forgets a leader's non-durable entries. A single-server leader may reuse their indexes, because no other server saw them.
+    /// </summary>
     public void OnWriteFailed(SimServer server)
     {
         if (!server.Leads) return;
@@ -42,7 +44,7 @@ internal sealed class OutputChecks(SimCluster cluster)
         ulong prevIndex = 0;
         foreach (LogEntry entry in entries)
         {
-            // The entry may be replaced within the same output; what is before it then is not what it was appended to.
+            // The entry may be replaced within the same output, in which case the log's previous entry is not the one it was appended to.
             if (prevIndex + 1 != entry.Index && !server.Core.TryTermAt(entry.Index - 1, out prevTerm)) prevTerm = 0;
             if (entry.Index == 1) prevTerm = 0;
             OnAppend(server, entry, prevTerm);
@@ -52,7 +54,10 @@ internal sealed class OutputChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>Index and term name one entry with one predecessor: logs that agree there agree on everything before.</summary>
+    /// <summary>
+    /// Checks log matching: an index and term identify one entry with one predecessor, so logs that agree there agree on all earlier
+    /// entries.
+    /// </summary>
     private void OnAppend(SimServer server, LogEntry entry, ulong prevTerm)
     {
         if (_entries.TryAdd((entry.Index, entry.Term), (entry, prevTerm))) return;
@@ -68,7 +73,9 @@ internal sealed class OutputChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>One change at a time, of one voter at most, and none before something of the leader's own term is committed.</summary>
+    /// <summary>
+    /// Checks that configuration changes happen one at a time, affect at most one voter, and wait for a commit in the leader's own term.
+    /// </summary>
     private void CheckChange(SimServer server, LogEntry entry)
     {
         ServerRecord before = server.Record;
@@ -108,7 +115,7 @@ internal sealed class OutputChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>Who is told to stand for election has everything that the leader has, and may win.</summary>
+    /// <summary>Checks that the target of a leadership transfer is a voter and has all of the leader's entries.</summary>
     private void CheckHandOver(SimServer server, string targetId)
     {
         if (!server.Core.Latest.Configuration.IsVoter(targetId)) throw new InvariantException($"{server.Id} hands over to {targetId}, not a voter");
@@ -126,7 +133,7 @@ internal sealed class OutputChecks(SimCluster cluster)
         throw new InvariantException($"{server.Id} says that it stored entry {request.LastIndex} of term {term}, which never was on its disk");
     }
 
-    /// <summary>A server votes for one candidate per term, also across crashes, and only once that is on its disk.</summary>
+    /// <summary>Checks that a server votes for one candidate per term, even across crashes, and only after the vote is durable.</summary>
     private void CheckVote(SimServer server, ulong term, string candidate)
     {
         HardState durable = server.Disk.HardState;
@@ -141,7 +148,7 @@ internal sealed class OutputChecks(SimCluster cluster)
         }
     }
 
-    /// <summary>Nobody promises anything in a term that a crash could make it forget; a refusal promises nothing.</summary>
+    /// <summary>Checks that the term is durable before a server makes any promise in it. A rejection promises nothing.</summary>
     private static void CheckTerm(SimServer server, ulong term)
     {
         if (server.Disk.HardState.Term < term)

@@ -1,8 +1,8 @@
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// Seeded runs of whole clusters. A failure names its seed and shape; <c>RAFT_SEED=n</c> in the environment runs that one alone,
-/// <c>RAFT_SEEDS=n</c> runs more of them. See docs/raft-simulation.md.
+/// Seeded simulations of whole clusters. A failure reports its seed and shape. Set <c>RAFT_SEED=n</c> to run only that seed, or
+/// <c>RAFT_SEEDS=n</c> to run more seeds. See docs/raft-simulation.md.
 /// </summary>
 public class RaftSimulationTests
 {

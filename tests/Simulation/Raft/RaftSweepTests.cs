@@ -4,8 +4,8 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// Runs as many seeds as wanted through all shapes and names every one that fails: <c>RAFT_SWEEP=first-last</c>. Without that
-/// in the environment it runs a few, so that it is known to work. See docs/raft-simulation.md.
+/// Runs the seed range in <c>RAFT_SWEEP=first-last</c> against all shapes and reports every failure. Without the variable, runs a few seeds
+/// as a smoke test. See docs/raft-simulation.md.
 /// </summary>
 public class RaftSweepTests(ITestOutputHelper output)
 {
@@ -43,7 +43,7 @@ public class RaftSweepTests(ITestOutputHelper output)
         }
     }
 
-    /// <summary>What the runs of a shape came to: a fault that keeps everything from happening would show here.</summary>
+    /// <summary>Statistics for the runs of one shape. They would reveal an injected fault that prevents all progress.</summary>
     private sealed class Totals
     {
         private long _runs;

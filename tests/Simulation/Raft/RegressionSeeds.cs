@@ -1,8 +1,8 @@
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// Runs that once failed, or that show a defect when it is put back. Changes of the simulator or of the core lead a seed another
-/// way in time; the defects themselves are kept in <see cref="Mutations.Defects"/> where a text can stand for them.
+/// Seeds that once failed, or that expose a bug if it is reintroduced. Changes to the simulator or the core alter what a seed does over
+/// time, so bugs that can be expressed as a source replacement are also kept in <see cref="Mutations.Defects"/>.
 /// </summary>
 public class RegressionSeeds
 {

@@ -3,10 +3,10 @@ using Consul.Fast.Tests.Harness.History;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>Somebody who replaces the whole state; to every register, that is one more write.</summary>
+/// <summary>Simulates an operator who restores a snapshot. The history records the restore as one write to each register.</summary>
 internal static class RestoringUser
 {
-    /// <summary>Stands in the history for whoever restores.</summary>
+    /// <summary>The client ID of restores in the history.</summary>
     private const int Client = 99;
 
     public static void Restore(SimCluster cluster, SimServer leader, SeededRandom random)

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>What the checks remember of a server from its step before.</summary>
+/// <summary>A server's state after its previous step, kept for the invariant checks.</summary>
 internal sealed class ServerRecord
 {
     public RaftRole Role { get; private set; }
@@ -20,10 +20,10 @@ internal sealed class ServerRecord
 
     public ConfigurationPoint Latest { get; private set; } = ConfigurationPoint.None;
 
-    /// <summary>Highest index whose effect a stale read could have shown, in any life.</summary>
+    /// <summary>The highest index that a stale read could have observed, across restarts.</summary>
     public ulong Shown { get; set; }
 
-    /// <summary>What it knows after a start is what its disk tells.</summary>
+    /// <summary>Records the state that the server recovered from disk on startup.</summary>
     public void OnStart(SimServer server) => Take(server.Core);
 
     public void Take(RaftCore core)
@@ -38,5 +38,5 @@ internal sealed class ServerRecord
     }
 }
 
-/// <summary>Something happened that must never happen.</summary>
+/// <summary>Thrown when an invariant is violated.</summary>
 internal sealed class InvariantException(string message) : Exception(message);

@@ -4,8 +4,8 @@ using Consul.Fast.Consensus.Core;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// Feeds what is committed to the state machine of one life of a server, in order, at once or some time later, as a loop of its
-/// own would.
+/// Applies committed entries to a server's FSM in order, immediately or after a delay, like a separate apply loop. A restart creates a new
+/// instance.
 /// </summary>
 internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine machine)
 {
@@ -13,14 +13,14 @@ internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine 
     private readonly object?[] _result = new object?[1];
     private bool _running;
 
-    /// <summary>How long what is committed waits.</summary>
+    /// <summary>The delay between commit and apply.</summary>
     public TimeSpan Lag { get; set; }
 
     public SimMachine Machine => machine;
 
     public ulong AppliedIndex { get; private set; }
 
-    /// <summary>Last command or barrier in the state, which is where a snapshot ends.</summary>
+    /// <summary>The index of the last applied command or barrier. A snapshot ends at this index.</summary>
     public ulong MachineIndex { get; private set; }
 
     public ulong MachineTerm { get; private set; }
@@ -35,7 +35,7 @@ internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine 
         Configuration = configuration;
     }
 
-    /// <summary>Replaces the state; what it was can be taken back.</summary>
+    /// <summary>Replaces the state and returns the previous state for rollback.</summary>
     public EarlierState Restore(byte[] state, ulong index, ulong term, ConfigurationPoint configuration)
     {
         EarlierState before = new(machine.Capture(), AppliedIndex, MachineIndex, MachineTerm, Configuration);
@@ -55,7 +55,7 @@ internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine 
     /// <param name="waiter">Gets the command's result.</param>
     public void Enqueue(ulong index, LogEntry? entry, Action<bool>? waiter) => RunInTurn(() => Apply(index, entry, waiter));
 
-    /// <summary>Runs something after everything enqueued before.</summary>
+    /// <summary>Runs an action after all previously enqueued work.</summary>
     public void RunInTurn(Action turn)
     {
         _turns.Enqueue(turn);
@@ -95,6 +95,6 @@ internal sealed class SimApply(SimServer server, SimCluster cluster, SimMachine 
     }
 }
 
-/// <summary>A state to come back to.</summary>
+/// <summary>A saved state for rolling back a restore.</summary>
 internal sealed record EarlierState(
     IStateCapture State, ulong AppliedIndex, ulong MachineIndex, ulong MachineTerm, ConfigurationPoint Configuration);

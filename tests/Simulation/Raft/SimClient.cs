@@ -4,8 +4,8 @@ using Consul.Fast.Tests.Harness.History;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// Reads and changes registers, one operation after the other, and takes down what it did and saw. It goes to another server
-/// when one refuses, and gives up after a while without knowing.
+/// A client that reads and writes registers sequentially and records its operations in the history. It tries another server when rejected,
+/// and eventually times out with an unknown outcome.
 /// </summary>
 internal sealed class SimClient(SimCluster cluster, int number, SeededRandom random)
 {
@@ -13,8 +13,8 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
     private static readonly TimeSpan Patience = TimeSpan.FromMilliseconds(400);
 
     /// <summary>
-    /// The first client mostly reads, and clings to the server it knows as leader: so one that comes back after others have gone
-    /// on is asked at once, and must not answer from the past.
+    /// The first client mostly reads and sticks to its last known leader. A deposed leader that comes back is therefore queried
+    /// immediately, and must not serve a stale read.
     /// </summary>
     private readonly bool _clings = number == 0;
 
@@ -23,7 +23,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
     private ulong _written;
     private long _attempt;
 
-    /// <summary>Operations that are known to have succeeded.</summary>
+    /// <summary>The number of operations known to have succeeded.</summary>
     public int Succeeded { get; private set; }
 
     public bool Stopped { get; set; }
@@ -96,7 +96,7 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
         Start();
     }
 
-    /// <summary>Sends to one server after the other while they refuse.</summary>
+    /// <summary>Sends the request, retrying on other servers while it is rejected.</summary>
     private void Try(int tries, Action<SimServer, Action<RequestOutcome, ulong>> send, Action<RequestOutcome, ulong> end)
     {
         long attempt = ++_attempt;
@@ -127,6 +127,6 @@ internal sealed class SimClient(SimCluster cluster, int number, SeededRandom ran
 
     public static string Key(int register) => $"r{register}";
 
-    /// <summary>A value as it stands in the history; null for what nobody has written.</summary>
+    /// <summary>Formats a value for the history. Returns null for an unwritten register.</summary>
     public static string? Text(ulong value) => value == 0 ? null : $"{value >> 32}.{(uint)value}";
 }

@@ -1,15 +1,15 @@
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// The monotonic clock of one machine. It runs at its own rate, and starts at any number; never does it go back while the
-/// machine is up.
+/// The monotonic clock of one machine. It runs at its own rate, starts at an arbitrary value, and never goes backward while the machine is
+/// up.
 /// </summary>
 internal sealed class SimClock(VirtualTime time)
 {
     private TimeSpan _since;
     private TimeSpan _read;
 
-    /// <summary>Seconds it advances in one true second.</summary>
+    /// <summary>Clock seconds per second of simulation time.</summary>
     public double Rate { get; private set; } = 1;
 
     public TimeSpan Now => _read + ((time.Now - _since) * Rate);
@@ -22,11 +22,11 @@ internal sealed class SimClock(VirtualTime time)
 
     public void Restart(TimeSpan reading) => (_read, _since) = (reading, time.Now);
 
-    /// <summary>True time until the clock shows a value.</summary>
+    /// <summary>Returns the simulation time until the clock reaches the given reading.</summary>
     public TimeSpan Until(TimeSpan reading)
     {
         TimeSpan wait = (reading - Now) / Rate;
-        // Rounding must not make a timer fire a tick too early, again and again.
+        // Add slack so that rounding cannot make a timer repeatedly fire one tick early.
         return wait > TimeSpan.Zero ? wait + TimeSpan.FromTicks(2) : TimeSpan.Zero;
     }
 }

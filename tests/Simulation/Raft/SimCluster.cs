@@ -5,7 +5,7 @@ using Consul.Fast.Tests.Harness.History;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>A whole cluster with its clients in one thread, everything decided by one seed.</summary>
+/// <summary>Simulates a whole cluster and its clients on one thread. Deterministic for a given seed.</summary>
 internal sealed class SimCluster
 {
     public static readonly RaftTimings Timings = new(
@@ -17,7 +17,7 @@ internal sealed class SimCluster
     {
         Shape = shape;
         Seed = seed;
-        // One stream for each concern: a change of one leaves the others' choices alone.
+        // Use one random stream per concern, so that changing one concern does not affect the others' choices.
         SeededRandom seeds = new(seed);
         Random = new SeededRandom(seeds.NextUInt64());
         DiskRandom = new SeededRandom(seeds.NextUInt64());
@@ -40,7 +40,7 @@ internal sealed class SimCluster
 
     public SeededRandom DiskRandom { get; }
 
-    /// <summary>Has choices of its own, so that the other kinds of harm stay as they are.</summary>
+    /// <summary>Injects disk-full faults. Has its own random stream, so it does not affect the other faults.</summary>
     public LimitHarm Limits { get; }
 
     public OutputChecks Checks { get; }
@@ -55,7 +55,7 @@ internal sealed class SimCluster
 
     public Recorder History { get; } = new();
 
-    /// <summary>The last server that believes it leads, or null.</summary>
+    /// <summary>The server with the highest term among those that believe they are the leader, or null.</summary>
     public SimServer? Leader => Servers.Where(s => s.Leads).MaxBy(s => s.Core.Term);
 
     public SimServer? Find(string id) => Array.Find(Servers, s => s.Id == id);
@@ -75,7 +75,7 @@ internal sealed class SimCluster
 
     public void Run(TimeSpan duration) => Time.RunUntil(Time.Now + duration);
 
-    /// <summary>Runs until something holds, or for <paramref name="limit"/>; false when it never did.</summary>
+    /// <summary>Runs until the condition holds or <paramref name="limit"/> elapses. Returns false on timeout.</summary>
     public bool RunUntil(Func<bool> condition, TimeSpan limit)
     {
         TimeSpan end = Time.Now + limit;

@@ -3,7 +3,7 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>What a server has on its disk; survives crashes. Writes to the log go through <see cref="SimWriter"/> first.</summary>
+/// <summary>A server's durable storage, which survives crashes. Log writes go through <see cref="SimWriter"/> first.</summary>
 internal sealed class SimDisk : ILogStore, ISnapshotStore
 {
     private const int RetainedSnapshots = 2;
@@ -43,7 +43,7 @@ internal sealed class SimDisk : ILogStore, ISnapshotStore
 
     public void Sync()
     {
-        // What arrives here is durable; the time it takes and its faults are the writer's.
+        // Everything written here is already durable. The writer simulates sync latency and failures.
     }
 
     public bool TryRead(ulong index, out LogEntry entry)
@@ -53,11 +53,11 @@ internal sealed class SimDisk : ILogStore, ISnapshotStore
         return found;
     }
 
-    /// <summary>True when the entry is in the log now, or its effect in the snapshot.</summary>
+    /// <summary>Returns true if the entry is in the log or covered by the snapshot.</summary>
     public bool Holds(ulong index, ulong term) =>
         index <= SnapshotIndex || (TryRead(index, out LogEntry entry) && entry.Term == term);
 
-    /// <summary>True when the entry was durable at some time; it may have been replaced since.</summary>
+    /// <summary>Returns true if the entry was ever durable, even if it has since been overwritten.</summary>
     public bool HeldOnce(ulong index, ulong term) => index <= SnapshotIndex || _everWritten.Contains((index, term));
 
     public void TruncateHead(ulong index)
@@ -69,7 +69,7 @@ internal sealed class SimDisk : ILogStore, ISnapshotStore
 
     public void Dispose()
     {
-        // Memory only.
+        // In-memory only, so there is nothing to release.
     }
 
     public IReadOnlyList<SnapshotMeta> List() => [.. _snapshots.Select(s => s.Meta)];
@@ -78,10 +78,10 @@ internal sealed class SimDisk : ILogStore, ISnapshotStore
 
     public Stream Open(SnapshotMeta snapshot) => new MemoryStream(_snapshots.Find(s => s.Meta.Id == snapshot.Id).State, writable: false);
 
-    /// <summary>The snapshot that ends at <paramref name="index"/>, null when it is gone.</summary>
+    /// <summary>Returns the snapshot that ends at <paramref name="index"/>, or null if it has been deleted.</summary>
     public byte[]? SnapshotAt(ulong index) => _snapshots.Find(s => s.Meta.Index == index).State;
 
-    /// <summary>Stores a snapshot from elsewhere; those that are ahead of it belong to another past.</summary>
+    /// <summary>Stores an installed or restored snapshot, and deletes snapshots ahead of it, which belong to a diverged history.</summary>
     public SnapshotMeta ReplaceSnapshots(ulong index, ulong term, ConfigurationPoint configuration, byte[] state)
     {
         _snapshots.RemoveAll(s => s.Meta.Index > index || s.Meta.Term > term);

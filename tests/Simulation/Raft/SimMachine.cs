@@ -4,8 +4,8 @@ using Consul.Fast.Consensus;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// The replicated state: a few registers for the clients, and a number that depends on every command and its place, so that two
-/// servers that applied different things differ for ever.
+/// The simulated FSM: a few registers for the clients, and a hash of every command and its log position, so that servers that applied
+/// different entries differ permanently.
 /// </summary>
 internal sealed class SimMachine : IStateMachine
 {
@@ -15,7 +15,7 @@ internal sealed class SimMachine : IStateMachine
 
     public ulong State { get; private set; }
 
-    /// <summary>Value of a register; 0 is what nobody has written.</summary>
+    /// <summary>The value of a register; 0 if it has never been written.</summary>
     public ulong this[int register] => _values[register];
 
     public void Apply(ReadOnlySpan<LogEntry> entries, Span<object?> results)
@@ -71,7 +71,7 @@ internal readonly record struct SimCommand(int Register, ulong Value, ulong? Exp
 {
     private const int Size = 18;
 
-    /// <summary>More than a request carries beside others.</summary>
+    /// <summary>Too large to be batched with other entries in one request.</summary>
     private const int LargeSize = (1 << 20) + 1;
 
     public byte[] Encode()

@@ -4,9 +4,9 @@ using Consul.Fast.Net;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>A request under way, and the place its answer goes.</summary>
-/// <param name="request">As the core made it.</param>
-/// <param name="delivered">With everything in it that the core left to its driver; null when that is gone.</param>
+/// <summary>An in-flight RPC and the recipient of its reply.</summary>
+/// <param name="request">The request as the core created it.</param>
+/// <param name="delivered">The request with the data that the driver fills in; null if that data is no longer available.</param>
 internal sealed class SimCall(SimServer sender, int senderLife, RaftRequest request, RaftRequest? delivered, byte[]? snapshotState)
 {
     public SimServer Sender => sender;
@@ -25,8 +25,8 @@ internal sealed class SimCall(SimServer sender, int senderLife, RaftRequest requ
 }
 
 /// <summary>
-/// Loses, delays, duplicates and reorders messages and cuts links in one direction; every call ends, by its answer or by a
-/// time-out.
+/// The simulated network. Drops, delays, duplicates and reorders messages, and cuts links in one direction. Every RPC completes with a
+/// reply or a timeout.
 /// </summary>
 /// <param name="limits">Decides how many entries fit into a request whose entries are read from the log.</param>
 internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, SeededRandom limits)
@@ -36,20 +36,20 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
     private readonly HashSet<(int From, int To)> _cut = [];
     private readonly HashSet<(int From, int To)> _slow = [];
 
-    /// <summary>Chance in a thousand that a message gets lost.</summary>
+    /// <summary>The message loss rate, per thousand.</summary>
     public ulong LossPerMille { get; set; }
 
     public ulong DuplicatePerMille { get; set; }
 
-    /// <summary>Chance in a thousand that a message takes about a second.</summary>
+    /// <summary>The rate of messages delayed by about a second, per thousand.</summary>
     public ulong SlowPerMille { get; set; }
 
     public void Cut(SimServer from, SimServer to) => _cut.Add((from.Number, to.Number));
 
-    /// <summary>Every message of the link takes long.</summary>
+    /// <summary>Delays every message on the link.</summary>
     public void Slow(SimServer from, SimServer to) => _slow.Add((from.Number, to.Number));
 
-    /// <summary>Servers of different groups do not reach each other.</summary>
+    /// <summary>Partitions the network so that servers in different groups cannot reach each other.</summary>
     public void Split(IReadOnlyList<SimServer> servers, Func<SimServer, int> group)
     {
         foreach (SimServer from in servers)
@@ -61,7 +61,7 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         }
     }
 
-    /// <summary>All links are whole and quick again.</summary>
+    /// <summary>Heals all cut and slow links.</summary>
     public void Join()
     {
         _cut.Clear();
@@ -71,7 +71,7 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
     public void Send(SimServer sender, PeerRequest peerRequest)
     {
         RaftRequest? request = Complete(sender, peerRequest.Request, out byte[]? state);
-        // What comes back is what was sent.
+        // The request passed back to the core must reflect what was actually sent.
         RaftRequest sent = peerRequest.Request;
         if (request is AppendRequest append && sent is AppendRequest { Entries: null } asked) sent = asked with { Count = append.Count };
         SimCall call = new(sender, sender.Life, sent, request, state) { SentAt = cluster.Time.Now };
@@ -79,7 +79,7 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         SimServer? target = cluster.Find(peerId);
         if (request is PreVoteRequest && target is not null && (sender.IsStranger || target.IsStranger))
         {
-            // One that does not ask stands at once; of one that cannot be asked, the transport says that it would vote.
+            // A server without pre-vote support starts an election immediately, and the transport reports its pre-vote as granted.
             cluster.Time.After(Delay(), () => Finish(call, peerId, new PreVoteResponse(0, Granted: true)));
             return;
         }
@@ -101,10 +101,10 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
     public void Reply(SimServer responder, SimCall call, RaftResponse response) =>
         Carry(responder, call.Sender, () => Finish(call, responder.Id, response));
 
-    /// <summary>Carries a message of a client or to it: it may get lost or late, but meets no cut link.</summary>
+    /// <summary>Delivers a message to or from a client. It may be lost or delayed, but partitions do not affect it.</summary>
     public void CarryForClient(Action arrive)
     {
-        // Each loss costs the client its patience, and the cluster that much load.
+        // Use a lower loss rate, because each loss stalls the client until its timeout and reduces the load.
         if (!Chance(LossPerMille / 4)) cluster.Time.After(Delay(), arrive);
     }
 
@@ -171,14 +171,17 @@ internal sealed class SimNetwork(SimCluster cluster, SeededRandom random, Seeded
         });
     }
 
-    /// <summary>Adds what the core leaves to its driver: entries from the log, the snapshot's state. Null when they are gone.</summary>
+    /// <summary>
+    /// Fills in the data that the core leaves to its driver: log entries or snapshot state. Returns null if the data is no longer
+    /// available.
+    /// </summary>
     private RaftRequest? Complete(SimServer sender, RaftRequest request, out byte[]? state)
     {
         state = null;
         switch (request)
         {
             case AppendRequest { Entries: null, Count: > 0 } append:
-                // Large entries: only the first of them fit.
+                // Simulate large entries, of which only a prefix fits in the request.
                 int count = limits.Below(3) == 0 ? 1 + (int)limits.Below((ulong)append.Count) : append.Count;
                 LogEntry[] entries = new LogEntry[count];
                 for (int i = 0; i < entries.Length; i++)

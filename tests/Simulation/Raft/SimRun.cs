@@ -3,12 +3,12 @@ using Consul.Fast.Tests.Harness.History;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>One run from its seed to its end: a quiet start, harm, repair, and the proof that all is well again.</summary>
+/// <summary>One seeded run: a fault-free start, fault injection, healing, and checks that the cluster recovered.</summary>
 internal sealed class SimRun(ulong seed, SimShape shape)
 {
     private static readonly TimeSpan Harm = TimeSpan.FromSeconds(30);
 
-    /// <summary>Pauses after failures grow to ten seconds, and elections may collide a few times.</summary>
+    /// <summary>Backoff grows to ten seconds, and a few elections may end in split votes.</summary>
     private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(45);
 
     private readonly SimCluster _cluster = new(seed, shape);
@@ -21,7 +21,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
 
     public int OperationsDone => _cluster.Workload.Sum(c => c.Succeeded);
 
-    /// <returns>Null when all was well, else what was not, and how to run it again.</returns>
+    /// <returns>Null on success, otherwise the failure and how to reproduce it.</returns>
     public string? Execute()
     {
         try
@@ -39,7 +39,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
     private void Run()
     {
         Chaos chaos = new(_cluster);
-        // The first configuration is given to servers whose disks work.
+        // Bootstrap before any disk faults are injected.
         _cluster.Bootstrap();
         Demand(() => _cluster.Leader is not null, TimeSpan.FromSeconds(20), "no leader at the beginning");
         foreach (SimClient client in _cluster.Workload) client.Start();
@@ -47,7 +47,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         chaos.Start();
         _cluster.Run(Harm);
         chaos.Heal();
-        // What was sent before is still under way, and who waits for an answer that was lost does so for a while.
+        // Let in-flight messages arrive and RPCs with lost replies time out.
         _cluster.Run(TimeSpan.FromSeconds(3));
         CheckProgress();
         foreach (SimClient client in _cluster.Workload) client.Stopped = true;
@@ -57,7 +57,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         if (check.Verdict != Verdict.Linearizable) throw new InvariantException($"the clients' history: {check}");
     }
 
-    /// <summary>Every client gets something done.</summary>
+    /// <summary>Checks that every client makes progress.</summary>
     private void CheckProgress()
     {
         int[] before = [.. _cluster.Workload.Select(c => c.Succeeded)];
@@ -80,7 +80,7 @@ internal sealed class SimRun(ulong seed, SimShape shape)
         return true;
     }
 
-    /// <summary>Leadership stays where it is while nothing happens.</summary>
+    /// <summary>Checks that leadership is stable in an idle cluster.</summary>
     private void CheckQuiet()
     {
         SimServer leader = _cluster.Leader!;

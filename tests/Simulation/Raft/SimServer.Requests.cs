@@ -2,38 +2,38 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>What became of a client's request.</summary>
+/// <summary>The outcome of a client request.</summary>
 internal enum RequestOutcome
 {
-    /// <summary>It had no effect and never will.</summary>
+    /// <summary>The request had no effect and never will.</summary>
     Refused,
 
-    /// <summary>It may have had an effect, or may still have it.</summary>
+    /// <summary>The request may have taken effect, or may still take effect.</summary>
     Unknown,
 
     Done,
 
-    /// <summary>A compare-and-set found another value.</summary>
+    /// <summary>A compare-and-set found a different value.</summary>
     Mismatched,
 }
 
-/// <summary>Proposals, consistent reads and the rest that others ask of a server; done as the real node does it.</summary>
+/// <summary>Handles proposals, consistent reads and other requests the same way as the real node.</summary>
 internal sealed partial class SimServer
 {
     private readonly Dictionary<ulong, Action<RequestOutcome>> _proposals = [];
     private readonly List<PendingRead> _reads = [];
 
-    /// <summary>By peer: when the newest request that it accepted had been sent.</summary>
+    /// <summary>The send time of the newest request that each peer accepted.</summary>
     private readonly Dictionary<string, TimeSpan> _accepted = [];
     private bool _ready;
 
-    /// <summary>Makes the first configuration, on a server that is in it.</summary>
+    /// <summary>Bootstraps the initial configuration, which must include this server.</summary>
     public void Bootstrap(ClusterConfiguration configuration) => Step((core, now) => core.TryBootstrap(now, configuration));
 
     public void Propose(SimCommand command, Action<RequestOutcome> done) =>
         Receive(() => Append(EntryType.Command, command.Encode(), done));
 
-    /// <summary>A consistent read: leadership is confirmed with a quorum after it arrived.</summary>
+    /// <summary>Performs a consistent read, which verifies leadership with a quorum after the read arrives.</summary>
     public void Read(int register, Action<RequestOutcome, ulong> done) => Receive(() =>
     {
         ulong round = _ready ? Core.VerifyLeader(Clock.Now) : 0;
@@ -52,14 +52,14 @@ internal sealed partial class SimServer
         if (sentAt > _accepted.GetValueOrDefault(peerId)) _accepted[peerId] = sentAt;
     }
 
-    /// <summary>Asks for a change of the servers; refused without notice when it cannot be now.</summary>
+    /// <summary>Requests a configuration change. Silently ignored if a change is not currently possible.</summary>
     public void Change(ConfigurationChange change) =>
         Step((core, now) =>
         {
             if (!_restoring) core.ChangeConfiguration(now, change, out _, out _);
         });
 
-    /// <summary>Asks for leadership to be handed to a server, or to any.</summary>
+    /// <summary>Requests a leadership transfer to the target, or to any server if the target is null.</summary>
     public void HandOver(string? target) =>
         Step((core, now) =>
         {
@@ -68,7 +68,7 @@ internal sealed partial class SimServer
 
     private void Append(EntryType type, byte[] data, Action<RequestOutcome> done)
     {
-        // A real server lets them wait.
+        // During a restore, a real server queues proposals instead of rejecting them.
         ulong index = _restoring ? 0 : Core.Propose(Clock.Now, type, data);
         if (index == 0)
         {
@@ -99,7 +99,7 @@ internal sealed partial class SimServer
         AbandonRestore();
     }
 
-    /// <summary>A new leader answers reads once everything before its term is applied.</summary>
+    /// <summary>Appends a barrier. A new leader serves reads only after applying all entries from earlier terms.</summary>
     private void MakeReady(ulong term)
     {
         if (!Leads || Core.Term != term) return;

@@ -3,14 +3,14 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>A user's snapshot takes the place of the leader's state, and then of everybody's; done as the real node does it.</summary>
+/// <summary>Restores a user snapshot on the leader, and from there on all servers, the same way as the real node.</summary>
 internal sealed partial class SimServer
 {
     private UserRestore? _restore;
     private bool _restoring;
 
-    /// <param name="state">The state to have.</param>
-    /// <param name="atLeast">Index of the user's snapshot: the new one is above it.</param>
+    /// <param name="state">The state to restore.</param>
+    /// <param name="atLeast">The index of the user's snapshot. The restored snapshot gets a higher index.</param>
     public void RestoreState(byte[] state, ulong atLeast, Action<RequestOutcome> done) => Receive(() => EnterTurn(() =>
     {
         if (Core.CanRestore() is not null)
@@ -27,7 +27,7 @@ internal sealed partial class SimServer
         Pump();
     }));
 
-    /// <summary>The place is known once no write is under way: nothing can take an index above it any more.</summary>
+    /// <summary>Picks the restore index once no write is in flight, because no entry can then take a higher index.</summary>
     private void ContinueRestore()
     {
         if (_restore is not { } restore || Core.HasWriteUnderWay) return;
@@ -41,7 +41,7 @@ internal sealed partial class SimServer
     {
         EarlierState before = Applier.Restore(restore.State, place.Index, place.Term, place.Configuration);
         IsReplacingState = true;
-        // Until a quorum has the new state, the next leader may have the old one: nobody is to read it.
+        // Reject reads until a quorum has the new state, because the next leader may still have the old state.
         RefuseReads();
         After(Disturbance(5), () =>
         {
@@ -72,7 +72,7 @@ internal sealed partial class SimServer
         EndHold();
         Pump();
         LeaveTurn();
-        // The commit of what comes after it tells that a quorum has it.
+        // Committing the next entry proves that a quorum has the restored snapshot.
         Append(EntryType.Barrier, [], outcome =>
         {
             restore.Done(outcome == RequestOutcome.Refused ? RequestOutcome.Unknown : outcome);
@@ -92,7 +92,7 @@ internal sealed partial class SimServer
 
     private bool IsGood(Place place) => Core.Role == RaftRole.Leader && Core.Term == place.Term;
 
-    /// <summary>Leadership ends before a place was given.</summary>
+    /// <summary>Aborts a restore when leadership is lost before the restore index is chosen.</summary>
     private void AbandonRestore()
     {
         if (_restore is not { } restore) return;

@@ -2,7 +2,9 @@ using Consul.Fast.Consensus.Core;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>Snapshots: taking them, receiving a leader's. One at a time looks at the whole state or replaces it.</summary>
+/// <summary>
+/// Takes snapshots and installs snapshots from the leader. Operations that read or replace the whole state run one at a time.
+/// </summary>
 internal sealed partial class SimServer
 {
     private const ulong TrailingLogs = 8;
@@ -11,10 +13,10 @@ internal sealed partial class SimServer
     private bool _turnTaken;
     private bool _cancelled;
 
-    /// <summary>The state is ahead of what the core knows to be committed, until the replacement ends.</summary>
+    /// <summary>True during a restore, while the state is ahead of the core's commit index.</summary>
     public bool IsReplacingState { get; private set; }
 
-    /// <summary>Takes a snapshot of the present state and stores it a while later.</summary>
+    /// <summary>Takes a snapshot of the current state and persists it after a delay.</summary>
     public void TakeSnapshot() => Do(() => EnterTurn(() => Applier.RunInTurn(() =>
     {
         (ulong index, ulong term, ConfigurationPoint configuration) = (Applier.MachineIndex, Applier.MachineTerm, Applier.Configuration);
@@ -24,7 +26,7 @@ internal sealed partial class SimServer
             return;
         }
 
-        // Entries after the last command do not change the state, so it is the one at the machine's index.
+        // Entries after the last command do not change the state, so this is the state at the FSM's index.
         byte[] state = Machine.Save();
         After(_cluster.DiskRandom.Spread(TimeSpan.FromMilliseconds(20)), () => StoreSnapshot(index, term, configuration, state));
     })));
@@ -44,7 +46,9 @@ internal sealed partial class SimServer
         LeaveTurn();
     }
 
-    /// <summary>A follower receives a leader's snapshot: restored while it streams in, stored at the end, taken back if that fails.</summary>
+    /// <summary>
+    /// Installs the leader's snapshot on a follower: restores it while it streams in, persists it at the end, and rolls back on failure.
+    /// </summary>
     private void Install(SnapshotInstall install)
     {
         _cancelled = false;
@@ -73,7 +77,7 @@ internal sealed partial class SimServer
             }
 
             Disk.ReplaceSnapshots(request.LastLogIndex, request.LastLogTerm, request.Configuration, state);
-            // The core learns of it a little later; what it does meanwhile must not matter.
+            // Notify the core after a delay. Nothing it does in the meantime may affect correctness.
             After(TimeSpan.FromMicroseconds(_cluster.DiskRandom.Below(3000)), () => EndInstall(install, true));
         });
     }

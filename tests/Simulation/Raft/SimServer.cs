@@ -5,7 +5,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>One server: a real core, driven as the real node drives it, over simulated disk, clock, network and state machine.</summary>
+/// <summary>A simulated server: a real Raft core, driven as in production, with a simulated disk, clock, network and FSM.</summary>
 internal sealed partial class SimServer
 {
     private readonly SimCluster _cluster;
@@ -31,10 +31,10 @@ internal sealed partial class SimServer
 
     public string Id { get; }
 
-    /// <summary>No address is ever used by two servers, nor again by the same.</summary>
+    /// <summary>The server's current address. Addresses are never shared or reused.</summary>
     public string Address { get; private set; }
 
-    /// <summary>It neither asks before a candidacy nor answers such a question.</summary>
+    /// <summary>Whether the server lacks pre-vote support: it neither sends nor handles pre-vote requests.</summary>
     public bool IsStranger => _cluster.Shape.IsMixed && Number % 2 == 1;
 
     public SimDisk Disk { get; } = new();
@@ -43,40 +43,42 @@ internal sealed partial class SimServer
 
     public SimClock Clock { get; }
 
-    /// <summary>What is in force in this life; null while it is down.</summary>
+    /// <summary>The apply loop of the current process; null while the server is down.</summary>
     public SimApply Applier { get; private set; } = null!;
 
     public SimMachine Machine => Applier.Machine;
 
-    /// <summary>Null while it is down.</summary>
+    /// <summary>The Raft core; null while the server is down.</summary>
     public RaftCore Core { get; private set; } = null!;
 
     public bool IsUp => Core is not null;
 
-    /// <summary>True when the machine answers for a process that is down: callers know at once.</summary>
+    /// <summary>True if the process is down but its host is up, so connections are refused immediately.</summary>
     public bool RefusesQuickly { get; private set; }
 
     public bool IsPaused => _cluster.Time.Now < _pausedUntil;
 
     public bool Leads => IsUp && Core.Role == RaftRole.Leader;
 
-    /// <summary>Counts starts and ends; what belongs to an earlier life is void.</summary>
+    /// <summary>Incremented on each start and crash, so that work from before a restart is discarded.</summary>
     public int Life { get; private set; }
 
     public ulong AppliedIndex => Applier.AppliedIndex;
 
     public TimeSpan ApplyLag { get; set; }
 
-    /// <summary>When this life began.</summary>
+    /// <summary>The time of the last start.</summary>
     public TimeSpan StartedAt { get; private set; }
 
-    /// <summary>A message to an earlier life has reached this one, as no connection would let it.</summary>
+    /// <summary>
+    /// Whether a message sent before the last restart was delivered after it, which cannot happen over a real connection.
+    /// </summary>
     public bool HearsPast { get; set; }
 
-    /// <summary>What the checks remember of this server.</summary>
+    /// <summary>The state that the invariant checks keep for this server.</summary>
     public ServerRecord Record { get; } = new();
 
-    /// <summary>One line for failure messages.</summary>
+    /// <summary>Returns a one-line summary for failure messages.</summary>
     public override string ToString()
     {
         if (!IsUp) return $"{Id} down, disk {Disk.FirstIndex}-{Disk.LastIndex} snapshot {Disk.SnapshotIndex} {Disk.HardState}";
@@ -92,7 +94,7 @@ internal sealed partial class SimServer
         Life++;
         SimMachine machine = new();
         RecoveredState state = new Recovery(Disk, Disk, machine, NullLogger.Instance).Run();
-        // A clock of the wall that jumps between two lives must not matter: it only stamps entries.
+        // The wall clock only timestamps entries, so a jump between restarts must be harmless.
         DateTime epoch = DateTime.UnixEpoch.AddSeconds(_cluster.Random.Below(1_000_000_000));
         RaftCoreSettings settings = new(Id, Address, SimCluster.Timings, MaxAppendEntries: 4, _cluster.Random.NextUInt64(), epoch);
         Clock.Restart(TimeSpan.FromMilliseconds(_cluster.Random.Below(100_000)));
@@ -108,7 +110,7 @@ internal sealed partial class SimServer
         Pump();
     }
 
-    /// <param name="refusesQuickly">The process is gone, but its machine is there.</param>
+    /// <param name="refusesQuickly">True if only the process crashed and its host is still up.</param>
     public void Crash(bool refusesQuickly)
     {
         Life++;
@@ -122,7 +124,7 @@ internal sealed partial class SimServer
         Core = null!;
     }
 
-    /// <summary>Stands still for a while; everything that comes in waits.</summary>
+    /// <summary>Pauses the server for a while, queuing all input.</summary>
     public void Pause(TimeSpan duration)
     {
         if (!IsUp || IsPaused) return;
@@ -142,17 +144,17 @@ internal sealed partial class SimServer
         while (life == Life && !IsPaused && _backlog.TryTake(out Action? next)) next();
     }
 
-    /// <summary>A new address under the same identity; takes effect while it is down.</summary>
+    /// <summary>Assigns a new address, keeping the server ID. Call while the server is down.</summary>
     public void Move() => Address = $"{Id}:{8300 + ++_moves}";
 
-    /// <summary>Gives the core an input and carries out what comes of it.</summary>
+    /// <summary>Passes an input to the core and processes the resulting output.</summary>
     public void Step(Action<RaftCore, TimeSpan> input) => Receive(() =>
     {
         input(Core, Clock.Now);
         Pump();
     });
 
-    /// <summary>Does something on this server some time later, unless it went down meanwhile.</summary>
+    /// <summary>Runs an action on this server after a delay, unless the server crashes first.</summary>
     public void After(TimeSpan delay, Action action)
     {
         int life = Life;
@@ -169,7 +171,7 @@ internal sealed partial class SimServer
         else action();
     }
 
-    /// <summary>Does what a message demands.</summary>
+    /// <summary>Handles an incoming message, or queues it while the server is paused.</summary>
     private void Receive(Action action)
     {
         if (!IsUp) return;

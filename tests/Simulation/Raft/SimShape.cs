@@ -1,25 +1,25 @@
 namespace Consul.Fast.Simulation.Tests.Raft;
 
-/// <summary>What kind of cluster a run has.</summary>
-/// <param name="Voters">Servers of the first configuration.</param>
-/// <param name="Spares">Servers that may be added later.</param>
-/// <param name="ChangesMembers">Servers are added, removed, promoted, demoted, and move to new addresses.</param>
-/// <param name="IsMixed">Every second server does not know the question before a candidacy, like servers of other makes.</param>
-/// <param name="Restores">A user replaces the state by snapshots of his own.</param>
+/// <summary>The cluster topology and features of a simulation run.</summary>
+/// <param name="Voters">The number of servers in the initial configuration.</param>
+/// <param name="Spares">The number of servers that may be added later.</param>
+/// <param name="ChangesMembers">Whether servers are added, removed, promoted, demoted and moved to new addresses.</param>
+/// <param name="IsMixed">Whether every second server lacks pre-vote support, like other Raft implementations.</param>
+/// <param name="Restores">Whether an operator restores snapshots.</param>
 internal sealed record SimShape(int Voters, int Spares = 0, bool ChangesMembers = false, bool IsMixed = false, bool Restores = false)
 {
-    /// <summary>The shapes of every test run.</summary>
+    /// <summary>The shapes that run by default.</summary>
     public static readonly string[] All = ["1+0", "3+0", "5+0", "2+2m", "3+2m", "3+0x", "3+0r"];
 
-    /// <summary>The shapes to run: all of them, or those of <c>RAFT_SHAPE</c> in the environment.</summary>
+    /// <summary>The shapes to run: those in the <c>RAFT_SHAPE</c> environment variable, or all by default.</summary>
     public static string[] Chosen => Environment.GetEnvironmentVariable("RAFT_SHAPE") is { Length: > 0 } some ? some.Split(',') : All;
 
     public int Servers => Voters + Spares;
 
-    /// <summary>Text that <see cref="Parse"/> reads: how a run is named in reports.</summary>
+    /// <summary>Returns the shape's name for reports, in the format that <see cref="Parse"/> accepts.</summary>
     public override string ToString() => $"{Voters}+{Spares}{(ChangesMembers ? "m" : "")}{(IsMixed ? "x" : "")}{(Restores ? "r" : "")}";
 
-    /// <summary>Reads for instance <c>3+2m</c>: voters, spares, and a letter for each thing that is so.</summary>
+    /// <summary>Parses a shape such as <c>3+2m</c>: voters, spares, and one letter per enabled feature.</summary>
     public static SimShape Parse(string text)
     {
         string[] counts = text.TrimEnd('m', 'x', 'r').Split('+');

@@ -4,9 +4,9 @@ using Consul.Fast.Net;
 namespace Consul.Fast.Simulation.Tests.Raft;
 
 /// <summary>
-/// The log writer of a simulated server: one sync at a time, everything queued meanwhile in the next. A crash during a sync
-/// leaves all of the batch, nothing, or a part of it from its beginning. The real log leaves all or nothing; a part is what
-/// another log may leave, and nobody was told of any of it.
+/// The log writer of a simulated server. Runs one sync at a time and batches writes queued meanwhile into the next sync. A crash during a
+/// sync persists all, none or a prefix of the batch. The real log persists all or nothing; a prefix is what another log implementation may
+/// leave, and none of it was acknowledged.
 /// </summary>
 internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom random, Action<Write, bool> settled)
 {
@@ -17,27 +17,27 @@ internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom ran
     private ulong _truncateTo;
     private int _life;
 
-    /// <summary>Syncs fail while it is set.</summary>
+    /// <summary>When set, all syncs fail.</summary>
     public bool Faulty { get; set; }
 
-    /// <summary>Syncs fail that bring entries; term and vote get through.</summary>
+    /// <summary>When set, syncs that contain entries fail, but the term and vote are still persisted.</summary>
     public bool RefusesEntries { get; set; }
 
-    /// <summary>Chance in a thousand that a sync takes a second or two.</summary>
+    /// <summary>The rate of syncs that take one to two seconds, per thousand.</summary>
     public ulong SlowPerMille { get; set; }
 
-    /// <summary>No sync ends before.</summary>
+    /// <summary>No sync completes before this time.</summary>
     public TimeSpan StalledUntil { get; set; }
 
     public void Enqueue(Write write)
     {
-        // Built on a write that failed, before the core knew.
+        // Drop a write that depends on a failed write and was issued before the core learned of the failure.
         if (write.Generation <= _failedGeneration) return;
         _queued.Add(write);
         if (_syncing is null) Begin();
     }
 
-    /// <summary>Removes the oldest entries, with the next sync.</summary>
+    /// <summary>Removes the oldest entries in the next sync.</summary>
     public void TruncateHead(ulong index)
     {
         _truncateTo = Math.Max(_truncateTo, index);
@@ -47,7 +47,7 @@ internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom ran
     public void Crash()
     {
         _life++;
-        // A batch that failed may have reached the disk all the same, as long as no other was written over it.
+        // A failed batch may still have reached the disk, unless a later batch overwrote it.
         List<Write>? open = _syncing ?? _failed;
         if (open is not null)
         {
@@ -105,7 +105,7 @@ internal sealed class SimWriter(SimDisk disk, VirtualTime time, SeededRandom ran
         if (_syncing is null) Begin();
     }
 
-    /// <summary>The core is told at once, or a moment later, when more may have been queued and more be durable.</summary>
+    /// <summary>Notifies the core immediately or after a short delay, during which more writes may be queued or become durable.</summary>
     private void Notify(Write last, bool success)
     {
         if (random.Below(4) > 0)

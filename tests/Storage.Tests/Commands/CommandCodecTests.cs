@@ -22,12 +22,12 @@ public sealed class CommandCodecTests
         byte[] again = Recode((CommandType)data.Span[0], data.Span[1..]);
         Assert.Equal(MsgPackText.Of(data.Span[1..]), MsgPackText.Of(again.AsSpan(1)));
         Assert.Equal(data.Length, again.Length);
-        // Only free-form maps may come out in another order.
+        // Only free-form maps may be encoded in a different order.
         if (!HasMaps(index)) Assert.Equal(data.ToArray(), again);
     }
 
     [Fact]
-    public void Null_and_empty_stay_apart()
+    public void Null_and_empty_remain_distinct()
     {
         var request = new RegisterRequest { NodeMeta = Storage.Records.SortedMap<string>.Empty, Checks = [] };
         byte[] encoded = Encode(w => CommandCodec.Encode(request, w));
@@ -67,7 +67,7 @@ public sealed class CommandCodecTests
         is CommandType.Register or CommandType.Deregister or CommandType.Kvs
         or CommandType.Session or CommandType.Txn or CommandType.Tombstone or CommandType.Autopilot;
 
-    /// <summary>Registrations of the servers themselves and of the proxy carry maps with several pairs.</summary>
+    /// <summary>The registrations of the servers and of the proxy contain maps with several entries.</summary>
     private static bool HasMaps(ulong index) => index is 7 or 8 or 16 or 17 or 18 or 20 or 25;
 
     private static byte[] Recode(CommandType type, ReadOnlySpan<byte> body)

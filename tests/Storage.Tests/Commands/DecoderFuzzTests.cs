@@ -8,10 +8,12 @@ using CsCheck;
 
 namespace Consul.Fast.Storage.Tests.Commands;
 
-/// <summary>Whatever bytes come, decoders answer false or a value, and allocate no more than a multiple of the input.</summary>
+/// <summary>Checks that for any input, decoders return false or a value and allocate at most a multiple of the input size.</summary>
 public sealed class DecoderFuzzTests
 {
-    /// <summary>Objects, list slots and texts made of one input byte; far below what a believed length could ask for.</summary>
+    /// <summary>
+    /// The allocation allowed per input byte for objects, list slots and strings. Far less than trusting a declared length could allocate.
+    /// </summary>
     private const long BytesPerInputByte = 2048;
 
     private const long FixedBytes = 64 * 1024;
@@ -34,7 +36,7 @@ public sealed class DecoderFuzzTests
 
     private static readonly byte[] GreedyCodes = [0xdb, 0xdd, 0xdf, 0xc6, 0xda, 0xdc, 0xde, 0xc9];
 
-    /// <summary>Headers that promise up to four billion items or bytes.</summary>
+    /// <summary>Headers that declare up to four billion items or bytes.</summary>
     private static readonly Gen<byte[]> Greedy = Gen
         .Select(Gen.Int[0, GreedyCodes.Length - 1], Gen.Byte.Array[0, 40])
         .Select(static (code, rest) => (byte[])[GreedyCodes[code], 0xff, 0xff, 0xff, .. rest]);
@@ -46,10 +48,10 @@ public sealed class DecoderFuzzTests
     public void Random_bytes_never_throw() => Gen.Byte.Array[0, 200].Holds(Decode, rounds: 4000);
 
     [Fact]
-    public void Promised_lengths_are_not_believed() => Greedy.Holds(Decode, rounds: 2000);
+    public void Declared_lengths_are_not_trusted() => Greedy.Holds(Decode, rounds: 2000);
 
     [Fact]
-    public void Deep_nesting_is_refused()
+    public void Deep_nesting_is_rejected()
     {
         byte[] nested = [0x81, 0xa6, .. "Config"u8, .. Enumerable.Repeat((byte)0x91, 100_000), 0xc0];
         var reader = new MsgPackReader(nested);
@@ -58,7 +60,7 @@ public sealed class DecoderFuzzTests
     }
 
     [Fact]
-    public void Mutated_state_streams_fail_with_a_message_only() =>
+    public void Mutated_state_streams_throw_only_InvalidDataException() =>
         Gen.Select(Gen.Int[0, 20000], Gen.Byte, Gen.Int[0, 40000]).Holds(static (position, value, length) =>
         {
             byte[] bytes = (byte[])RecordedCluster.State.Clone();
@@ -70,12 +72,12 @@ public sealed class DecoderFuzzTests
             }
             catch (InvalidDataException)
             {
-                // What a damaged stream is meant to give.
+                // The expected exception for a corrupt stream.
             }
         }, rounds: 300);
 
     [Fact]
-    public void Parsed_chunk_headers_are_possible() => Gen.Byte.Array[0, 30].Holds(
+    public void Parsed_chunk_headers_are_valid() => Gen.Byte.Array[0, 30].Holds(
         static bytes => !ChunkInfo.TryParse(bytes, out ChunkInfo info) || info.Sequence < info.Count, rounds: 4000);
 
     private static void Decode(byte[] body)

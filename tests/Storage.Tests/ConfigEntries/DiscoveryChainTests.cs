@@ -7,12 +7,12 @@ using Consul.Fast.Storage.Tests.State;
 
 namespace Consul.Fast.Storage.Tests.ConfigEntries;
 
-/// <summary>Chains of the recorded mesh must be what its servers answered.</summary>
+/// <summary>Checks that discovery chains compiled from the recorded mesh match Consul's recorded responses.</summary>
 public sealed class DiscoveryChainTests
 {
     private const string TrustDomain = "fddcc9fa-2a7b-a69c-64d5-28dbec8dc0ca.consul";
 
-    /// <summary>The last entry that was written before the chains were asked for.</summary>
+    /// <summary>The index of the last entry written before the chains were queried.</summary>
     private const ulong AskedAfter = 147;
 
     [Theory]
@@ -46,11 +46,11 @@ public sealed class DiscoveryChainTests
     [InlineData("local", "", 0, "c225dc1c")]
     [InlineData("", "tcp", 1, "fe172f19")]
     [InlineData("", "", 0, "")]
-    public void Wishes_with_an_effect_have_the_hash_that_peers_give_them(string gateway, string protocol, int seconds, string hash) =>
+    public void Customization_hash_of_overrides_matches_Consul(string gateway, string protocol, int seconds, string hash) =>
         Assert.Equal(hash, CustomizationHash.Of(gateway, protocol, seconds * 1_000_000_000L));
 
     [Fact]
-    public void Splitters_may_lead_to_each_other_far_deeper_than_the_call_stack()
+    public void Deeply_chained_splitters_do_not_overflow_the_stack()
     {
         const int Depth = 50_000;
         var entries = new ListedEntries();

@@ -15,9 +15,9 @@ public sealed class IntentionDecisionTests
         .Select(static rules => rules.DistinctBy(static rule => (rule.Item1, rule.Item2))
             .ToDictionary(static rule => (rule.Item1, rule.Item2), static rule => rule.Item3));
 
-    /// <summary>The destination counts more than the source, and a name more than all.</summary>
+    /// <summary>The destination takes precedence over the source, and an exact name over a wildcard.</summary>
     [Fact]
-    public void Closest_names_decide() => Gen.Select(s_rules, s_service, s_service).Holds(
+    public void Most_specific_intention_wins() => Gen.Select(s_rules, s_service, s_service).Holds(
         static (rules, source, destination) =>
         {
             Intention? found = IntentionDecision.Find(Made(rules), source, destination);
@@ -40,7 +40,7 @@ public sealed class IntentionDecisionTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void Permissions_for_single_requests_count_as_the_caller_says(bool isAllowed)
+    public void L7_permissions_allow_or_deny_as_the_caller_specifies(bool isAllowed)
     {
         var found = new Intention { SourceName = "a", DestinationName = "b", Permissions = [new IntentionPermission(SourceIntention.Allow, null)] };
         var decision = IntentionDecision.Of(found, defaultAllow: !isAllowed, permissionsAllow: isAllowed);

@@ -3,7 +3,7 @@ using Consul.Fast.Storage.ConfigEntries.Core;
 
 namespace Consul.Fast.Storage.Tests.ConfigEntries;
 
-/// <summary>Entries without a state around them.</summary>
+/// <summary>An in-memory config entry source that needs no state store.</summary>
 internal sealed class ListedEntries : IConfigEntrySource
 {
     private readonly SortedDictionary<(string Kind, string Name), IConfigEntry> _entries = [];

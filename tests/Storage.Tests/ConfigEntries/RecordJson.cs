@@ -5,10 +5,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tests.ConfigEntries;
 
-/// <summary>Records of discovery chains as peers show them: what is empty is left out, durations are texts.</summary>
+/// <summary>Formats discovery chain records as Consul's JSON: empty fields are omitted and durations are strings.</summary>
 internal static class RecordJson
 {
-    /// <summary>Objects that are shown even when nothing in them is set.</summary>
+    /// <summary>Objects that are included even when empty.</summary>
     private static readonly string[] Always = ["MeshGateway", "Subset"];
 
     public static JsonNode? Of(object? value)
@@ -26,7 +26,7 @@ internal static class RecordJson
             case ulong number:
                 return number;
             case float number:
-                // As written, not as the nearest double.
+                // Keep the float's own decimal form instead of widening it to a double.
                 return JsonNode.Parse(number.ToString("R"));
             case IEnumerable items when items.GetType().Name == typeof(SortedMap<>).Name:
                 return OfMap(items);

@@ -4,13 +4,13 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tests.ConfigEntries;
 
-/// <summary>What proxies are told of their settings.</summary>
+/// <summary>Tests the resolved service config that proxies receive.</summary>
 public sealed class ServiceSettingsTests
 {
     private readonly ListedEntries _entries = new();
 
     [Fact]
-    public void What_is_said_of_a_service_counts_before_what_is_said_of_all()
+    public void Service_defaults_take_precedence_over_proxy_defaults()
     {
         _entries.Add(new ProxyConfigEntry
         {
@@ -31,7 +31,7 @@ public sealed class ServiceSettingsTests
     }
 
     [Fact]
-    public void Settings_of_a_callee_come_from_five_places_the_last_one_counts()
+    public void Upstream_config_merges_five_sources_and_the_last_one_wins()
     {
         _entries.Add(new ProxyConfigEntry { Name = "global", Config = new FreeMap([new("protocol", "tcp")]) });
         _entries.Add(new ServiceConfigEntry { Name = "db", Protocol = "grpc" });
@@ -51,7 +51,7 @@ public sealed class ServiceSettingsTests
     }
 
     [Fact]
-    public void A_proxy_that_names_no_callees_hears_of_none_unless_it_is_transparent()
+    public void A_proxy_without_upstreams_gets_no_upstream_config_unless_transparent()
     {
         _entries.Add(new ServiceConfigEntry { Name = "web", UpstreamConfig = new UpstreamConfiguration([new UpstreamConfig { Name = "db", Protocol = "http" }], null) });
         Assert.Empty(Resolve("web").Upstreams);
@@ -60,7 +60,7 @@ public sealed class ServiceSettingsTests
     }
 
     [Fact]
-    public void A_protocol_that_is_no_text_is_refused()
+    public void A_non_string_protocol_is_rejected()
     {
         _entries.Add(new ProxyConfigEntry { Name = "global", Config = new FreeMap([new("protocol", 1.0)]) });
         Assert.Equal((null, "invalid protocol type float64"), ServiceSettings.Resolve(_entries, new ServiceSettingsQuery("web", "", "", [])));

@@ -23,7 +23,7 @@ public sealed class GradualDeleterTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void The_name_goes_at_once_and_the_space_in_steps()
+    public void File_is_unlinked_immediately_and_truncated_in_steps()
     {
         string path = Create("a");
         _deleter.Delete(path);
@@ -36,7 +36,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public void Files_share_one_series_of_steps_which_starts_again_after_its_end()
+    public void Files_share_one_deletion_loop_which_restarts_after_going_idle()
     {
         _deleter.Delete(Create("a"));
         _deleter.Delete(Create("b"));
@@ -46,7 +46,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public void Steps_grow_with_what_is_held()
+    public void Step_size_grows_with_the_pending_bytes()
     {
         _deleter.Delete(Create("a", 3 * GradualDeleter.Parts * Step));
         _deleter.Step();
@@ -54,7 +54,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public void A_small_file_and_a_missing_one_are_not_held()
+    public void Small_and_missing_files_are_not_queued()
     {
         string path = Create("a", LargeFile.Small);
         _deleter.Delete(path);
@@ -63,7 +63,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public void A_disk_that_is_nearly_full_gets_its_space_at_once()
+    public void Space_is_freed_immediately_on_a_nearly_full_disk()
     {
         _free = GradualDeleter.Reserve + (2 * Large) - 1;
         _deleter.Delete(Create("held"));
@@ -73,7 +73,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public void A_file_stays_whole_while_it_is_read_and_holds_no_other_up()
+    public void An_open_file_is_not_truncated_and_does_not_block_other_files()
     {
         string path = Create("read");
         using (SafeFileHandle reader = File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete))
@@ -88,7 +88,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_with_another_name_stays_whole()
+    public async Task A_hard_linked_file_is_not_truncated()
     {
         (string path, string backup) = (Create("a"), _directory.Sub("backup"));
         using Process link = Process.Start("ln", [path, backup]);
@@ -99,7 +99,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public void What_symbolic_links_lead_to_stays_whole()
+    public void Symlink_targets_are_not_truncated()
     {
         Directory.CreateDirectory(_directory.Sub("elsewhere"));
         string target = Create("elsewhere/a");
@@ -114,7 +114,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public void A_directory_goes_with_all_that_is_in_it()
+    public void A_directory_is_deleted_recursively()
     {
         Directory.CreateDirectory(_directory.Sub("d/below"));
         Create("d/large");
@@ -124,7 +124,7 @@ public sealed class GradualDeleterTests : IDisposable
     }
 
     [Fact]
-    public async Task Old_segments_and_snapshots_are_given_back_in_the_background()
+    public async Task Old_segments_and_snapshots_are_freed_in_the_background()
     {
         const int Segment = 8 << 20;
         using FasterRaftLog log = FasterRaftLog.Open(_directory.Path, new RaftLogOptions { SegmentSize = Segment });
@@ -132,14 +132,14 @@ public sealed class GradualDeleterTests : IDisposable
         var store = new FileSnapshotStore(_directory.Path, TimeProvider.System, retained: 1);
         await SaveAsync(store, 1);
 
-        // Readers keep the files from going before they are counted.
+        // Open readers keep the files from being freed before they are counted.
         SafeFileHandle[] readers = [.. Directory.GetFiles(_directory.Path, "*", SearchOption.AllDirectories)
             .Select(path => File.OpenHandle(path, share: FileShare.ReadWrite | FileShare.Delete))];
         log.TruncateHead(2);
         log.Sync();
         await SaveAsync(store, 2);
         await SaveAsync(store, 3);
-        // Readers of a segment, a state and its description; the first two are held besides.
+        // Three reader handles (a segment, a snapshot state and its metadata), plus the deleter's handles for the first two.
         Assert.Equal(5, HeldFiles.In(_directory.Path).Length);
 
         foreach (SafeFileHandle reader in readers) reader.Dispose();

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Tests.State;
 
 namespace Consul.Fast.Storage.Tests.Inspection;
 
-/// <summary>Saved states restored to be looked at, and compared record by record.</summary>
+/// <summary>Tests restoring snapshots for inspection and comparing them record by record.</summary>
 public sealed class StateComparisonTests : IDisposable
 {
     private readonly StateTestBed _first = new();
@@ -40,7 +40,7 @@ public sealed class StateComparisonTests : IDisposable
     }
 
     [Fact]
-    public void Indexes_count_unless_only_contents_are_asked_for()
+    public void Raft_indexes_are_compared_unless_ignored()
     {
         _first.Kv(KvsOp.Set, "a", "1");
         _second.Index = 7;
@@ -73,20 +73,20 @@ public sealed class StateComparisonTests : IDisposable
     }
 
     [Fact]
-    public void Faults_that_a_restored_server_would_suffer_from_are_told()
+    public void Inconsistencies_that_affect_a_restored_server_are_reported()
     {
         _first.Register("n1");
         _first.CreateSession("n1");
         _first.Kv(KvsOp.Lock, "held", "x", session: StateTestBed.SessionId);
         Assert.Empty(Restore(_first).FindFaults(_first.Index));
         Assert.Contains("""index "kvs" is 3, beyond the snapshot's own index 2""", Restore(_first).FindFaults(2));
-        // The operation of a transaction that ends a session leaves its locks.
+        // Deleting a session in a transaction does not release its locks.
         _first.Apply(new TxnOp { Session = new TxnSessionOp("delete", new Session { Id = StateTestBed.SessionId }) });
         Assert.Equal([$"""key "held" is locked by session {StateTestBed.SessionId}, which does not exist"""], Restore(_first).FindFaults(_first.Index));
     }
 
     [Fact]
-    public async Task The_archive_of_a_real_server_is_whole()
+    public async Task A_Consul_snapshot_has_no_inconsistencies()
     {
         using ReadSnapshot snapshot = await SavedState.OpenAsync(RecordedCluster.SnapshotFile, Path.GetTempPath());
         ScratchState state = ScratchState.Restore(snapshot.State);

@@ -4,9 +4,9 @@ using Microsoft.Win32.SafeHandles;
 namespace Consul.Fast.Storage.Tests.Log;
 
 /// <summary>
-/// Stops at every step of what is done to the files, and in the middle of every write, and shows what a crash there leaves:
-/// what was done so far, when the process is killed; what was synced, when the power fails; and either of both for the mark and
-/// for the log, because the system may have written one of them back by itself.
+/// Stops at every file operation, and in the middle of every write, and produces the disk images that a crash there could leave: all writes
+/// so far (process kill), only synced writes (power failure), and each combination of the two for the mark file and the log, because the OS
+/// may have written back either one on its own.
 /// </summary>
 internal sealed class CrashPointIo(string directory, Action<CrashPointIo> check) : IDiskIo
 {
@@ -22,7 +22,7 @@ internal sealed class CrashPointIo(string directory, Action<CrashPointIo> check)
         Step();
         if (!File.Exists(path))
         {
-            // Created, but nothing reserved yet; and half of it.
+            // Crash points with the file created but empty, and then half preallocated.
             File.WriteAllBytes(path, []);
             Step();
             File.WriteAllBytes(path, new byte[size / 2]);
@@ -38,7 +38,7 @@ internal sealed class CrashPointIo(string directory, Action<CrashPointIo> check)
     public void Write(SafeFileHandle file, ReadOnlySpan<byte> bytes, long offset)
     {
         Step();
-        // The mark fits into a sector, which is written whole.
+        // The mark file fits in one sector, which is written atomically.
         if (!_paths.GetValueOrDefault(file, "").EndsWith("mark", StringComparison.Ordinal))
         {
             DiskIo.Instance.Write(file, bytes[..(bytes.Length / 2)], offset);
@@ -68,7 +68,7 @@ internal sealed class CrashPointIo(string directory, Action<CrashPointIo> check)
         Step();
     }
 
-    /// <summary>The directories that a crash at this point may leave, one after the other in <paramref name="image"/>.</summary>
+    /// <summary>Writes each directory state that a crash at this point could leave to <paramref name="image"/>, one at a time.</summary>
     public IEnumerable<string> Images(string image)
     {
         foreach (var (markSurvives, logSurvives) in ((bool, bool)[])[(true, true), (false, false), (true, false), (false, true)])

@@ -9,7 +9,7 @@ public sealed class DataDirectoryLockTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Second_holder_is_refused_with_the_process_of_the_first()
+    public void Second_acquire_fails_with_the_PID_of_the_holder()
     {
         using var first = DataDirectoryLock.Acquire(_directory.Path);
 

@@ -4,7 +4,7 @@ using static Consul.Fast.Storage.Tests.Log.LogFixture;
 
 namespace Consul.Fast.Storage.Tests.Log;
 
-/// <summary>A crash at any step leaves a log that opens and holds what was acknowledged.</summary>
+/// <summary>Checks that a crash at any step leaves a log that opens and contains every acknowledged entry.</summary>
 public sealed class FasterRaftLogCrashTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
@@ -36,7 +36,7 @@ public sealed class FasterRaftLogCrashTests : IDisposable
     }
 
     [Fact]
-    public void Truncation_of_the_head_and_a_new_start()
+    public void Head_truncation_and_reset()
     {
         using (var log = OpenWatched())
         {
@@ -64,7 +64,7 @@ public sealed class FasterRaftLogCrashTests : IDisposable
             log.Append([Entry(2, size: 60_000)]);
             failing.CallsUntilFailure = 10;
             Assert.Throws<IOException>(log.Sync);
-            // Before the closing tries again to erase it.
+            // Copy now, because closing the log retries erasing the torn batch.
             TemporaryDirectory.Copy(Live, torn);
         }
         TemporaryDirectory.Copy(torn, Live);
@@ -76,7 +76,7 @@ public sealed class FasterRaftLogCrashTests : IDisposable
     }
 
     [Fact]
-    public void Failed_batches_and_what_follows_them()
+    public void Failed_batches_and_subsequent_appends()
     {
         for (var calls = 0; calls < 12; calls++)
         {

@@ -15,7 +15,9 @@ public sealed class FasterRaftLogDamageTests : IDisposable
 
     private string Broken => _directory.Sub("broken");
 
-    /// <summary>One file: three batches, the last of several records; returns where the last begins and ends.</summary>
+    /// <summary>
+    /// Writes three batches to one file, the last with several records. Returns the start and end offsets of the last batch.
+    /// </summary>
     private (int From, int To) WriteBatches(int lastSize = 20)
     {
         using var log = Open(Original);
@@ -31,7 +33,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
     [Theory]
     [InlineData(20)]
     [InlineData(1900)]
-    public void Last_batch_cut_at_any_byte_is_discarded_and_the_log_goes_on(int lastSize)
+    public void Last_batch_truncated_at_any_byte_is_discarded_and_the_log_recovers(int lastSize)
     {
         var (from, to) = WriteBatches(lastSize);
         for (var end = from; end < to - 3; end += lastSize > 100 ? 13 : 1)
@@ -45,10 +47,10 @@ public sealed class FasterRaftLogDamageTests : IDisposable
     [Theory]
     [InlineData(20)]
     [InlineData(1900)]
-    public void Last_batch_with_any_byte_changed_is_discarded_and_the_log_goes_on(int lastSize)
+    public void Last_batch_with_any_byte_changed_is_discarded_and_the_log_recovers(int lastSize)
     {
         var (from, to) = WriteBatches(lastSize);
-        // The last bytes only align the frame and carry nothing.
+        // The last bytes are alignment padding.
         for (var at = from; at < to - 3; at += lastSize > 100 ? 13 : 1)
         {
             TemporaryDirectory.Copy(Original, Broken);
@@ -58,7 +60,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
     }
 
     [Fact]
-    public void Last_batch_with_any_word_not_written_is_discarded()
+    public void Last_batch_with_any_unwritten_sector_is_discarded()
     {
         var (from, to) = WriteBatches(lastSize: 1900);
         for (var at = from; at < to; at += 512)
@@ -78,7 +80,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
         using (var log = Open(Original))
         {
             log.AppendAndSync(Entry(1));
-            // The scanner looks at every fourth byte; one of four positions is where it would find the frame.
+            // The scanner checks every fourth byte, so repeat the fake frame at four shifts to get one aligned copy.
             var value = Enumerable.Range(0, 4).SelectMany(shift => new byte[shift].Concat(Imitate())).ToArray();
             log.AppendAndSync(Entry(2) with { Data = value });
         }
@@ -139,7 +141,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
         {
             TemporaryDirectory.Copy(Original, Broken);
             Flip(Segment(Broken, 0), at);
-            // The bytes that align a frame carry nothing.
+            // Corrupting a frame's alignment padding is harmless.
             try
             {
                 using var log = Open(Broken);
@@ -195,7 +197,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
             log.Sync();
         }
         Assert.False(File.Exists(Segment(Original, 3)));
-        // The lowest files go first.
+        // Files are deleted in ascending order.
         for (var left = 3; left >= 0; left--)
         {
             File.Copy(Segment(Broken, left), Segment(Original, left));
@@ -205,7 +207,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
     }
 
     [Fact]
-    public void Any_small_smear_is_cut_from_the_end_or_reported()
+    public void Small_corruption_is_truncated_from_the_tail_or_reported()
     {
         using (var log = Open(Original))
         {
@@ -220,7 +222,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
                 try
                 {
                     using var log = Open(Broken);
-                    // The smear can reach the end of one batch and the start of the next.
+                    // The corruption can span the end of one batch and the start of the next.
                     Assert.InRange(log.LastIndex, 38UL, 40UL);
                     AssertHolds(log, [.. Enumerable.Range(1, (int)log.LastIndex).Select(i => Entry((ulong)i, size: i * 53 % 1500))]);
                 }
@@ -265,7 +267,7 @@ public sealed class FasterRaftLogDamageTests : IDisposable
         RandomAccess.Write(file, one, at);
     }
 
-    /// <summary>End of the frames in the first file: frames are aligned to four bytes.</summary>
+    /// <summary>Returns the end offset of the frames in the first file. Frames are aligned to four bytes.</summary>
     private int End()
     {
         var bytes = File.ReadAllBytes(Segment(Original, 0));

@@ -47,7 +47,7 @@ public sealed class FasterRaftLogFailureTests : IDisposable
     [InlineData(3, 100)]
     [InlineData(4, 0)]
     [InlineData(5, 0)]
-    public void Failed_batch_does_not_come_back_with_the_next_start(int callsUntilFailure, int partialBytes)
+    public void Failed_batch_does_not_reappear_after_a_restart(int callsUntilFailure, int partialBytes)
     {
         var io = new FaultyIo();
         using (var log = Open(_directory.Path, io))
@@ -67,7 +67,7 @@ public sealed class FasterRaftLogFailureTests : IDisposable
         {
             log.AppendAndSync(Entry(1));
             log.Append([Entry(2)]);
-            // The mark and the batch reach the disk, their sync fails.
+            // The mark file and the batch are written, but the sync fails.
             io.CallsUntilFailure = 2;
             Assert.Throws<IOException>(log.Sync);
             io.CallsUntilFailure = -1;
@@ -77,7 +77,7 @@ public sealed class FasterRaftLogFailureTests : IDisposable
     }
 
     [Fact]
-    public void Disk_that_keeps_failing_keeps_refusing_and_recovers_later()
+    public void Syncs_fail_while_the_disk_fails_and_succeed_after_it_recovers()
     {
         var io = new FaultyIo();
         using (var log = Open(_directory.Path, io))
@@ -99,7 +99,7 @@ public sealed class FasterRaftLogFailureTests : IDisposable
     }
 
     [Fact]
-    public void Failed_truncation_and_reset_are_taken_back()
+    public void Failed_truncation_and_reset_are_rolled_back()
     {
         var io = new FaultyIo();
         using var log = Open(_directory.Path, io);
@@ -116,7 +116,7 @@ public sealed class FasterRaftLogFailureTests : IDisposable
         AssertHolds(log, Entry(1), Entry(2), Entry(3));
     }
 
-    /// <summary>A batch of several pages that crosses into a new file.</summary>
+    /// <summary>Fails the sync of a multi-page batch that crosses into a new file.</summary>
     private static void Fail(FasterRaftLog log, FaultyIo io, int callsUntilFailure, int partialBytes)
     {
         io.CallsUntilFailure = callsUntilFailure;

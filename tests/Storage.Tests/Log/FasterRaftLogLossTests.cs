@@ -5,7 +5,7 @@ using static Consul.Fast.Storage.Tests.Log.LogFixture;
 
 namespace Consul.Fast.Storage.Tests.Log;
 
-/// <summary>Files that are gone or cut: acknowledged batches are missing, although what is left looks like a whole log.</summary>
+/// <summary>Tests missing or truncated files, where acknowledged batches are lost but the remainder looks like a complete log.</summary>
 public sealed class FasterRaftLogLossTests : IDisposable
 {
     private readonly TemporaryDirectory _directory = new();
@@ -49,7 +49,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
     }
 
     [Fact]
-    public void File_cut_in_the_last_batch_is_a_torn_end_and_before_it_damage()
+    public void Truncation_in_the_last_batch_is_a_torn_write_and_earlier_is_damage()
     {
         var whole = File.ReadAllBytes(Segment(2));
         var end = whole.AsSpan().LastIndexOfAnyExcept((byte)0) + 1;
@@ -75,7 +75,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
     }
 
     [Fact]
-    public void File_that_holds_nothing_but_the_last_batch_is_missed()
+    public void Missing_file_with_only_the_last_batch_is_detected()
     {
         var directory = _directory.Sub("one");
         using (var log = Open(directory))
@@ -98,7 +98,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
     }
 
     [Fact]
-    public async Task Log_without_a_mark_and_without_files_beside_snapshots_is_damaged()
+    public async Task Missing_log_and_mark_file_are_damage_if_snapshots_exist()
     {
         var snapshots = new FileSnapshotStore(_directory.Path, TimeProvider.System);
         await using (var sink = snapshots.Create(50, 1, ClusterConfiguration.Empty, 1)) await sink.CommitAsync();
@@ -113,7 +113,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
     [InlineData("")]
     [InlineData("0123456789abcdef")]
     [InlineData("too long to be a mark, and no mark")]
-    public void Log_whose_mark_tells_nothing_opens_and_gets_a_new_one(string? content)
+    public void Log_with_a_missing_or_invalid_mark_file_opens_and_rewrites_it(string? content)
     {
         File.Delete(_directory.Sub("mark"));
         if (content is not null) File.WriteAllText(_directory.Sub("mark"), content);
@@ -124,7 +124,7 @@ public sealed class FasterRaftLogLossTests : IDisposable
     }
 
     [Fact]
-    public void Log_of_the_first_format_opens_and_gets_a_mark()
+    public void Log_of_format_version_1_opens_and_gets_a_mark_file()
     {
         var directory = _directory.Sub("old");
         Directory.CreateDirectory(directory);

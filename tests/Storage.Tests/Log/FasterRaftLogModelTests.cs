@@ -5,7 +5,7 @@ using static Consul.Fast.Storage.Tests.Log.LogFixture;
 
 namespace Consul.Fast.Storage.Tests.Log;
 
-/// <summary>Random operations on the log and on a naive twin.</summary>
+/// <summary>Compares the log with a simple reference model under random operations.</summary>
 public sealed class FasterRaftLogModelTests
 {
     private enum Action
@@ -34,15 +34,15 @@ public sealed class FasterRaftLogModelTests
         Gen.Int[1, 3000]).Array[1, 60];
 
     [Fact]
-    public void Log_agrees_with_its_twin()
+    public void Log_matches_the_reference_model()
     {
         Scripts.Holds(Run, rounds: 100);
     }
 
-    /// <summary>Scripts that failed once.</summary>
+    /// <summary>Seeds of scripts that once failed.</summary>
     [Theory]
     [InlineData("ckMTR9kLJ-D1")]
-    public void Log_agreed_with_its_twin_only_after_a_change(string seed)
+    public void Log_matches_the_reference_model_for_regression_seeds(string seed)
     {
         Scripts.Sample(Run, seed: seed, iter: 1, threads: 1);
     }
@@ -50,12 +50,12 @@ public sealed class FasterRaftLogModelTests
     [Theory]
     [InlineData(32)]
     [InlineData(20)]
-    public void Batch_that_forgets_the_head_and_replaces_the_rest_is_found_again(ulong from)
+    public void Batch_that_truncates_the_head_and_overwrites_the_rest_survives_reopen(ulong from)
     {
         using var directory = new TemporaryDirectory();
         using (var log = Open(directory.Path))
         {
-            // Some files full, so that those of the first entries are deleted.
+            // Fill several files, so that truncation deletes the files of the first entries.
             for (ulong index = 1; index <= 40; index++) log.AppendAndSync(Entry(index, 1500));
             log.TruncateHead(31);
             log.AppendAndSync(Entry(from, term: 2));

@@ -38,7 +38,7 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
-    public void Zeros_are_written_ahead_once_for_each_stretch_and_cost_no_sync()
+    public void Each_region_is_zero_filled_once_without_an_extra_sync()
     {
         var io = new FaultyIo();
         LogEntry[] entries = [.. Enumerable.Range(1, 100).Select(i => Entry((ulong)i, size: 10_000))];
@@ -46,7 +46,7 @@ public sealed class FasterRaftLogTests : IDisposable
         {
             int syncs = io.Syncs;
             foreach (var entry in entries) log.AppendAndSync(entry);
-            // A megabyte: three stretches behind the first.
+            // One megabyte of entries needs three more zero-filled regions after the first.
             Assert.Equal((3, entries.Length), (io.WritesOfZeros, io.Syncs - syncs));
         }
         using var reopened = FasterRaftLog.Open(_directory.Path, new RaftLogOptions { SegmentSize = 2 << 20 });
@@ -83,7 +83,7 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
-    public void Batch_costs_one_write_and_one_sync_beside_the_mark()
+    public void Batch_costs_one_write_and_one_sync_plus_the_mark_file_write()
     {
         var io = new FaultyIo();
         using var log = Open(_directory.Path, io);
@@ -95,7 +95,7 @@ public sealed class FasterRaftLogTests : IDisposable
             log.AppendAndSync(Entry(i * 2 - 1), Entry(i * 2));
         }
 
-        // The first batch has none before it to be marked.
+        // The first batch has no predecessor to record in the mark file.
         Assert.Equal(10 + 9, io.Writes - writes);
         Assert.Equal(10, io.Syncs - syncs);
     }
@@ -103,7 +103,7 @@ public sealed class FasterRaftLogTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
-    public void Entry_replaces_that_of_its_index_and_everything_after(ulong from)
+    public void Appending_at_an_existing_index_truncates_the_rest_of_the_log(ulong from)
     {
         using (var log = Open(_directory.Path))
         {
@@ -129,10 +129,11 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
-    public void Entries_read_together_are_those_read_one_by_one()
+    public void Batch_reads_match_single_reads()
     {
         using FasterRaftLog log = LogFixture.Open(_directory.Path);
-        // Sizes that leave entries inside pages, across them and across files; some are replaced, the last are not durable.
+        // The sizes place entries within pages, across pages and across files. Some entries are overwritten, and the last ones are not yet
+        // durable.
         for (ulong index = 1; index <= 300; index++) log.AppendAndSync(LogFixture.Entry(index, size: (int)(index * 37 % 900)));
         for (ulong index = 250; index <= 320; index++) log.AppendAndSync(LogFixture.Entry(index, size: (int)index, term: 2));
         log.Append([LogFixture.Entry(321, term: 2), LogFixture.Entry(322, term: 2)]);
@@ -151,9 +152,9 @@ public sealed class FasterRaftLogTests : IDisposable
         }
     }
 
-    /// <summary>At a start the state is in memory already, and all of the log is read beside it.</summary>
+    /// <summary>At startup the state is already in memory, so reading the whole log must add little memory.</summary>
     [Fact]
-    public void Large_entries_are_read_a_few_at_a_time_and_heads_without_their_commands()
+    public void Large_entries_are_read_in_small_batches_and_ReadHeads_skips_command_data()
     {
         LogEntry configuration = new(8, 1, EntryType.Configuration, LogFixture.Bytes(50, 1));
         LogEntry[] entries =
@@ -188,7 +189,7 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
-    public void Gap_is_refused()
+    public void Index_gap_is_rejected()
     {
         using var log = Open(_directory.Path);
         log.AppendAndSync(Entry(1));
@@ -234,7 +235,7 @@ public sealed class FasterRaftLogTests : IDisposable
     }
 
     [Fact]
-    public void Truncated_head_gives_its_space_back()
+    public void Head_truncation_frees_disk_space()
     {
         using (var log = Open(_directory.Path))
         {

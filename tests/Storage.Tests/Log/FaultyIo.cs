@@ -3,7 +3,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Storage.Tests.Log;
 
-/// <summary>Counts the calls and fails on purpose. Does not really sync: the tests do not cut the power.</summary>
+/// <summary>Counts I/O calls and injects failures. Skips the real fsync, because these tests do not simulate power loss.</summary>
 internal sealed class FaultyIo : IDiskIo
 {
     public int Writes { get; private set; }
@@ -12,10 +12,10 @@ internal sealed class FaultyIo : IDiskIo
 
     public int Syncs { get; private set; }
 
-    /// <summary>The calls (writes, syncs, openings) that still succeed; negative for all.</summary>
+    /// <summary>The number of calls (writes, syncs and opens) that succeed before failures begin; negative to never fail.</summary>
     public int CallsUntilFailure { get; set; } = -1;
 
-    /// <summary>Bytes of a failing write that reach the file all the same.</summary>
+    /// <summary>The number of bytes of a failing write that still reach the file.</summary>
     public int PartialBytes { get; set; }
 
     public SafeFileHandle Open(string path, long size)

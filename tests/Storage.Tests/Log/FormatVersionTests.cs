@@ -9,7 +9,7 @@ public sealed class FormatVersionTests : IDisposable
     public void Dispose() => _directory.Dispose();
 
     [Fact]
-    public void Newer_data_is_refused_with_both_numbers()
+    public void Newer_format_is_rejected_with_both_versions()
     {
         LogFixture.Open(_directory.Path).Dispose();
         File.WriteAllText(_directory.Sub("version"), "7\n");
@@ -25,7 +25,7 @@ public sealed class FormatVersionTests : IDisposable
     [InlineData("2")]
     [InlineData("2 x")]
     [InlineData("1 00000000")]
-    public void Unreadable_mark_is_refused(string mark)
+    public void Malformed_version_file_is_rejected(string mark)
     {
         File.WriteAllText(_directory.Sub("version"), mark);
 
@@ -33,7 +33,7 @@ public sealed class FormatVersionTests : IDisposable
     }
 
     [Fact]
-    public void Log_without_a_mark_is_refused()
+    public void Log_without_a_version_file_is_rejected()
     {
         LogFixture.Open(_directory.Path).Dispose();
         File.Delete(_directory.Sub("version"));
@@ -42,7 +42,7 @@ public sealed class FormatVersionTests : IDisposable
     }
 
     [Fact]
-    public void Data_from_before_logs_had_a_salt_is_read()
+    public void Format_version_1_without_a_salt_is_accepted()
     {
         File.WriteAllText(_directory.Sub("version"), "1\n");
 
@@ -50,7 +50,7 @@ public sealed class FormatVersionTests : IDisposable
     }
 
     [Fact]
-    public void Each_new_directory_gets_a_salt_that_stays()
+    public void Each_new_directory_gets_its_own_persistent_salt()
     {
         uint salt = FormatVersion.Check(_directory.Sub("a"));
 

@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Log;
 
 namespace Consul.Fast.Storage.Tests.Log;
 
-/// <summary>Opens logs with small pages and files, so that little data reaches every boundary.</summary>
+/// <summary>Opens logs with small pages and segments, so that little data is needed to cross every boundary.</summary>
 internal static class LogFixture
 {
     public const int PageSize = 4096;

@@ -14,18 +14,18 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Storage.Tests.Log;
 
-/// <summary>Runs alone: other tests would take its processor time.</summary>
+/// <summary>Runs alone, because other tests would compete for CPU time.</summary>
 [CollectionDefinition(nameof(StartTimeTests), DisableParallelization = true)]
 public sealed class StartTimeCollection;
 
-/// <summary>How long a server with a full log takes to be back.</summary>
+/// <summary>Measures the restart time of a server with a full log.</summary>
 [Collection(nameof(StartTimeTests))]
 public class StartTimeTests(ITestOutputHelper output)
 {
     private const ulong Entries = 100_000;
 
     [Fact]
-    public async Task A_hundred_thousand_entries_are_back_within_a_second()
+    public async Task A_hundred_thousand_entries_are_replayed_within_a_second()
     {
         using var directory = new TemporaryDirectory();
         Fill(directory.Path);

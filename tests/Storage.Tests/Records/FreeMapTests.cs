@@ -4,10 +4,10 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tests.Records;
 
-/// <summary>Free-form settings, which others may have stored nested as deep as they liked.</summary>
+/// <summary>Tests free-form config maps, which other servers may have stored with any nesting depth.</summary>
 public sealed class FreeMapTests
 {
-    /// <summary>A call for each level would take more than any thread has.</summary>
+    /// <summary>Deep enough that recursion would overflow any thread's stack.</summary>
     private const int Deep = 300_000;
 
     [Fact]
@@ -24,7 +24,7 @@ public sealed class FreeMapTests
     }
 
     [Fact]
-    public void Settings_that_end_too_early_are_malformed()
+    public void Truncated_map_fails_to_decode()
     {
         byte[] encoded = Encode(new FreeMap([new("list", new List<object?> { 1L, new FreeMap([]) }), new("text", "x")]));
         for (int length = 0; length < encoded.Length; length++)

@@ -6,7 +6,7 @@ namespace Consul.Fast.Storage.Tests.Records;
 
 public sealed class GoTimeTests
 {
-    /// <summary>What Go writes for these times, in binary and in JSON.</summary>
+    /// <summary>Go's binary and JSON encodings of these times.</summary>
     [Theory]
     [InlineData("01000000000000000000000000ffff", "0001-01-01T00:00:00Z")]
     [InlineData("010000000ee2b744d015b0bc2e0000", "2026-12-18T15:14:24.363904046Z")]
@@ -14,7 +14,7 @@ public sealed class GoTimeTests
     [InlineData("010000000ee2b744d01dcd6500003c", "2026-12-18T16:14:24.5+01:00")]
     [InlineData("010000000ee2b744d000000000feb6", "2026-12-18T09:44:24-05:30")]
     [InlineData("020000000ee2b744d00000000000121e", "2026-12-18T15:32:54+00:18")]
-    public void Every_byte_is_kept(string binary, string text)
+    public void Binary_encoding_round_trips(string binary, string text)
     {
         GoTime time = Read(binary);
         Assert.Equal(text, time.ToString());
@@ -29,7 +29,7 @@ public sealed class GoTimeTests
     [InlineData("2024-11-30T15:35:12.50+01:00", "2024-11-30T15:35:12.5+01:00")]
     [InlineData("2024-11-30T15:35:12-05:30", "2024-11-30T15:35:12-05:30")]
     [InlineData("2024-11-30T15:35:12+01:60", "2024-11-30T15:35:12+02:00")]
-    public void Text_is_read(string text, string again)
+    public void RFC_3339_text_is_parsed(string text, string again)
     {
         Assert.True(GoTime.TryParse(text, out GoTime time));
         Assert.Equal(again, time.ToString());
@@ -46,10 +46,10 @@ public sealed class GoTimeTests
     [InlineData("2024-11-30T15:35:12+25:00")]
     [InlineData("2024-11-30T15:35:12Z ")]
     [InlineData("0001-01-01T00:00:00+01:00")]
-    public void Text_that_is_no_time_is_refused(string text) => Assert.False(GoTime.TryParse(text, out _));
+    public void Invalid_time_text_is_rejected(string text) => Assert.False(GoTime.TryParse(text, out _));
 
     [Fact]
-    public void Zone_does_not_change_the_moment()
+    public void Time_zone_does_not_change_the_instant()
     {
         Assert.True(GoTime.TryParse("2024-11-30T16:35:12.5+01:00", out GoTime time));
         Assert.Equal(new DateTime(2024, 11, 30, 15, 35, 12, 500, DateTimeKind.Utc), time.ToUtc());
@@ -71,7 +71,7 @@ public sealed class GoTimeTests
     [InlineData("010000000ee2b744d000000000ffff00")]
     [InlineData("01ffffffffffffffff00000000ffff")]
     [InlineData("010000000ee2b744d03b9aca00ffff")]
-    public void Bytes_that_are_no_time_are_refused(string binary)
+    public void Invalid_binary_time_is_rejected(string binary)
     {
         var reader = new MsgPackReader(Encode(binary));
         GoTimeCodec.Read(ref reader);

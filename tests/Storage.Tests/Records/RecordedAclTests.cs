@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tests.Records;
 
-/// <summary>Messages of access control from the log and the snapshot of real servers are read and written again to the same bytes.</summary>
+/// <summary>Checks that ACL messages from the log and snapshot of real Consul servers decode and re-encode to the same bytes.</summary>
 public sealed class RecordedAclTests
 {
     private const string Commands = "acl-commands.txt";
@@ -39,7 +39,7 @@ public sealed class RecordedAclTests
     [InlineData(Commands, 21)]
     [InlineData(LegacyCommands, 6)]
     [InlineData(Snapshot, 10)]
-    public void Recorded_messages_come_back_as_they_were(string file, int count)
+    public void Recorded_messages_round_trip(string file, int count)
     {
         byte[][] messages = [.. Recorded(file).Where(static message => (CommandType)message[0] != CommandType.Index)];
         Assert.Equal(count, messages.Length);
@@ -47,7 +47,7 @@ public sealed class RecordedAclTests
         {
             byte[]? written = (file == Snapshot ? s_records : s_commands)[(CommandType)message[0]](message[1..]);
             Assert.NotNull(written);
-            // The settings of an authentication method are a free map, whose order the server draws by lot.
+            // An auth method's config is a free-form map, which Consul encodes in random order.
             Assert.Equal(MsgPackText.Of(message.AsSpan(1)), MsgPackText.Of(written));
             Assert.Equal(message.Length - 1, written.Length);
             if ((CommandType)message[0] != CommandType.AclAuthMethodSet) Assert.Equal(message[1..], written);
@@ -59,7 +59,7 @@ public sealed class RecordedAclTests
         where line.StartsWith("H ", StringComparison.Ordinal)
         select Convert.FromHexString(line[2..]);
 
-    /// <summary>Reads and writes again; null for what cannot be read.</summary>
+    /// <summary>Returns a function that decodes and re-encodes a message, or returns null if decoding fails.</summary>
     private static Func<byte[], byte[]?> Codec<T>(MsgPackCollections.ItemWriter<T> write, MsgPackCollections.ItemReader<T> read) => body =>
     {
         var reader = new MsgPackReader(body);

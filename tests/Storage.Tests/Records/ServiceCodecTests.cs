@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Storage.Tests.Records;
 
-/// <summary>What peers may send in a service beyond what clients of today do.</summary>
+/// <summary>Tests service encodings that peers may send, beyond what current clients produce.</summary>
 public sealed class ServiceCodecTests
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class ServiceCodecTests
     [InlineData(5_000_000_000)]
     [InlineData(-5_000_000_000)]
     [InlineData(long.MaxValue)]
-    public void Ports_and_weights_hold_what_64_bits_hold(long number)
+    public void Ports_and_weights_support_64_bit_values(long number)
     {
         var service = new NodeService
         {
@@ -142,7 +142,7 @@ public sealed class ServiceCodecTests
     }
 
     [Fact]
-    public void Sidecars_inside_each_other_without_end_are_refused()
+    public void Deeply_nested_sidecars_are_rejected()
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new MsgPackWriter(output);

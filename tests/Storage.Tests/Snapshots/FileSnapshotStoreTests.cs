@@ -27,7 +27,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     [InlineData(BlockStream.BlockSize + 1, false)]
     [InlineData(6_000_000, true)]
     [InlineData(3_000_000, false)]
-    public async Task State_and_description_survive_a_restart(int size, bool compressible)
+    public async Task State_and_metadata_survive_a_restart(int size, bool compressible)
     {
         var state = State(size, compressible);
         var written = await SaveAsync(Store(), 5, 2, state);
@@ -55,7 +55,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Snapshots_of_one_moment_have_different_names()
+    public async Task Snapshots_with_the_same_timestamp_have_different_IDs()
     {
         var store = new FileSnapshotStore(_directory.Path, new FixedTime(), _logger);
         var first = await SaveAsync(store, 5, 1);
@@ -104,7 +104,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Every_changed_byte_of_a_state_file_is_found_with_its_position()
+    public async Task Any_corrupt_byte_in_a_state_file_is_reported_with_its_offset()
     {
         var store = Store();
         var meta = await SaveAsync(store, 1, 1, State(300, compressible: false));
@@ -120,7 +120,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Blocks_out_of_place_are_found()
+    public async Task Misplaced_blocks_are_detected()
     {
         var store = Store();
         var meta = await SaveAsync(store, 1, 1, new byte[3 * BlockStream.BlockSize]);
@@ -132,7 +132,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Cut_state_file_is_skipped_with_a_warning_and_the_older_snapshot_remains()
+    public async Task Truncated_state_file_is_skipped_with_a_warning_and_the_older_snapshot_remains()
     {
         var store = Store();
         var older = await SaveAsync(store, 1, 1);
@@ -151,7 +151,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     [InlineData("{\"Version\":9,\"ID\":\"x\"}")]
     [InlineData("{\"Version\":1,\"ID\":\"1-1-1\"}")]
     [InlineData("{\"Version\":1,\"Configuration\":{\"Servers\":[null]}}")]
-    public async Task Damaged_description_is_skipped_with_a_warning(string content)
+    public async Task Corrupt_metadata_is_skipped_with_a_warning(string content)
     {
         var store = Store();
         var meta = await SaveAsync(store, 2, 1);
@@ -166,7 +166,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     [Theory]
     [InlineData("state.lz4")]
     [InlineData("meta.json")]
-    public async Task Missing_file_of_a_snapshot_is_named(string name)
+    public async Task Missing_snapshot_file_is_reported(string name)
     {
         var store = Store();
         var file = Path.Combine(Snapshots, (await SaveAsync(store, 2, 1)).Id, name);
@@ -177,7 +177,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Directories_of_others_are_no_damage()
+    public async Task Unrelated_directories_are_ignored()
     {
         var store = Store();
         await SaveAsync(store, 2, 1);
@@ -189,7 +189,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public void Newer_data_is_refused()
+    public void Newer_format_is_rejected()
     {
         Store();
         File.WriteAllText(_directory.Sub("version"), "2\n");
@@ -198,7 +198,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     }
 
     [Fact]
-    public async Task Removed_snapshot_is_gone_for_good_and_the_one_before_it_is_the_newest_again()
+    public async Task Removal_is_permanent_and_the_previous_snapshot_becomes_the_newest()
     {
         FileSnapshotStore store = Store();
         SnapshotMeta kept = await SaveAsync(store, 5, 2, State(100, true));
@@ -217,7 +217,7 @@ public sealed class FileSnapshotStoreTests : IDisposable
     {
         await using var sink = store.Create(index, term, Configuration, 3);
         state ??= State(100, compressible: true);
-        // Uneven portions, so that they straddle the blocks.
+        // Use an odd write size, so that writes straddle block boundaries.
         for (var at = 0; at < state.Length; at += 70_001)
             await sink.Stream.WriteAsync(state.AsMemory(at, Math.Min(70_001, state.Length - at)));
         return await sink.CommitAsync();

@@ -55,7 +55,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(1)]
     [InlineData(512)]
     [InlineData(3_000_000)]
-    public async Task State_of_any_size_comes_back_and_the_temporary_file_goes(int size)
+    public async Task State_of_any_size_round_trips_and_the_temp_file_is_deleted(int size)
     {
         var archive = await WriteAsync(size);
 
@@ -71,14 +71,14 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(999)]
     [InlineData(1001)]
     [InlineData(2000)]
-    public async Task State_of_another_size_than_described_is_refused(int size)
+    public async Task State_size_that_differs_from_the_metadata_is_rejected(int size)
     {
         await Assert.ThrowsAsync<InvalidDataException>(() =>
             SnapshotArchive.WriteAsync(new MemoryStream(), Meta(1000), new MemoryStream(State(size))));
     }
 
     [Fact]
-    public async Task Archive_cut_anywhere_is_refused()
+    public async Task Truncated_archive_is_rejected()
     {
         for (var length = 0; length < _recorded.Length; length += length < 20 ? 1 : 37)
             await AssertRefusedAsync(_recorded[..length]);
@@ -86,9 +86,9 @@ public sealed class SnapshotArchiveTests : IDisposable
     }
 
     [Fact]
-    public async Task Archive_with_a_changed_byte_is_refused()
+    public async Task Archive_with_a_changed_byte_is_rejected()
     {
-        // The bytes before are the header, whose time and system name do not matter.
+        // Skip the gzip header, whose timestamp and OS fields are not checked.
         for (var at = 10; at < _recorded.Length; at += 53)
         {
             var changed = _recorded.ToArray();
@@ -102,14 +102,14 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(3)]
     [InlineData(8)]
     [InlineData(10_000)]
-    public async Task Data_after_the_archive_is_refused(int bytes)
+    public async Task Data_after_the_archive_is_rejected(int bytes)
     {
         await AssertRefusedAsync([.. _recorded, .. new byte[bytes]]);
         await AssertRefusedAsync([.. _recorded, .. State(bytes)]);
     }
 
     [Fact]
-    public async Task Second_compressed_stream_is_refused()
+    public async Task Second_gzip_stream_is_rejected()
     {
         var error = await AssertRefusedAsync([.. _recorded, .. _recorded]);
         Assert.EndsWith("unread uncompressed bytes remain", error.Message, StringComparison.Ordinal);
@@ -119,7 +119,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData("", "failed to decompress snapshot: EOF")]
     [InlineData("abc", "failed to decompress snapshot: unexpected EOF")]
     [InlineData("not a snapshot at all", "failed to decompress snapshot: gzip: invalid header")]
-    public async Task Input_that_is_not_compressed_is_refused_in_the_known_words(string input, string expected)
+    public async Task Uncompressed_input_is_rejected_with_the_Consul_error(string input, string expected)
     {
         Assert.Equal(expected, (await AssertRefusedAsync(Encoding.ASCII.GetBytes(input))).Message);
     }
@@ -128,7 +128,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData("other.txt", "unexpected file \"other.txt\" in snapshot")]
     [InlineData("meta.json", "file \"meta.json\" appears twice in snapshot")]
     [InlineData("SHA256SUMS", "file \"SHA256SUMS\" appears twice in snapshot")]
-    public async Task Member_that_does_not_belong_is_refused(string name, string expected)
+    public async Task Unexpected_or_duplicate_file_is_rejected(string name, string expected)
     {
         var members = Members(_recorded).Append((name, "x"u8.ToArray()));
         Assert.EndsWith(expected, (await AssertRefusedAsync(Pack(members))).Message, StringComparison.Ordinal);
@@ -152,7 +152,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     }
 
     [Fact]
-    public async Task Integrity_is_told_before_data_that_follows()
+    public async Task Hash_failure_is_reported_before_trailing_data()
     {
         var members = Members(_recorded).Select(m => m.Name != "state.bin" ? m : (m.Name, (byte[])[.. m.Content, (byte)'x']));
         var padded = Pack(members, padding: 4096);
@@ -164,7 +164,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(100, "failed reading snapshot")]
     [InlineData(600, "failed to read snapshot metadata")]
     [InlineData(3000, "failed to read or write snapshot data")]
-    public async Task Cut_archive_tells_what_could_not_be_read(int length, string expected)
+    public async Task Truncated_archive_error_names_the_unreadable_part(int length, string expected)
     {
         var error = await AssertRefusedAsync(Compress(Decompress(_recorded)[..length]));
         Assert.Equal($"failed to read snapshot file: {expected}: unexpected EOF", error.Message);
@@ -175,7 +175,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData("{\"Version\":1,")]
     [InlineData("{\"ID\":\"x")]
     [InlineData("")]
-    public async Task Cut_description_is_told(string json)
+    public async Task Truncated_metadata_is_reported(string json)
     {
         var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, Encoding.ASCII.GetBytes(json)));
         Assert.Equal(
@@ -206,7 +206,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [InlineData(
         "{\"Configuration\":{\"Servers\":[{},{\"ID\":5}]}}",
         "json: cannot unmarshal number into Go struct field Server.Configuration.Servers.ID of type raft.ServerID")]
-    public async Task Wrong_description_is_told_in_the_known_words(string json, string expected)
+    public async Task Invalid_metadata_is_reported_with_the_Consul_error(string json, string expected)
     {
         var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, Encoding.ASCII.GetBytes(json)));
         Assert.Equal(
@@ -222,7 +222,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     }
 
     [Fact]
-    public async Task Temporary_file_that_cannot_be_made_is_told_in_the_known_words()
+    public async Task Temp_file_creation_failure_is_reported_with_the_Consul_error()
     {
         var fault = await Assert.ThrowsAsync<SnapshotFileException>(() =>
             SnapshotArchive.ReadAsync(new MemoryStream(_recorded), Path.Combine(_directory.Path, "missing")));
@@ -232,7 +232,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     [Theory]
     [InlineData("meta.json")]
     [InlineData("state.bin")]
-    public async Task Member_without_its_hash_is_refused(string name)
+    public async Task File_without_a_checksum_is_rejected(string name)
     {
         var members = Members(_recorded);
         var sums = Encoding.ASCII.GetString(members[2].Content).Split('\n').Where(l => !l.Contains(name, StringComparison.Ordinal));
@@ -249,7 +249,7 @@ public sealed class SnapshotArchiveTests : IDisposable
     }
 
     [Fact]
-    public async Task Unknown_version_is_refused()
+    public async Task Unknown_version_is_rejected()
     {
         var members = Members(_recorded).Select(m => m.Name != "meta.json" ? m : (m.Name, "{\"Version\":2}"u8.ToArray()));
         var error = await AssertRefusedAsync(Pack(members));
@@ -307,7 +307,7 @@ public sealed class SnapshotArchiveTests : IDisposable
 
     private static IEnumerable<string> Texts(byte[] archive) => Members(archive).Select(m => $"{m.Name} {Convert.ToHexString(m.Content)}");
 
-    /// <param name="padding">Empty bytes after the archive, inside the compression.</param>
+    /// <param name="padding">The number of zero bytes to append after the tar archive, inside the gzip stream.</param>
     private static byte[] Pack(IEnumerable<(string Name, byte[] Content)> members, int padding = 0)
     {
         using var output = new MemoryStream();

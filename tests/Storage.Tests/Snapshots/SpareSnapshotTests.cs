@@ -9,7 +9,7 @@ public sealed class SpareSnapshotTests : IDisposable
 {
     private const int Large = (int)LargeFile.Small + 1;
 
-    /// <summary>No new file has this mode, so it shows that one was used again.</summary>
+    /// <summary>New files never have this mode, so it identifies a reused file.</summary>
     private const UnixFileMode Marked = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly TemporaryDirectory _directory = new();
@@ -39,7 +39,7 @@ public sealed class SpareSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task There_is_one_spare_which_is_no_snapshot_and_goes_at_the_next_start()
+    public async Task The_single_spare_is_not_listed_and_is_deleted_on_restart()
     {
         for (int i = 0; i < 4; i++) await SaveAsync(Large);
         Assert.Single(Spares);
@@ -50,7 +50,7 @@ public sealed class SpareSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_state_that_is_being_read_stays_whole()
+    public async Task A_state_file_being_read_is_not_overwritten()
     {
         SnapshotMeta first = await SaveAsync(Large);
         await using Stream reader = _store.Open(first);
@@ -60,7 +60,7 @@ public sealed class SpareSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_state_with_another_name_stays_whole()
+    public async Task A_hard_linked_state_file_is_not_overwritten()
     {
         (SnapshotMeta first, string backup) = (await SaveAsync(Large), _directory.Sub("backup"));
         using Process link = Process.Start("ln", [StateFile(first), backup]);
@@ -69,7 +69,7 @@ public sealed class SpareSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_state_behind_a_symbolic_link_stays_whole()
+    public async Task A_symlinked_state_file_is_not_overwritten()
     {
         (SnapshotMeta first, string moved) = (await SaveAsync(Large), _directory.Sub("moved"));
         File.Move(StateFile(first), moved);
@@ -78,7 +78,7 @@ public sealed class SpareSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_directory_behind_a_symbolic_link_stays_whole()
+    public async Task A_symlinked_directory_is_not_overwritten()
     {
         (SnapshotMeta first, string moved) = (await SaveAsync(Large), _directory.Sub("moved"));
         Directory.Move(Path.Combine(Snapshots, first.Id), moved);
@@ -97,7 +97,7 @@ public sealed class SpareSnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task A_snapshot_that_is_given_up_takes_only_the_spare_with_it()
+    public async Task An_aborted_snapshot_deletes_only_the_spare()
     {
         await SaveAsync(Large);
         SnapshotMeta second = await SaveAsync(Large);
@@ -111,7 +111,7 @@ public sealed class SpareSnapshotTests : IDisposable
     [InlineData(Large, GradualDeleter.Reserve + Large, true)]
     [InlineData(Large, GradualDeleter.Reserve + Large - 1, false)]
     [InlineData(Large - 1, long.MaxValue, false)]
-    public void Only_a_large_one_on_a_disk_with_room_is_kept(int size, long free, bool isKept)
+    public void A_spare_is_kept_only_if_large_and_the_disk_has_space(int size, long free, bool isKept)
     {
         string retired = Directory.CreateDirectory(_directory.Sub("retired")).FullName;
         File.WriteAllBytes(Path.Combine(retired, FileSnapshotStore.StateFile), new byte[size]);
@@ -141,7 +141,7 @@ public sealed class SpareSnapshotTests : IDisposable
         AssertHolds(snapshot, state);
     }
 
-    /// <summary>Saves the next snapshot, and proves it.</summary>
+    /// <summary>Saves the next snapshot and verifies its contents.</summary>
     private async Task<SnapshotMeta> SaveAsync(int size)
     {
         await using ISnapshotSink sink = _store.Create(++_index, 1, new ClusterConfiguration([]), 1);

@@ -16,7 +16,7 @@ public sealed class AclQueryTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public void Links_follow_the_policy_they_lead_to()
+    public void Token_links_reflect_policy_renames_and_deletes()
     {
         SetPolicy("old");
         SetToken("secret");
@@ -30,7 +30,7 @@ public sealed class AclQueryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_token_wakes_those_who_wait_for_it_alone()
+    public async Task A_token_write_wakes_only_watchers_of_that_token()
     {
         SetPolicy("p");
         WatchSet mine = new(), other = new();

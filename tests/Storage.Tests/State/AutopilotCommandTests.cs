@@ -6,14 +6,14 @@ namespace Consul.Fast.Storage.Tests.State;
 public sealed class AutopilotCommandTests
 {
     [Fact]
-    public void There_is_none_at_first()
+    public void Configuration_is_initially_null()
     {
         using var bed = new StateTestBed();
         Assert.Null(bed.State.Autopilot);
     }
 
     [Fact]
-    public void Set_stores_the_record_and_keeps_its_creation()
+    public void Set_stores_the_config_and_keeps_its_create_index()
     {
         using var bed = new StateTestBed();
         Assert.Null(bed.Apply(Request(trailing: 250)));
@@ -27,7 +27,7 @@ public sealed class AutopilotCommandTests
     [InlineData(0ul, false)]
     [InlineData(2ul, false)]
     [InlineData(1ul, true)]
-    public void Conditional_set_compares_the_index(ulong modifyIndex, bool applies)
+    public void Cas_compares_the_modify_index(ulong modifyIndex, bool applies)
     {
         using var bed = new StateTestBed();
         bed.Apply(Request(trailing: 250));
@@ -36,7 +36,7 @@ public sealed class AutopilotCommandTests
     }
 
     [Fact]
-    public void Conditional_set_needs_a_record()
+    public void Cas_fails_without_an_existing_config()
     {
         using var bed = new StateTestBed();
         Assert.Equal(false, bed.Apply(Request(trailing: 7, modifyIndex: 0, cas: true)));
@@ -44,7 +44,7 @@ public sealed class AutopilotCommandTests
     }
 
     [Fact]
-    public void Snapshot_brings_the_record_back()
+    public void Configuration_survives_a_snapshot()
     {
         using var bed = new StateTestBed();
         var full = new AutopilotConfiguration

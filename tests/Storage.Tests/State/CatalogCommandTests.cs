@@ -51,7 +51,7 @@ public sealed class CatalogCommandTests : IDisposable
     }
 
     [Fact]
-    public void Node_change_raises_the_rows_of_its_services()
+    public void Node_change_bumps_the_indexes_of_its_services()
     {
         _bed.Register("n1", service: StateTestBed.Service("web-1", "web") with { Kind = "mesh-gateway" });
         _bed.Register("n2", service: StateTestBed.Service("db"));
@@ -66,12 +66,12 @@ public sealed class CatalogCommandTests : IDisposable
     [InlineData("x", "uuid string is wrong length")]
     [InlineData("aaaaaaaa-0000-0000-0000-00000000000g", "encoding/hex: invalid byte: U+0067 'g'")]
     [InlineData("aaaaaaaa00000-0000-0000-0000000000011", "uuid string is wrong length")]
-    public void Malformed_node_id_is_refused(string id, string reason) => Assert.Equal(
+    public void Malformed_node_id_is_rejected(string id, string reason) => Assert.Equal(
         new ApplyError($"failed inserting node: node lookup failed: node lookup by ID failed, wrong UUID: {reason} for '{id}'"),
         _bed.Register("n1", id));
 
     [Fact]
-    public void Node_known_by_id_is_renamed_and_loses_what_was_on_it()
+    public void Node_matched_by_id_is_renamed_and_loses_its_services()
     {
         _bed.Register("old", Id1, StateTestBed.Service("web"));
         Assert.Null(_bed.Register("new", Id1));
@@ -82,7 +82,7 @@ public sealed class CatalogCommandTests : IDisposable
     }
 
     [Fact]
-    public void Name_of_a_living_node_is_reserved()
+    public void Name_of_a_healthy_node_is_reserved()
     {
         _bed.Register("n1", Id1, checks: StateTestBed.Check("n1", "serfHealth"));
         Assert.Equal(
@@ -125,7 +125,7 @@ public sealed class CatalogCommandTests : IDisposable
     }
 
     [Fact]
-    public void Missing_weights_are_stored_as_ones_and_do_not_count_as_a_change()
+    public void Missing_weights_default_to_1_and_do_not_count_as_a_change()
     {
         NodeService service = StateTestBed.Service("web") with { Weights = null };
         _bed.Register("n1", service: service);
@@ -147,7 +147,7 @@ public sealed class CatalogCommandTests : IDisposable
     }
 
     [Fact]
-    public void Refused_metadata_rolls_the_node_back()
+    public void Invalid_service_metadata_rolls_back_the_node()
     {
         NodeService service = StateTestBed.Service("web") with { Meta = SortedMap<string>.Create([new("consul-x", "1")]) };
         Assert.Equal(
@@ -196,7 +196,7 @@ public sealed class CatalogCommandTests : IDisposable
     }
 
     [Fact]
-    public void Check_change_raises_the_rows_it_concerns()
+    public void Check_change_bumps_the_affected_indexes()
     {
         _bed.Register("n1", service: StateTestBed.Service("web"));
         _bed.Register("n1", service: StateTestBed.Service("db"));
@@ -209,7 +209,7 @@ public sealed class CatalogCommandTests : IDisposable
     }
 
     [Fact]
-    public void Last_instance_takes_the_service_row_with_it()
+    public void Deregistering_the_last_instance_removes_the_service_index()
     {
         _bed.Register("n1", service: StateTestBed.Service("web"));
         _bed.Register("n2", service: StateTestBed.Service("web"));
@@ -233,7 +233,7 @@ public sealed class CatalogCommandTests : IDisposable
     }
 
     [Fact]
-    public void Deleted_node_takes_everything_on_it_along()
+    public void Node_deletion_cascades_to_services_checks_and_sessions()
     {
         _bed.Apply(Full());
         _bed.CreateSession("n1", checks: "node");

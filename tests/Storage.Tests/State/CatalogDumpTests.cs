@@ -5,7 +5,7 @@ using CsCheck;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>The list of all instances against the answers for each service.</summary>
+/// <summary>Compares the dump of all service instances with the per-service query results.</summary>
 public sealed class CatalogDumpTests
 {
     private static readonly string[] Nodes = ["a", "A-1", "b"];
@@ -16,7 +16,7 @@ public sealed class CatalogDumpTests
         Gen.Select(Gen.Int[0, 8], Gen.Int[0, Nodes.Length - 1], Gen.Int[0, Ids.Length - 1], Gen.Int[0, 1]);
 
     [Fact]
-    public void It_has_what_the_services_have_and_keeps_what_has_not_changed() => Step.Array[0, 60].Holds(static steps =>
+    public void Dump_matches_service_queries_and_reuses_unchanged_entries() => Step.Array[0, 60].Holds(static steps =>
     {
         using var bed = new StateTestBed();
         IReadOnlyList<CheckServiceNode> before = [];
@@ -35,7 +35,7 @@ public sealed class CatalogDumpTests
     }, rounds: 200);
 
     [Fact]
-    public void An_older_state_still_gives_its_own()
+    public void An_older_state_version_returns_its_own_dump()
     {
         using var bed = new StateTestBed();
         bed.Register("a", service: StateTestBed.Service("web"));

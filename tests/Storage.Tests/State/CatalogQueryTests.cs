@@ -11,7 +11,7 @@ public sealed class CatalogQueryTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public void Instances_come_by_node_then_id_with_node_checks_first()
+    public void Instances_are_sorted_by_node_then_id_with_node_checks_first()
     {
         _bed.Register("b", service: StateTestBed.Service("web-2", "web"), checks: StateTestBed.Check("b", "zz"));
         _bed.Register("A", service: StateTestBed.Service("web-9", "web"));
@@ -25,7 +25,7 @@ public sealed class CatalogQueryTests : IDisposable
     }
 
     [Fact]
-    public void Answers_are_shared_until_the_service_changes()
+    public void Results_are_cached_until_the_service_changes()
     {
         _bed.Register("n1", service: StateTestBed.Service("web"));
         IReadOnlyList<CheckServiceNode> first = _bed.State.CheckServiceNodes("web", null).Value;
@@ -38,7 +38,7 @@ public sealed class CatalogQueryTests : IDisposable
     }
 
     [Fact]
-    public void Shared_answers_follow_changes_that_move_no_row_of_the_service()
+    public void Cached_results_reflect_changes_that_do_not_bump_the_service_index()
     {
         _bed.Register("n1", service: StateTestBed.Service("i", "old"));
         _bed.Register("n1", service: StateTestBed.Service("j", "other"), checks: StateTestBed.Check("n1", "c", serviceId: "i"));
@@ -85,7 +85,7 @@ public sealed class CatalogQueryTests : IDisposable
     [InlineData("bbbbbbbb-0000-0000-0000-000000000002", "n3")]
     [InlineData("zz", null)]
     [InlineData("", null)]
-    public void Node_is_found_by_name_or_by_an_unambiguous_part_of_its_id(string asked, string? found)
+    public void Node_is_found_by_name_or_by_a_unique_id_prefix(string asked, string? found)
     {
         _bed.Register("n1", "aaaaaaaa-0000-0000-0000-000000000001");
         _bed.Register("n2", "bbbbbbbb-0000-0000-0000-000000000001");
@@ -96,7 +96,7 @@ public sealed class CatalogQueryTests : IDisposable
     }
 
     [Fact]
-    public void Service_that_never_existed_reports_what_the_tables_have()
+    public void Service_that_never_existed_reports_the_table_indexes()
     {
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c"));
         _bed.Register("n2");

@@ -7,19 +7,19 @@ using CsCheck;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>Commands in pieces of every shape, beside a state that gets the whole commands.</summary>
+/// <summary>Compares a state store that receives arbitrarily chunked commands with one that receives the whole commands.</summary>
 public sealed class ChunkTests
 {
     private const int Operations = 4;
 
-    /// <summary>Fields that nobody knows: bytes, a number of fixed length, and a group with a group inside.</summary>
+    /// <summary>Unknown protobuf fields: a length-delimited field, a fixed-width number, and nested groups.</summary>
     private static readonly byte[][] s_unknown = [[], [0x2a, 1, 7], [0x3d, 1, 2, 3, 4], [0x33, 0x08, 1, 0x3b, 0x3c, 0x34]];
 
     private static readonly Gen<(int Action, int Operation, int Piece, int Extra)> s_step =
         Gen.Select(Gen.Int[0, 19], Gen.Int[0, Operations - 1], Gen.Int[0, Operations - 1], Gen.Int[0, 3]);
 
     [Fact]
-    public void Pieces_in_any_order_make_the_command() => s_step.Array[0, 150].Holds(
+    public void Chunks_in_any_order_are_reassembled() => s_step.Array[0, 150].Holds(
         static steps =>
         {
             using var run = new Run();
@@ -29,7 +29,7 @@ public sealed class ChunkTests
         rounds: 200);
 
     [Fact]
-    public void What_pieces_make_may_be_a_piece_again()
+    public void A_reassembled_command_may_itself_be_a_chunk()
     {
         using var bed = new StateTestBed();
         byte[] whole = CommandOf("k", "v");
@@ -48,7 +48,7 @@ public sealed class ChunkTests
     [InlineData("08011802330801")]
     [InlineData("0801180234")]
     [InlineData("08011802220500")]
-    public void Headers_that_cannot_be_read_are_refused_and_change_nothing(string header)
+    public void Malformed_chunk_headers_are_rejected_and_change_nothing(string header)
     {
         using var bed = new StateTestBed();
         byte[] before = bed.Snapshot();
@@ -57,7 +57,7 @@ public sealed class ChunkTests
     }
 
     [Fact]
-    public void A_batch_that_cannot_be_applied_takes_no_pieces()
+    public void A_failed_batch_leaves_pending_chunks_unchanged()
     {
         using var bed = new StateTestBed();
         byte[] whole = CommandOf("k", "v");
@@ -88,7 +88,7 @@ public sealed class ChunkTests
         private readonly int[] _attempts = new int[Operations];
         private ulong _term = 1;
 
-        /// <summary>One entry, or a restart. Operation n has n + 1 pieces.</summary>
+        /// <summary>Applies one entry, changes the term or restarts. Operation n has n + 1 chunks.</summary>
         public void Step(int action, int operation, int piece, int extra)
         {
             switch (action)
@@ -110,7 +110,7 @@ public sealed class ChunkTests
             }
         }
 
-        /// <summary>Everything but the pieces that wait.</summary>
+        /// <summary>Compares all records except pending chunks.</summary>
         public void Compare() => Assert.Equal(RecordsOf(_plain), RecordsOf(_bed));
 
         public void Dispose()

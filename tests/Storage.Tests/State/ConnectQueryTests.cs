@@ -4,7 +4,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>What speaks for a service over the mesh.</summary>
+/// <summary>Tests queries for a service's Connect-capable instances.</summary>
 public sealed class ConnectQueryTests : IDisposable
 {
     private readonly StateTestBed _bed = new();
@@ -25,7 +25,7 @@ public sealed class ConnectQueryTests : IDisposable
     }
 
     [Fact]
-    public void Instance_leaves_the_answer_when_it_changes_sides_or_goes()
+    public void Instance_leaves_the_result_when_retargeted_or_deregistered()
     {
         _bed.Register("n1", service: Proxy("p", "web"));
         _bed.Register("n1", service: Proxy("p", "db"));
@@ -39,7 +39,7 @@ public sealed class ConnectQueryTests : IDisposable
     }
 
     [Fact]
-    public void Snapshot_brings_them_back()
+    public void Connect_instances_survive_a_snapshot()
     {
         _bed.Register("n1", service: Proxy("p", "web"));
         using var restored = new StateTestBed();
@@ -58,7 +58,7 @@ public sealed class ConnectQueryTests : IDisposable
     }
 
     [Fact]
-    public void Index_of_instances_is_that_of_the_asked_service_alone()
+    public void Catalog_index_covers_only_the_queried_service()
     {
         _bed.Register("n1", service: StateTestBed.Service("web"));
         _bed.Register("n1", service: Proxy("p", "web"));
@@ -70,7 +70,7 @@ public sealed class ConnectQueryTests : IDisposable
     }
 
     [Fact]
-    public void Index_with_checks_is_the_highest_of_the_services_found()
+    public void Health_index_is_the_maximum_over_the_matched_services()
     {
         _bed.Register("n1", service: StateTestBed.Service("web") with { Connect = new ServiceConnect(true, null) });
         _bed.Register("n2", service: Proxy("p", "web"));

@@ -7,7 +7,9 @@ using Consul.Fast.Storage.State.Downgrade;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>Records of newer Consul versions, written as JSON here, never allow more after a restore than they did before.</summary>
+/// <summary>
+/// Checks that restoring records from newer Consul versions, written here as JSON, never grants more access than the originals did.
+/// </summary>
 public sealed class DowngradeTests : IDisposable
 {
     private const string Jwt = """ "JWT":{"Providers":[{"Name":"okta"}]} """;
@@ -131,7 +133,7 @@ public sealed class DowngradeTests : IDisposable
         Assert.Empty(warnings);
     }
 
-    /// <summary>Consul 1.10 cannot restore a snapshot that holds a record type that it does not know.</summary>
+    /// <summary>Consul 1.10 cannot restore a snapshot that contains an unknown record type.</summary>
     [Fact]
     public void Skipped_records_do_not_reach_followers() => Assert.Equal([0x80], Downgrade([0x80, 32, 0x80, 35, 0x80]).State);
 
@@ -146,13 +148,13 @@ public sealed class DowngradeTests : IDisposable
     private IReadOnlyList<string> Restore(params byte[][] records)
     {
         (byte[] state, IReadOnlyList<string> warnings) = Downgrade([0x80, .. records.SelectMany(static record => record)]);
-        // Nothing that another server could interpret differently remains.
+        // Nothing may remain that another server could interpret differently.
         Assert.Empty(Downgrade(state).Warnings);
         _bed.Store.Restore(new MemoryStream(state));
         return warnings;
     }
 
-    /// <summary>Returns the restored entry, which must be one that the API accepts.</summary>
+    /// <summary>Returns the restored config entry and asserts that it passes API validation.</summary>
     private T Restored<T>(string kind)
     {
         IConfigEntry entry = _bed.State.ConfigEntry(kind, "db", watches: null).Value!;

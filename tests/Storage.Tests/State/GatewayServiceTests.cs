@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>Which services gateways lead to, and which call which.</summary>
+/// <summary>Tests the gateway-services and mesh-topology tables.</summary>
 public sealed class GatewayServiceTests : IDisposable
 {
     private readonly StateTestBed _bed = new();
@@ -16,7 +16,7 @@ public sealed class GatewayServiceTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public void A_wildcard_leads_to_all_services_that_are_not_named()
+    public void A_wildcard_links_all_services_not_listed_explicitly()
     {
         _bed.Register("n", service: StateTestBed.Service("web"));
         _bed.Register("n", service: StateTestBed.Service("db"));
@@ -25,7 +25,8 @@ public sealed class GatewayServiceTests : IDisposable
         _bed.Register("n", service: StateTestBed.Service("api"));
         Assert.Equal(["* /all", "api /all wild", "DB /db", "web /all wild"], Led());
 
-        // What is said of a service by name is lost when it is registered anew; real servers do so, and all must agree.
+        // Re-registering a service replaces its explicit gateway settings with the wildcard's. Consul does the same, and all servers must
+        // agree.
         _bed.Register("n", service: StateTestBed.Service("db", null, "tag"));
         Assert.Equal(["* /all", "api /all wild", "db /all wild", "web /all wild"], Led());
         _bed.Apply(new DeregisterRequest { Node = "n" });
@@ -35,7 +36,7 @@ public sealed class GatewayServiceTests : IDisposable
     }
 
     [Fact]
-    public void Proxies_and_ingress_gateways_tell_who_calls_whom()
+    public void Proxies_and_ingress_gateways_define_the_mesh_topology()
     {
         Write(new IngressGatewayConfigEntry { Name = "in", Listeners = [new(80, "tcp", [new("web", null, null)])] });
         _bed.Register("n", service: Proxy("p1", "web", "db", "cache"));

@@ -125,7 +125,7 @@ public sealed class KvCommandTests : IDisposable
     }
 
     [Fact]
-    public void Lock_counts_acquisitions_and_keeps_others_out()
+    public void Lock_counts_acquisitions_and_excludes_other_sessions()
     {
         const string Other = "00000000-8c45-05d3-a882-c594ea925431";
         _bed.Register("n1");
@@ -151,7 +151,7 @@ public sealed class KvCommandTests : IDisposable
     [InlineData(KvsOp.Lock, "x", "failed session lookup: index error: UUID must be 36 characters")]
     [InlineData(KvsOp.Lock, StateTestBed.SessionId, "invalid session \"" + StateTestBed.SessionId + "\"")]
     [InlineData("bogus", "", "Invalid KVS operation 'bogus'")]
-    public void Faults_are_reported_and_change_nothing(string op, string session, string error)
+    public void Errors_are_reported_and_change_nothing(string op, string session, string error)
     {
         Assert.Equal(new ApplyError(error), _bed.Kv(op, "k", "1", session: session));
         Assert.Equal(0, _bed.State.Tables.Kv.Count);

@@ -5,7 +5,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>A store that is large enough for its batches to be looked at ahead, against one that gets each command alone.</summary>
+/// <summary>Compares a store large enough to use batch lookahead with a store that applies each command separately.</summary>
 public sealed class KvLookaheadTests
 {
     private const int Keys = KvLookahead.KeysMin + 3000;
@@ -34,7 +34,7 @@ public sealed class KvLookaheadTests
         }
     }
 
-    /// <summary>Of keys that are there, lie between them, before and behind all.</summary>
+    /// <summary>Returns a random command for a key that exists, or that sorts between, before or after the existing keys.</summary>
     private static byte[] RandomCommand(Random random) => random.Next(20) switch
     {
         0 => [(byte)CommandType.Kvs, 0x80],

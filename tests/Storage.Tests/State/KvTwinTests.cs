@@ -6,7 +6,7 @@ using CsCheck;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>Indexes of keys and prefixes against a naive twin that keeps everything in flat lists.</summary>
+/// <summary>Compares the indexes of keys and prefixes with a simple reference model that uses flat collections.</summary>
 public sealed class KvTwinTests
 {
     private static readonly string[] Keys = ["", "a", "a/", "a/1", "a/2", "a/b/1", "b", "b/1", "c"];
@@ -15,7 +15,7 @@ public sealed class KvTwinTests
         Gen.Select(Gen.Int[0, 6], Gen.Int[0, Keys.Length - 1], Gen.Int[0, 2], Gen.Int[0, 3]);
 
     [Fact]
-    public void Indexes_follow_the_twin() => Step.Array[0, 60].Holds(static steps =>
+    public void Indexes_match_the_reference_model() => Step.Array[0, 60].Holds(static steps =>
     {
         using var bed = new StateTestBed();
         var twin = new Twin();

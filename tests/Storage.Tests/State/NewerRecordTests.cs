@@ -5,7 +5,7 @@ using Consul.Fast.Storage.Inspection;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>Snapshots and log entries of newer servers.</summary>
+/// <summary>Tests snapshots and log entries written by newer Consul versions.</summary>
 public sealed class NewerRecordTests : IDisposable
 {
     private readonly StateTestBed _bed = new();
@@ -13,7 +13,7 @@ public sealed class NewerRecordTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public void Parts_of_features_that_are_not_here_are_left_out_and_counted()
+    public void Records_of_unsupported_features_are_skipped_and_counted()
     {
         IReadOnlyList<string> warnings = Restore(
             (32, static w => w.WriteMapHeader(0)), (33, static w => w.WriteMapHeader(0)), (35, static w => w.WriteMapHeader(0)),
@@ -30,7 +30,7 @@ public sealed class NewerRecordTests : IDisposable
     }
 
     [Fact]
-    public void What_a_record_asks_for_beyond_what_is_here_is_told()
+    public void Unsupported_kinds_and_fields_produce_warnings()
     {
         IReadOnlyList<string> warnings = Restore(
             (22, static w => w.WriteBytes(Bytes(inner =>
@@ -68,11 +68,11 @@ public sealed class NewerRecordTests : IDisposable
     [InlineData(34, "Unrecognized msg type 34")]
     [InlineData(42, "this snapshot holds a v2 catalog, which is not supported")]
     [InlineData(65, "msg type <65> is a Consul Enterprise log entry. Consul CE cannot restore it")]
-    public void What_would_be_missed_keeps_the_snapshot_from_being_restored(byte type, string fault) =>
+    public void Records_that_cannot_be_skipped_safely_fail_the_restore(byte type, string fault) =>
         Assert.StartsWith(fault, Assert.Throws<InvalidDataException>(() => Restore((type, static w => w.WriteMapHeader(0)))).Message);
 
     [Fact]
-    public void A_mark_of_log_verification_changes_nothing()
+    public void A_log_verifier_checkpoint_changes_nothing()
     {
         byte[] before = _bed.Snapshot();
         Assert.Null(_bed.ApplyRaw([41, 0x80]));

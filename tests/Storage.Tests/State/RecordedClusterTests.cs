@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>The recorded log must give the recorded state.</summary>
+/// <summary>Checks that replaying the recorded log produces the recorded state.</summary>
 public sealed class RecordedClusterTests
 {
     private static IEnumerable<LogEntry> Commands => RecordedCluster.Log.Where(static entry => entry.Type == EntryType.Command);
@@ -53,7 +53,7 @@ public sealed class RecordedClusterTests
     }
 
     [Fact]
-    public void Log_goes_on_after_a_restore()
+    public void Entries_can_be_applied_after_a_restore()
     {
         using var bed = new StateTestBed();
         bed.Store.Restore(new MemoryStream(RecordedCluster.State));

@@ -2,7 +2,7 @@ using Consul.Fast.Consensus;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>The recorded log of a service mesh must give its recorded state, refused commands included.</summary>
+/// <summary>Checks that replaying a recorded service mesh log, including rejected commands, produces the recorded state.</summary>
 public sealed class RecordedMeshTests
 {
     [Theory]
@@ -27,9 +27,9 @@ public sealed class RecordedMeshTests
         Assert.Equal(RecordedCluster.MeshState.Length, saved.Length);
     }
 
-    /// <summary>Recorded from the state machine of a real server; the test of both beside each other makes more of them.</summary>
+    /// <summary>The vectors were recorded from Consul's FSM. <c>StateTwinTests</c> generates more such commands.</summary>
     [Fact]
-    public void Random_commands_give_what_a_real_server_gave()
+    public void Random_commands_match_recorded_Consul_results()
     {
         using var bed = new StateTestBed();
         foreach (string line in RecordedCluster.TextOf("mesh-random.txt.gz").Split('\n', StringSplitOptions.RemoveEmptyEntries))
@@ -44,15 +44,16 @@ public sealed class RecordedMeshTests
     }
 
     /// <summary>
-    /// A state of such commands may hold what no snapshot keeps: the name that a service had when its check came, a configuration
-    /// without a provider. So the state that a server starts with must stay what it is, not the first one.
+    /// Corrupt commands can create state that snapshots do not preserve, such as a service's name at the time its check was registered, or
+    /// a CA configuration without a provider. So the test requires only the restored state, not the original state, to round-trip
+    /// unchanged.
     /// </summary>
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void Damaged_commands_are_applied_refused_or_stop_the_server_in_good_order(int seed)
+    public void Corrupt_commands_are_applied_rejected_or_stop_the_server_cleanly(int seed)
     {
         byte[][] whole = [.. RecordedCluster.MeshLog.Where(static e => e.Type == EntryType.Command).Select(static e => e.Data.ToArray())];
         var random = new Random(seed);

@@ -6,13 +6,12 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Storage.Tests.State;
 
 /// <summary>
-/// Commands of access control and prepared queries, put together at random, with what the state machine of a real server gave for each,
-/// and the state it came to.
+/// Replays random ACL and prepared query commands, and compares each result and the final state with those recorded from Consul's FSM.
 /// </summary>
 public sealed class RecordedResultTests
 {
     [Fact]
-    public void Each_command_is_taken_or_refused_as_it_was_there()
+    public void Each_command_is_accepted_or_rejected_as_in_Consul()
     {
         using var bed = new StateTestBed();
         int refused = 0;

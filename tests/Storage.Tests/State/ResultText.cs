@@ -7,7 +7,7 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>Results of commands in the words in which a real state machine's are recorded.</summary>
+/// <summary>Formats command results the same way as the results recorded from Consul's FSM.</summary>
 internal static class ResultText
 {
     public const string Fatal = "fatal";
@@ -31,7 +31,7 @@ internal static class ResultText
         return results[0] is ChunkedResult whole ? Of(whole.Value) : Of(results[0]);
     }
 
-    /// <summary>Whether both are refusals. A real server that meets several faults reports any of them.</summary>
+    /// <summary>Returns whether both results are errors. If a command has several errors, Consul may report any of them.</summary>
     public static bool AreRefusals(string left, string right) => IsRefusal(left) && IsRefusal(right);
 
     public static bool IsRefusal(string result) => result.StartsWith(Error, StringComparison.Ordinal);

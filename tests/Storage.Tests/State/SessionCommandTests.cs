@@ -72,7 +72,7 @@ public sealed class SessionCommandTests : IDisposable
     }
 
     [Fact]
-    public void Lock_delay_follows_the_end_of_a_session_and_passes()
+    public void Lock_delay_starts_on_session_invalidation_and_expires()
     {
         _bed.Register("n1");
         _bed.CreateSession("n1");
@@ -88,7 +88,7 @@ public sealed class SessionCommandTests : IDisposable
     }
 
     [Fact]
-    public void Key_given_back_before_the_end_has_no_lock_delay()
+    public void Key_released_before_invalidation_has_no_lock_delay()
     {
         _bed.Register("n1");
         _bed.CreateSession("n1");
@@ -99,7 +99,7 @@ public sealed class SessionCommandTests : IDisposable
     }
 
     [Fact]
-    public void Lock_delay_is_cut_to_a_minute()
+    public void Lock_delay_is_capped_at_one_minute()
     {
         _bed.Register("n1");
         _bed.Apply(new SessionRequest
@@ -117,7 +117,7 @@ public sealed class SessionCommandTests : IDisposable
     [InlineData("check")]
     [InlineData("service")]
     [InlineData("node")]
-    public void Session_ends_with_what_it_depends_on(string cause)
+    public void Session_is_invalidated_with_its_check_service_or_node(string cause)
     {
         _bed.Register("n1", service: StateTestBed.Service("web"), checks: StateTestBed.Check("n1", "c", serviceId: "web"));
         _bed.Apply(new SessionRequest
@@ -141,7 +141,7 @@ public sealed class SessionCommandTests : IDisposable
     }
 
     [Fact]
-    public void Failed_registration_takes_back_the_end_of_sessions_and_their_lock_delays()
+    public void Failed_registration_rolls_back_session_invalidation_and_lock_delays()
     {
         _bed.Register("n1", checks: StateTestBed.Check("n1", "c"));
         _bed.CreateSession("n1", checks: "c");

@@ -16,7 +16,7 @@ public sealed class SnapshotTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public void Capture_stays_as_it_was_while_the_log_goes_on()
+    public void Capture_is_unaffected_by_later_writes()
     {
         _bed.Kv(KvsOp.Set, "a", "1");
         byte[] expected = _bed.Snapshot();
@@ -28,7 +28,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Restored_state_answers_like_the_saved_one()
+    public void Restored_state_behaves_like_the_original()
     {
         Fill(_bed);
         using var other = new StateTestBed();
@@ -46,7 +46,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void The_state_from_before_a_restore_can_be_taken_back()
+    public void A_restore_can_be_rolled_back()
     {
         Fill(_bed);
         byte[] before = _bed.Snapshot();
@@ -63,7 +63,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Restore_forgets_lock_delays()
+    public void Restore_clears_lock_delays()
     {
         Fill(_bed);
         byte[] saved = _bed.Snapshot();
@@ -74,7 +74,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public async Task Restore_ends_waiting_queries()
+    public async Task Restore_wakes_blocking_queries()
     {
         byte[] saved = _bed.Snapshot();
         var watches = new WatchSet();
@@ -96,7 +96,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Node_without_create_index_gets_that_of_the_header()
+    public void Node_without_create_index_gets_the_snapshot_header_index()
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new MsgPackWriter(output);
@@ -109,7 +109,7 @@ public sealed class SnapshotTests : IDisposable
     }
 
     [Fact]
-    public void Old_bootstrap_record_becomes_its_index_row()
+    public void Legacy_ACL_bootstrap_record_becomes_an_index_entry()
     {
         var output = new ArrayBufferWriter<byte>();
         var writer = new MsgPackWriter(output);
@@ -144,7 +144,7 @@ public sealed class SnapshotTests : IDisposable
         bed.Kv(KvsOp.Delete, "gone");
     }
 
-    /// <summary>Gives a few bytes at a time, so that records are cut everywhere.</summary>
+    /// <summary>Returns a few bytes per read, so that records are split at every position.</summary>
     private sealed class SlowStream(byte[] content) : MemoryStream(content)
     {
         public override int Read(byte[] buffer, int offset, int count) => base.Read(buffer, offset, Math.Min(count, 7));

@@ -30,7 +30,7 @@ public sealed class StateStoreTests : IDisposable
     }
 
     [Fact]
-    public void Fatal_command_takes_the_batch_before_it_along()
+    public void Fatal_command_rolls_back_its_whole_batch()
     {
         LogEntry good = Entry(1, KvsOp.Set, "a");
         var empty = new LogEntry(2, 1, EntryType.Command, Array.Empty<byte>());
@@ -67,7 +67,7 @@ public sealed class StateStoreTests : IDisposable
     }
 
     [Fact]
-    public void A_batch_of_coordinates_is_written_as_peers_write_it()
+    public void A_coordinate_batch_is_encoded_as_in_Consul()
     {
         _bed.Register("n1");
         Coordinate[] batch = [new("n1", "", new CoordinatePoint([1, 2], 1.5, -1, 0.1)), new("n1", "Alpha", new CoordinatePoint([3, 4], 1, 0, 0))];
@@ -82,7 +82,7 @@ public sealed class StateStoreTests : IDisposable
     }
 
     [Fact]
-    public void Pieces_are_joined_whatever_comes_between()
+    public void Chunks_are_reassembled_across_interleaved_entries()
     {
         byte[] command = CommandOf(KvsOp.Cas, "big", new string('z', 100));
         Assert.Null(_bed.ApplyRaw(command[..50], [0x08, 7, 0x18, 2]));
@@ -93,7 +93,7 @@ public sealed class StateStoreTests : IDisposable
     }
 
     [Fact]
-    public void Pieces_of_an_older_term_are_dropped()
+    public void Chunks_of_an_older_term_are_dropped()
     {
         byte[] command = CommandOf(KvsOp.Set, "big", "z");
         _bed.ApplyRaw(command[..10], [0x08, 7, 0x18, 2]);
@@ -102,7 +102,7 @@ public sealed class StateStoreTests : IDisposable
     }
 
     [Fact]
-    public void Pieces_survive_a_snapshot()
+    public void Chunks_survive_a_snapshot()
     {
         byte[] command = CommandOf(KvsOp.Set, "big", "z");
         _bed.ApplyRaw(command[10..], [0x08, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 1, 0x10, 1, 0x18, 2], term: 5);
@@ -119,18 +119,18 @@ public sealed class StateStoreTests : IDisposable
     [InlineData(new byte[] { 0x08, 7 })]
     [InlineData(new byte[] { 0x08, 7, 0x10, 2, 0x18, 2 })]
     [InlineData(new byte[] { 0x08, 7, 0x18, 0xff, 0xff, 0xff, 0x7f })]
-    public void Impossible_piece_is_an_error(byte[] extensions) =>
+    public void Invalid_chunk_header_is_an_error(byte[] extensions) =>
         Assert.Equal(new ApplyError("error unmarshaling chunk info"), _bed.ApplyRaw([2], extensions));
 
     [Fact]
-    public void Applying_a_write_allocates_its_row_and_a_share_of_the_paths()
+    public void A_write_allocates_only_its_row_and_amortized_tree_nodes()
     {
         const int Keys = 20_000, Batch = 256, ValueSize = 100;
         string value = new('v', ValueSize);
         for (int i = 0; i < Keys; i++) _bed.Kv(KvsOp.Set, "key/" + i, "old");
         LogEntry[] entries = [.. Enumerable.Range(1, 2 * Batch).Select(i => Entry((ulong)(Keys + i), KvsOp.Set, "key/" + (i * 7), value))];
         var results = new object?[Batch];
-        // The first batch lets the lists that are reused grow.
+        // The first batch warms up the reused lists.
         _bed.Store.Apply(entries.AsSpan(0, Batch), results);
         long before = GC.GetAllocatedBytesForCurrentThread();
         _bed.Store.Apply(entries.AsSpan(Batch), results);
@@ -156,7 +156,7 @@ public sealed class StateStoreTests : IDisposable
     [InlineData("state/any", true)]
     [InlineData("state/Passing", true)]
     [InlineData("state/critical", false)]
-    public async Task Query_wakes_for_what_concerns_it(string query, bool wakes)
+    public async Task Blocking_query_wakes_on_relevant_writes(string query, bool wakes)
     {
         Arrange();
         var watches = new WatchSet();
@@ -182,7 +182,7 @@ public sealed class StateStoreTests : IDisposable
     [InlineData("session")]
     [InlineData("state/any")]
     [InlineData("state/passing")]
-    public void Query_sleeps_through_unrelated_writes(string query)
+    public void Blocking_query_ignores_unrelated_writes(string query)
     {
         Arrange();
         var watches = new WatchSet();
@@ -208,7 +208,7 @@ public sealed class StateStoreTests : IDisposable
     [InlineData("health/web", "check of the node", true)]
     [InlineData("health/web", "check of the service", true)]
     [InlineData("health/web", "address of the node", true)]
-    public void Query_for_a_service_tells_what_concerns_it(string query, string change, bool wakes)
+    public void Service_query_wakes_only_on_relevant_changes(string query, string change, bool wakes)
     {
         Arrange();
         var watches = new WatchSet();

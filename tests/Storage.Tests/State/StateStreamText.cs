@@ -3,7 +3,7 @@ using Consul.Fast.Storage.Commands;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>A state stream as lines of text, one per record.</summary>
+/// <summary>Formats a snapshot's state stream as text, one line per record.</summary>
 internal static class StateStreamText
 {
     public static List<(CommandType Type, string Text)> Of(ReadOnlySpan<byte> stream)

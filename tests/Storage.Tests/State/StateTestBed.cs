@@ -9,7 +9,7 @@ using Consul.Fast.Storage.Watches;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>A state machine fed with commands, each as an entry of its own with the next index.</summary>
+/// <summary>An FSM fixture that applies each command as its own log entry with the next index.</summary>
 internal sealed class StateTestBed : IDisposable
 {
     public const string SessionId = "f25db593-8c45-05d3-a882-c594ea925430";
@@ -28,7 +28,7 @@ internal sealed class StateTestBed : IDisposable
 
     public ClusterState State => Store.Current;
 
-    /// <summary>Index of the last entry.</summary>
+    /// <summary>The index of the last applied entry.</summary>
     public ulong Index { get; set; }
 
     public object? Apply(RegisterRequest request) => ApplyCommand(w => CommandCodec.Encode(request, w));
@@ -68,10 +68,10 @@ internal sealed class StateTestBed : IDisposable
         return results[0];
     }
 
-    /// <summary>Values of index rows, in the order asked.</summary>
+    /// <summary>Returns the values of the named index table entries, in the given order.</summary>
     public ulong[] Rows(params string[] names) => [.. names.Select(State.IndexOf)];
 
-    /// <summary>Sleeps on what a query added to <paramref name="watches"/>.</summary>
+    /// <summary>Waits, like a blocking query, on the watches that a query added to <paramref name="watches"/>.</summary>
     public ValueTask<WakeReason> WaitAsync(WatchSet watches) =>
         Store.Watches.WaitAsync(watches, State.Version, TimeSpan.FromMinutes(1), CancellationToken.None);
 
@@ -107,7 +107,7 @@ internal sealed class StateTestBed : IDisposable
     }
 }
 
-/// <summary>A clock that stands still until it is moved.</summary>
+/// <summary>A clock that advances only manually.</summary>
 internal sealed class ManualTime : TimeProvider
 {
     private long _ticks = TimeSpan.TicksPerDay;

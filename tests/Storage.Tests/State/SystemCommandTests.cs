@@ -8,7 +8,7 @@ using Consul.Fast.Storage.Tables;
 
 namespace Consul.Fast.Storage.Tests.State;
 
-/// <summary>Commands that a leader of the reference implementation writes on its own.</summary>
+/// <summary>Tests the commands that a Consul leader writes on its own initiative.</summary>
 public sealed class SystemCommandTests : IDisposable
 {
     private const string One = "aaaaaaaa-0000-0000-0000-000000000001";
@@ -19,7 +19,7 @@ public sealed class SystemCommandTests : IDisposable
     public void Dispose() => _bed.Dispose();
 
     [Fact]
-    public void Metadata_keeps_its_creation_and_is_found_in_any_case()
+    public void Metadata_keeps_its_create_index_and_keys_ignore_case()
     {
         Assert.Equal(true, Metadata("upsert", new SystemMetadataEntry("intention-format", "config-entry")));
         Assert.Equal(true, Metadata("upsert", new SystemMetadataEntry("INTENTION-format", "legacy", 7, 7)));
@@ -33,7 +33,7 @@ public sealed class SystemCommandTests : IDisposable
     }
 
     [Fact]
-    public void Bad_metadata_is_refused()
+    public void Invalid_metadata_is_rejected()
     {
         Assert.Equal(new ApplyError("missing key on system metadata"), Metadata("upsert", new SystemMetadataEntry("", "x")));
         Assert.Equal(new ApplyError("invalid system metadata operation type: swap"), Metadata("swap", null));
@@ -42,7 +42,7 @@ public sealed class SystemCommandTests : IDisposable
     }
 
     [Fact]
-    public void Federation_state_takes_the_index_of_its_origin_or_its_own()
+    public void Federation_state_tracks_the_primary_and_local_indexes()
     {
         Assert.Equal(true, Federation("upsert", new FederationState { Datacenter = "dc1" }));
         Assert.Equal(true, Federation("upsert", new FederationState { Datacenter = "DC1", MeshGateways = [], PrimaryModifyIndex = 40 }));
@@ -56,7 +56,7 @@ public sealed class SystemCommandTests : IDisposable
     }
 
     [Fact]
-    public void Bad_federation_state_is_refused()
+    public void Invalid_federation_state_is_rejected()
     {
         Assert.Equal(new ApplyError("missing datacenter on federation state"), Federation("upsert", new FederationState()));
         Assert.Equal(new ApplyError("invalid federation state operation type: swap"), Federation("swap", null));
@@ -64,7 +64,7 @@ public sealed class SystemCommandTests : IDisposable
     }
 
     [Fact]
-    public void Leaving_the_old_intentions_behind_moves_three_rows()
+    public void Intention_migration_bumps_three_indexes()
     {
         Assert.Null(Intention("delete-all"));
         Assert.Equal([1ul, 1ul, 1ul], _bed.Rows("connect-intentions", "config-entries", "system-metadata"));
@@ -74,7 +74,7 @@ public sealed class SystemCommandTests : IDisposable
     }
 
     [Fact]
-    public void Old_intentions_are_kept_until_they_are_dropped()
+    public void Legacy_intentions_are_kept_until_deleted()
     {
         _bed.Store.Restore(new MemoryStream(StateWithIntentions(One, Two)));
         byte[] kept = _bed.Snapshot();
@@ -93,7 +93,7 @@ public sealed class SystemCommandTests : IDisposable
     [InlineData("create")]
     [InlineData("update")]
     [InlineData("delete")]
-    public void Old_form_is_refused_once_it_is_left(string op)
+    public void Legacy_intention_writes_are_rejected_after_migration(string op)
     {
         Intention("delete-all");
         Assert.Equal(
@@ -101,7 +101,7 @@ public sealed class SystemCommandTests : IDisposable
     }
 
     [Fact]
-    public void Refusals_are_the_same_everywhere()
+    public void Invalid_intention_operations_return_Consul_errors()
     {
         Assert.Equal(new ApplyError("Invalid Intention operation 'upsert'"), Intention("upsert"));
         Assert.Equal(

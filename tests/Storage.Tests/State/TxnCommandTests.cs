@@ -27,7 +27,7 @@ public sealed class TxnCommandTests : IDisposable
     }
 
     [Fact]
-    public void One_fault_undoes_everything_and_all_faults_are_reported()
+    public void One_error_rolls_back_everything_and_all_errors_are_reported()
     {
         _bed.Kv(KvsOp.Set, "k", "1");
         byte[] before = _bed.Snapshot();
@@ -65,7 +65,7 @@ public sealed class TxnCommandTests : IDisposable
     [InlineData(KvsOp.CheckIndex, "none", 0ul, "", "failed to check index, key \"none\" doesn't exist")]
     [InlineData(KvsOp.CheckIndex, "k", 9ul, "", "failed index check for key \"k\", current modify index 4 != 9")]
     [InlineData(KvsOp.CheckNotExists, "k", 0ul, "", "key \"k\" exists")]
-    public void Key_faults_have_their_texts(string verb, string key, ulong modifyIndex, string session, string error)
+    public void KV_errors_have_the_expected_messages(string verb, string key, ulong modifyIndex, string session, string error)
     {
         _bed.Register("n1");
         _bed.CreateSession("n1");
@@ -179,7 +179,7 @@ public sealed class TxnCommandTests : IDisposable
     [InlineData("b", StateTestBed.SessionId, "unknown Session verb \"b\"")]
     [InlineData("", StateTestBed.SessionId, "unknown Session verb \"\"")]
     [InlineData("delete", "x", "failed deleting session: failed to build primary index: UUID must be 36 characters")]
-    public void Fault_of_a_session_operation_says_that_nothing_was_deleted(string verb, string id, string what) => Assert.Equal(
+    public void Session_operation_errors_have_the_failed_to_delete_prefix(string verb, string id, string what) => Assert.Equal(
         [new TxnError(0, "failed to delete session: " + what)],
         _bed.Apply(new TxnOp { Session = new TxnSessionOp(verb, new Session { Id = id }) }).Errors!);
 

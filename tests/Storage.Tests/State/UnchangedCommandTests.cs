@@ -8,8 +8,8 @@ using Consul.Fast.Storage.State;
 namespace Consul.Fast.Storage.Tests.State;
 
 /// <summary>
-/// Commands that are answered without the log, beside the plain way: applied all the same, they give the same answer and leave
-/// the same state, to the byte.
+/// Checks no-op commands that bypass the Raft log: applying them normally must return the same result and leave the state byte-for-byte
+/// unchanged.
 /// </summary>
 public sealed class UnchangedCommandTests : IDisposable
 {
@@ -29,7 +29,7 @@ public sealed class UnchangedCommandTests : IDisposable
     [InlineData(2)]
     [InlineData(3)]
     [InlineData(4)]
-    public void The_plain_way_gives_the_same(int seed)
+    public void No_op_results_match_a_normal_apply(int seed)
     {
         var random = new Random(seed);
         Prepare();
@@ -55,13 +55,13 @@ public sealed class UnchangedCommandTests : IDisposable
             }
         }
 
-        // The quick look finds most of them, and lets what changes something pass.
+        // The cheap pre-check detects most no-ops, and commands that change state still go through the log.
         Assert.InRange(answered, 500, 2900);
         Assert.InRange(changed, 100, 2500);
     }
 
     [Fact]
-    public void An_answer_that_names_the_index_is_left_to_the_log()
+    public void A_result_that_contains_the_new_index_goes_through_the_log()
     {
         _bed.Kv(KvsOp.Set, "a", "1");
         var request = new TxnRequest
@@ -77,7 +77,7 @@ public sealed class UnchangedCommandTests : IDisposable
     }
 
     [Fact]
-    public void Other_commands_are_left_to_the_log()
+    public void Other_commands_go_through_the_log()
     {
         Assert.False(UnchangedCommands.TryAnswer(_bed.State, [], out _));
         Assert.False(UnchangedCommands.TryAnswer(_bed.State, [(byte)CommandType.Kvs, 0xc1], out _));
@@ -93,7 +93,9 @@ public sealed class UnchangedCommandTests : IDisposable
 
     private static T One<T>(Random random, params T[] choices) => choices[random.Next(choices.Length)];
 
-    /// <summary>Sessions to lock with, one of which ends with its check, and a gateway that every new service concerns.</summary>
+    /// <summary>
+    /// Creates sessions for locking, one of them bound to a check, and a wildcard gateway that every new service affects.
+    /// </summary>
     private void Prepare()
     {
         var gateway = new TerminatingGatewayConfigEntry { Name = "out", Services = [new LinkedService("*", "", "", "", "")] };

@@ -10,8 +10,8 @@ public sealed class ByteMapTests
         [[], [], [.. "222222222"u8], [.. "222222222\0\0\0"u8], [255, 255, 255, 255, 255, 255, 255, 255]];
 
     /// <summary>
-    /// Few letters and short keys, so that removals hit and prefixes have many keys; also behind beginnings that are longer than what
-    /// a node holds of a key.
+    /// Short keys from a small alphabet, so that removals hit and prefixes match many keys. Some keys share a prefix longer than the key
+    /// bytes that a node stores.
     /// </summary>
     private static readonly Gen<byte[]> Key = Gen.Select(
         Gen.Int[0, Beginnings.Length - 1], Gen.Byte[0, 5].Array[0, 5],
@@ -20,7 +20,7 @@ public sealed class ByteMapTests
     private static readonly Gen<(int Kind, byte[] Key, int Value)> Step = Gen.Select(Gen.Int[0, 9], Key, Gen.Int);
 
     [Fact]
-    public void Map_behaves_like_a_sorted_dictionary_and_old_versions_stay()
+    public void Map_behaves_like_a_sorted_dictionary_and_old_versions_are_immutable()
     {
         Step.Array[0, 600].Holds(steps =>
         {
@@ -76,7 +76,7 @@ public sealed class ByteMapTests
     }
 
     [Fact]
-    public void Key_is_only_found_when_all_its_bytes_are_there()
+    public void Lookup_requires_an_exact_key_match()
     {
         var edit = new ByteMapEdit<int>(ByteMap<int>.Empty);
         for (int i = 0; i < 100; i++) edit.Set([.. "service/"u8, (byte)i, .. "/address"u8], i);
@@ -93,7 +93,7 @@ public sealed class ByteMapTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void Map_of_many_keys_finds_walks_and_empties(bool ascending)
+    public void Large_map_supports_lookup_iteration_and_removal(bool ascending)
     {
         const int Count = 20_000;
         var edit = new ByteMapEdit<int>(ByteMap<int>.Empty);

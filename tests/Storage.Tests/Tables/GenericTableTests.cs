@@ -25,7 +25,7 @@ public sealed class GenericTableTests
     }
 
     [Fact]
-    public void A_command_that_fails_takes_its_rows_back()
+    public void A_failed_command_rolls_back_its_rows()
     {
         _edit.Set(First, [1], "a");
         StateEdit.Savepoint before = _edit.Save();

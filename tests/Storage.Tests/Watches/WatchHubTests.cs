@@ -93,7 +93,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task Restore_wakes_everybody()
+    public async Task Restore_wakes_all_waiters()
     {
         Task<WakeReason>[] waiting = [WaitOnKey("a"), WaitOnPrefix("b"), WaitOnPrefix("")];
         _hub.Abandon(++_version);
@@ -135,7 +135,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task Woken_queries_go_on_away_from_the_publisher_and_in_batches()
+    public async Task Woken_queries_resume_on_the_thread_pool_in_batches()
     {
         Task<bool>[] batched = [.. Enumerable.Range(0, 1000).Select(async _ =>
         {
@@ -150,9 +150,9 @@ public sealed class WatchHubTests : IDisposable
         Assert.DoesNotContain(false, await Task.WhenAll(batched).WaitAsync(Deadline));
     }
 
-    /// <summary>The first, a middle one and the last leave the list, and another one joins it.</summary>
+    /// <summary>The first, middle and last waiters are removed from the list, and a new waiter is added.</summary>
     [Fact]
-    public async Task Waiters_that_leave_a_topic_take_no_other_with_them()
+    public async Task Canceling_waiters_does_not_affect_others_on_the_same_key()
     {
         using var leaving = new CancellationTokenSource();
         List<Task<WakeReason>> waits = [.. Enumerable.Range(0, 5).Select(i => WaitOnKey("k", i % 2 == 0 ? leaving.Token : default))];
@@ -166,7 +166,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public async Task A_set_serves_one_wait_after_the_other()
+    public async Task A_watch_set_can_be_reused_for_successive_waits()
     {
         var watches = new WatchSet();
         Task<WakeReason>[] waits = [.. "ab".Select(name =>
@@ -184,7 +184,7 @@ public sealed class WatchHubTests : IDisposable
     }
 
     [Fact]
-    public void A_set_that_is_used_again_allocates_nothing()
+    public void Reusing_a_watch_set_allocates_nothing()
     {
         var watches = new WatchSet();
         Assert.Equal(0, Allocations.Least(() =>

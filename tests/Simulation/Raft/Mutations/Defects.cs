@@ -1,8 +1,8 @@
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
 /// <summary>
-/// The defects that the simulator has to find. A text that is no longer there means that the core has changed: the defect is to
-/// be put into what took its place.
+/// The injected bugs that the simulator must detect. If a mutation's source text no longer matches, the core has changed: port the mutation
+/// to the new code.
 /// </summary>
 internal static class Defects
 {

@@ -3,15 +3,13 @@ using System.Runtime.Loader;
 
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
-/// <summary>
-/// This very simulator, loaded once more beside itself with a mutated core in place of the real one, and unloaded at the end.
-/// </summary>
+/// <summary>A second copy of the simulator, loaded with a mutated Raft core instead of the real one. Unloaded on dispose.</summary>
 internal sealed class Mutant : IDisposable
 {
     private readonly Context _context;
     private readonly Func<string, ulong, string?> _run;
 
-    /// <param name="core">The assembly with the defect.</param>
+    /// <param name="core">The mutated assembly.</param>
     public Mutant(byte[] core)
     {
         _context = new Context(core);
@@ -19,7 +17,7 @@ internal sealed class Mutant : IDisposable
         _run = runner.GetMethod(nameof(RunHere), BindingFlags.Static | BindingFlags.NonPublic)!.CreateDelegate<Func<string, ulong, string?>>();
     }
 
-    /// <summary>Runs a seed with the mutated core; null when nothing was found.</summary>
+    /// <summary>Runs a seed with the mutated core. Returns the failure, or null if the run passed.</summary>
     public string? Run(string shape, ulong seed) => _run(shape, seed);
 
     public void Dispose() => _context.Unload();

@@ -5,7 +5,7 @@ using Microsoft.CodeAnalysis.CSharp.Syntax;
 
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
-/// <summary>Compiles the sources of the Consensus project with one text replaced.</summary>
+/// <summary>Compiles the Consensus project with one source replacement applied.</summary>
 internal sealed class MutantCompiler
 {
     private const string AssemblyName = "Consul.Fast.Consensus";
@@ -43,7 +43,7 @@ internal sealed class MutantCompiler
                 nullableContextOptions: NullableContextOptions.Enable));
     }
 
-    /// <summary>The assembly with a defect in it.</summary>
+    /// <summary>Compiles the assembly with the mutation applied.</summary>
     public byte[] Compile(Mutation mutation)
     {
         string path = Path.Combine("Core", mutation.File);
@@ -60,7 +60,7 @@ internal sealed class MutantCompiler
 
     private SyntaxTree Parse(string text) => CSharpSyntaxTree.ParseText(text, _parse);
 
-    /// <summary>Bodies for the methods that the logging generator would write: a mutant says nothing.</summary>
+    /// <summary>Gives empty bodies to the methods that the logging generator would implement, so mutants log nothing.</summary>
     private SyntaxTree SilenceLog(SyntaxTree tree)
     {
         CompilationUnitSyntax root = tree.GetCompilationUnitRoot();
@@ -77,7 +77,7 @@ internal sealed class MutantCompiler
     {
         string? folder = AppContext.BaseDirectory;
         while (folder is not null && !File.Exists(Path.Combine(folder, "Consul.Fast.sln"))) folder = Path.GetDirectoryName(folder);
-        // A copy of the built tests finds the sources where they were built.
+        // If the test binaries were copied elsewhere, use the source path from build time.
         folder ??= Path.GetDirectoryName(source);
         while (folder is not null && !File.Exists(Path.Combine(folder, "Consul.Fast.sln"))) folder = Path.GetDirectoryName(folder);
         return folder ?? throw new InvalidOperationException("Consul.Fast.sln was not found above the tests.");

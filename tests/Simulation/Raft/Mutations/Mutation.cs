@@ -1,11 +1,11 @@
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
-/// <summary>A defect put into the core on purpose.</summary>
-/// <param name="Name">What is wrong then.</param>
-/// <param name="File">File in the core's folder.</param>
-/// <param name="Old">Text that occurs exactly once in it.</param>
-/// <param name="New">What stands in its place.</param>
-/// <param name="Shapes">Shapes of clusters in which it shows.</param>
+/// <summary>A bug deliberately injected into the Raft core.</summary>
+/// <param name="Name">A description of the bug.</param>
+/// <param name="File">The file to mutate, in the core's folder.</param>
+/// <param name="Old">The source text to replace. Must occur exactly once in the file.</param>
+/// <param name="New">The replacement text.</param>
+/// <param name="Shapes">The cluster shapes that expose the bug.</param>
 internal sealed record Mutation(string Name, string File, string Old, string New, string Shapes = "3+0")
 {
     public override string ToString() => Name;

@@ -2,7 +2,7 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Simulation.Tests.Raft.Mutations;
 
-/// <summary>The simulator is worth something: it finds each of the defects that are put into the core here.</summary>
+/// <summary>Mutation tests: checks that the simulator detects each bug injected into the Raft core.</summary>
 [StartsFirst]
 public class MutationTests(ITestOutputHelper output)
 {
@@ -32,7 +32,7 @@ public class MutationTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_core_itself_passes_in_the_same_way()
+    public void Unmutated_core_passes_the_same_harness()
     {
         Mutation none = new("nothing changed", "RaftCore.cs", "internal sealed partial class RaftCore", "internal sealed partial class RaftCore");
         using Mutant mutant = new(s_compiler.Value.Compile(none));
