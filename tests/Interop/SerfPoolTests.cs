@@ -58,7 +58,7 @@ public sealed class SerfPoolTests(ITestOutputHelper output) : IAsyncLifetime, ID
         NetworkLab.Cut(islands[1]);
         string[] cutOff = [.. living.Where(static name => name[0] == 's' && name[1] - '0' >= PerIsland)];
         await SeenAsync("the island is missed", _nodes, alive[..PerIsland], cutOff, "failed");
-        // Nodes in the small partition first lower their own health score, so they are slow to mark all other members as failed.
+        // Lifeguard makes nodes in the small partition suspect themselves first, so they are slow to mark all other members as failed.
         await Until.True(() => alive[PerIsland..].All(MissesOthers), "the island misses the others", s_limit);
 
         NetworkLab.Heal(islands[1]);

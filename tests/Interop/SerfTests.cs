@@ -19,7 +19,8 @@ public sealed class SerfTests(ITestOutputHelper output)
     [PeerTheory(SerfAgent.Name)]
     [InlineData(false)]
     [InlineData(true)]
-    public Task Mixed_pool_exchanges_tags_events_and_queries(bool encrypted) => Task.WhenAll(LiveAsync(encrypted, theyJoin: false), LiveAsync(encrypted, theyJoin: true));
+    public Task Mixed_pool_exchanges_tags_events_and_queries(bool encrypted) =>
+        Task.WhenAll(LiveAsync(encrypted, theyJoin: false), LiveAsync(encrypted, theyJoin: true));
 
     [PeerFact(SerfAgent.Name)]
     public Task Serf_detects_our_leave_and_failure() => Task.WhenAll(EndAsync(leave: true, "left"), EndAsync(leave: false, "failed"));
