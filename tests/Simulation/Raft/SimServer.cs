@@ -43,7 +43,7 @@ internal sealed partial class SimServer
 
     public SimClock Clock { get; }
 
-    /// <summary>The apply loop of the current process; null while the server is down.</summary>
+    /// <summary>The apply loop, replaced on each start. Not valid while the server is down.</summary>
     public SimApply Applier { get; private set; } = null!;
 
     public SimMachine Machine => Applier.Machine;
