@@ -16,7 +16,7 @@ public sealed class TextFileTests
     /// <summary>Folders and files.</summary>
     private static readonly Dictionary<string, string> s_allowed = new()
     {
-        ["src/Net/GoCompat/TextFile.cs"] = "the reader",
+        ["src/Net/Text/TextFile.cs"] = "the reader",
         ["src/Daemon/Cli/TextInput.cs"] = "the reader of standard input",
 
         ["src/Storage/"] = Stored,

@@ -12,7 +12,6 @@ public sealed class JsonTests
             internal sealed class JsonWritersAttribute(params Type[] types) : Attribute { public Type[] Types => types; }
             internal sealed class JsonReadersAttribute(params Type[] types) : Attribute { public Type[] Types => types; }
             internal enum JsonForm { Catalog, Api }
-            internal static class GoJsonEncoder { public static JsonEncodedText Name(string name) => JsonEncodedText.Encode(name); }
             internal delegate void ItemWriter<T>(Utf8JsonWriter writer, T item, JsonForm form);
             internal static class JsonParts
             {

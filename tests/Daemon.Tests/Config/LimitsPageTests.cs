@@ -5,7 +5,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Filter;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Gossip.Membership;
-using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
@@ -20,7 +20,7 @@ public sealed partial class LimitsPageTests
 
     private static readonly Type[] s_types =
     [
-        .. new[] { typeof(FilterExpression), typeof(GoRegex), typeof(RpcServer), typeof(IConsensus), typeof(Member) }
+        .. new[] { typeof(FilterExpression), typeof(ClusterState), typeof(RpcServer), typeof(IConsensus), typeof(Member) }
             .SelectMany(static type => type.Assembly.GetTypes()),
     ];
 
