@@ -1,4 +1,4 @@
-// The frame around the screens: where one is, where one can go, and whether the data are live.
+// The application shell: navigation, routing, and the connection status.
 import { h, render } from './core/view.js';
 import { call, settings } from './core/api.js';
 import { changes, onChange, takeBack } from './core/changes.js';
@@ -11,7 +11,7 @@ import { openDialog } from './parts/dialog.js';
 import { notice } from './parts/notice.js';
 
 const undoTime = 20_000;
-/** [name in the address, title, key] */
+/** [URL segment, title, shortcut key] */
 const places = [['overview', 'Overview', 'o'], ['services', 'Services', 's'], ['nodes', 'Nodes', 'n'], ['kv', 'Keys', 'k'], ['intentions', 'Intentions', 'i'], ...settings.acl ? [['acls', 'Access', 'a']] : []];
 const screens = {
   overview: () => import('./screens/overview.js'), services: () => import('./screens/services.js'), service: () => import('./screens/service.js'), instance: () => import('./screens/instance.js'),
@@ -30,7 +30,7 @@ render(document.body,
 const [, nav, column, done] = document.body.children, [old] = column.children;
 let main = column.lastChild;
 
-/** Which screen an address stands for. */
+/** Returns the screen for a URL's path segments. */
 function screenOf([dc, area = '', name, part, node, id]) {
   if (dc === 'setting') return 'setting';
   if (!area) return 'overview';
@@ -62,7 +62,7 @@ const refusal = ({ kind, message }) => kind === 'denied'
 
 async function show() {
   const { names } = here(), screen = screenOf(names);
-  // Moving within a screen is the screen's own affair.
+  // Each screen handles navigation within itself.
   const now = JSON.stringify([datacenter(), screen, ...{ service: [names[2]], node: [names[2]], instance: [names[2], names[4], names[5]], access: names.slice(2) }[screen] ?? []]);
   if (open === now) return frame();
   const dc = datacenter(), before = last[1] === names[1] && last[0] === dc ? last.slice(2).findLast(name => name && name !== 'instances') : undefined;
@@ -71,7 +71,7 @@ async function show() {
   leaving.abort();
   leaving = new AbortController();
   const { signal } = leaving;
-  // Each screen has an element of its own: what one draws after it was left is not seen.
+  // Each screen gets its own element, so anything it renders after the user has left it stays invisible.
   main.replaceWith(main = main.cloneNode());
   main.className = screen;
   frame();
@@ -81,12 +81,12 @@ async function show() {
     if (!signal.aborted) await module.show(main, { dc, signal, names, before });
   } catch (fault) {
     if (signal.aborted) return;
-    // The program was replaced under an open page.
+    // The binary was replaced while the web UI was open.
     render(main, notice('refused', String(fault), { title: 'This page is out of date', action: h('button', { onclick: () => location.reload() }, 'Reload') }));
   }
 }
 
-/** Says what was done, as long as it is likely to be taken back. */
+/** Shows the latest change for as long as the user is likely to undo it. */
 function report() {
   const change = changes[0], age = Date.now() - (change?.time ?? 0), words = { back: 'Taken back', late: 'Changed by somebody else meanwhile: not taken back', going: 'Taking it back' };
   render(done, change && age < undoTime && h('div', { class: 'done' }, change.fault ?? words[change.state] ?? change.words, change.undo && change.state === 'done' && h('button', { onclick: () => takeBack(change) }, 'Undo')));

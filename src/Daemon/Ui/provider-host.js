@@ -1,10 +1,10 @@
-// Runs in the frame of an operator's scripts for metrics, before them: gives them Consul's interface, and answers the page's calls.
+// Runs in the metrics provider frame before the operator's scripts. Exposes Consul's provider API, and handles calls from the web UI.
 (() => {
   const providers = new Map(), fetching = new Map();
   let provider, fetches = 0, broken = '';
   const tell = message => parent.postMessage(message, '*');
 
-  /** The page asks the metrics proxy, and nobody else. */
+  /** Fetches through the web UI, which sends requests only to the metrics proxy. */
   const proxied = (path, options) => new Promise((done, fail) => {
     fetching.set(++fetches, { done, fail });
     tell({ fetch: fetches, path: String(path), headers: [...new Headers(options?.headers)] });

@@ -1,7 +1,7 @@
-// The objects of access control. What opens doors is dropped as it arrives, and fetched again for the moment in which it is wanted.
+// ACL objects. Secrets are stripped from responses on arrival, and fetched again only when they are needed.
 import { call, path } from './api.js';
 
-/** By their names in addresses. `of` leads from a link to what it links: acl/tokens?policy=… */
+/** Keyed by URL segment. `of` is the query parameter that lists the objects linked to this kind: acl/tokens?policy=… */
 export const kinds = {
   tokens: { one: 'token', title: 'Tokens', at: 'acl/token', id: 'AccessorID', nameOf: item => item.Description || item.AccessorID },
   policies: { one: 'policy', title: 'Policies', at: 'acl/policy', id: 'ID', nameOf: item => item.Name, of: 'policy' },
@@ -11,15 +11,15 @@ export const kinds = {
 
 const secrets = new Set(['SecretID', 'ServiceAccountJWT']);
 
-/** The same without secrets, at any depth. */
+/** Returns a copy without secrets, at any depth. */
 export const bare = data => JSON.parse(JSON.stringify(data, (name, value) => secrets.has(name) ? undefined : value));
 
 export const secretOf = async (dc, accessor) => (await call(`acl/token/${path(accessor)}`, { query: { dc } })).data.SecretID;
 
-/** What is read and does not exist is refused like an unknown token. */
+/** Reading an object that does not exist is denied with the same error as an unknown token. */
 export const isGone = fault => fault.kind === 'missing' || fault.message === 'ACL not found';
 
-/** Resolves to null when there is none. */
+/** Resolves to null if the object does not exist. */
 async function readOne(dc, kind, id) {
   try {
     return bare((await call(`${kind.at}/${path(id)}`, { query: { dc } })).data);
@@ -31,27 +31,27 @@ async function readOne(dc, kind, id) {
 
 const store = async (dc, kind, id, item) => bare((await call(id ? `${kind.at}/${path(id)}` : kind.at, { method: 'PUT', query: { dc }, body: JSON.stringify(item) })).data);
 
-/** The agent knows no conditions for these, so each is looked at first. By its hash: a secondary datacenter has indexes of its own. */
+/** ACL writes have no check-and-set, so the object is read first. Compares hashes, because a secondary datacenter has its own indexes. */
 const isAsSeen = async (dc, kind, seen) => (await readOne(dc, kind, seen[kind.id]))?.Hash === seen.Hash;
 
 /**
- * Makes or changes one.
- * @param before as it was read; null for a new one
- * @returns as it is now, or null when somebody else has changed it since
+ * Creates or updates an ACL object.
+ * @param before the object as it was read; null for a new object
+ * @returns the saved object, or null if it was modified since it was read
  */
 export async function save(dc, kind, item, before) {
   if (!before) return store(dc, kind, '', item);
   return await isAsSeen(dc, kind, before) ? store(dc, kind, before[kind.id], item) : null;
 }
 
-/** Resolves to false when somebody else has changed it since it was seen. */
+/** Resolves to false if the object was modified since it was read. */
 export async function erase(dc, kind, seen) {
   if (!await isAsSeen(dc, kind, seen)) return false;
   await call(`${kind.at}/${path(seen[kind.id])}`, { method: 'DELETE', query: { dc } });
   return true;
 }
 
-/** What is linked to one: [tokens, roles] */
+/** Returns the objects that link to this one: [tokens, roles] */
 export async function users(dc, kind, id, signal) {
   const ask = at => call(at, { query: { dc, [kind.of]: id }, signal }).then(reply => bare(reply.data));
   return Promise.all([ask('acl/tokens'), kind.of === 'policy' ? ask('acl/roles') : []]);

@@ -1,4 +1,4 @@
-// Calls of the agent's HTTP interface: one way in, one kind of failure out.
+// The client for the agent's HTTP API: one request function and one error type.
 import { standBy } from './crowd.js';
 import { parse } from './json.js';
 import { token } from './session.js';
@@ -16,10 +16,10 @@ export class Failure extends Error {
   }
 }
 
-/** Path segments are given apart and encoded here, so that a name is never mistaken for a path. */
+/** Encodes each path segment separately, so that a name is never mistaken for a path. */
 export const path = (...segments) => segments.map(encodeURIComponent).join('/');
 
-/** @param as the token that asks, when it is not that of the page */
+/** @param as the token for this request, if it differs from the session's token */
 export async function call(at, { query = {}, method = 'GET', body, signal, as = token() } = {}) {
   const url = apiAddress(at);
   for (const [name, value] of Object.entries(query)) if (value !== undefined) url.searchParams.set(name, value);
@@ -28,7 +28,7 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
   let answer, text;
   try {
     answer = await fetch(url, { method, headers, body, signal, credentials: 'same-origin', cache: 'no-store' });
-    // A wait that ran out brings what is known already.
+    // A blocking query that timed out returns unchanged data.
     const isKnown = answer.ok && query.index && query.index === Number(answer.headers.get('X-Consul-Index'));
     text = await (isKnown ? answer.body.cancel() : answer.text());
   } catch (fault) {
@@ -48,7 +48,7 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
   };
 }
 
-/** A proxy that answers with a page of its own is as good as no agent. */
+/** If a proxy responds with its own page, the agent is treated as unreachable. */
 function read(text) {
   try {
     return parse(text);

@@ -1,17 +1,17 @@
-// What was changed in this tab. Each change can be taken back as long as nobody went on from it.
+// The changes made in this tab. A change can be undone until its object is modified again.
 import { catchUp } from './watch.js';
 
 const listeners = new Set();
 const tell = () => [...listeners].forEach(listener => listener());
 
-/** The newest first: {time, words, undo, state} */
+/** Newest first: {time, words, undo, state} */
 export const changes = [];
 export function onChange(listener, signal) {
   listeners.add(listener);
   signal?.addEventListener('abort', () => listeners.delete(listener));
 }
 
-/** @param undo takes the change back; resolves to false when somebody has changed the same since. None for what cannot be taken back. */
+/** @param undo reverts the change; resolves to false if the object was modified since. Omitted for changes that cannot be undone. */
 export function changed(words, undo) {
   changes.unshift({ time: Date.now(), words, undo, state: 'done' });
   tell();

@@ -1,12 +1,12 @@
-// The servers of a datacenter as seen by Raft, and by gossip when Raft has nothing to say.
+// The servers of a datacenter according to Raft, or according to gossip when the Raft state is unavailable.
 import { Failure, call, settings } from './api.js';
 import { feel } from './pulse.js';
 
 const alive = 1, left = 3;
 
 /**
- * What is known now. `fault` says why Raft's own view is missing or old; gossip answers without a leader, and then tells who is missing.
- * @param before what was known last time
+ * Returns the current state. `fault` explains why the Raft state is missing or stale. Gossip needs no leader, and still shows failed members.
+ * @param before the previous result
  */
 export async function lookAt(dc, signal, before = {}) {
   const own = dc === settings.datacenter;
@@ -19,7 +19,7 @@ export async function lookAt(dc, signal, before = {}) {
   const fault = raft.reason ?? null;
   const now = { state, members, fault, own };
   if (fault && !fault.kind) throw fault;
-  // Nothing is known of Raft yet: this agent's own figures are better than none.
+  // No Raft state has been loaded yet, so fall back to the local agent's Raft stats.
   if (fault && own && !state) now.self = (await call('agent/self', { signal }).catch(() => null))?.data.Stats?.raft;
   if (fault?.kind === 'denied') now.leaderAddress = (await call('status/leader', { query: { dc }, signal }).catch(() => null))?.data;
   now.servers = serversOf(now);
@@ -27,7 +27,7 @@ export async function lookAt(dc, signal, before = {}) {
   return now;
 }
 
-/** Without a leader the answer would take seconds to fail. */
+/** Checks for a leader first: without one, the autopilot request takes seconds to fail. */
 async function autopilot(dc, signal) {
   const leader = !!(await call('status/leader', { query: { dc }, signal })).data;
   feel({ live: true, leader });

@@ -1,5 +1,5 @@
-// Browsers open six connections to a host for all tabs together. When waiting requests have taken them, short ones starve:
-// the sixth tab in sight, or one that starves beside others, tells all, and for a while they ask every ten seconds instead of waiting.
+// Browsers share six connections per host across all tabs. When blocking queries hold all six, short requests starve. The sixth visible
+// tab, or a tab that starves while others are visible, notifies all tabs. For a while they then poll every ten seconds instead of blocking.
 const tabs = new BroadcastChannel('consul-crowd');
 const patience = 5_000, truce = 300_000, connections = 6;
 const isShared = /^h[23]/.test(performance.getEntriesByType('navigation')[0]?.nextHopProtocol);
@@ -11,7 +11,7 @@ function yieldAll() {
   [...listeners].forEach(listener => listener());
 }
 
-/** Counts the other tabs in sight. @param missing how many of them make a crowd */
+/** Counts the other visible tabs. @param missing how many other tabs trigger the switch to polling */
 function callRoll(missing) {
   if (document.hidden || isShared) return;
   roll = { id: Math.random(), missing };
@@ -39,7 +39,7 @@ export function onCrowd(listener) {
   return () => listeners.delete(listener);
 }
 
-/** Stands by a short request. To be ended by calling what it returns. */
+/** Monitors a short request for starvation. Call the returned function when the request completes. */
 export function standBy() {
   const timer = setTimeout(() => crowded() || callRoll(1), patience);
   return () => clearTimeout(timer);

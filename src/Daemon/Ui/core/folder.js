@@ -1,5 +1,5 @@
-// A folder of keys of any size: its first part is followed, the others come while one scrolls. After a change only what is in sight is
-// asked for again. Servers of Consul know whole folders only.
+// A KV folder of any size. The first page is watched, and further pages load on scroll. After a change, only the visible rows are
+// requested again. HashiCorp Consul servers can only list whole folders.
 import { call } from './api.js';
 import { keyPath } from './store.js';
 import { sleep, watch } from './watch.js';
@@ -7,7 +7,7 @@ import { sleep, watch } from './watch.js';
 const part = 1000, ahead = 200;
 const separator = '/';
 
-/** The servers' order, which is that of the bytes: unlike here, what needs two units comes last. */
+/** Compares in the servers' byte order. Unlike in JavaScript's string order, surrogate pairs sort last. */
 export function compare(a, b) {
   let at = 0;
   while (at < a.length && a[at] === b[at]) at++;
@@ -18,7 +18,7 @@ export function compare(a, b) {
 
 export class Folder {
   items = null;
-  /** Where to go on loading; null at the end. */ next = null;
+  /** The cursor for the next page; null at the end. */ next = null;
   #round = 0;
   #asking = false;
 
@@ -29,7 +29,7 @@ export class Folder {
 
   get whole() { return this.items !== null && this.next === null; }
 
-  /** Tells which rows are in sight. */
+  /** Receives the range of visible rows, and loads any that are stale or missing. */
   async seen(from, to) {
     if (this.#asking || !this.items || this.signal.aborted) return;
     const old = this.items.slice(from, to).findIndex(item => item.round !== this.#round);
@@ -64,7 +64,7 @@ export class Folder {
     });
   }
 
-  /** The call that all servers know. */
+  /** Falls back to the standard KV endpoint, which all servers support. */
   #followWhole() {
     const take = keys => { this.items = []; this.next = null; this.#take({ Keys: keys, Next: null }, '', this.#round); this.onData(); };
     watch(keyPath(this.prefix), {
@@ -73,7 +73,7 @@ export class Folder {
     });
   }
 
-  /** Puts a part in the place of what was known between its ends. */
+  /** Replaces the cached items in a page's key range with that page. */
   #take({ Keys, Next }, after, round) {
     const known = this.items ?? [], items = Keys.filter(key => key !== this.prefix).map(key => ({ key, name: key.slice(this.prefix.length), folder: key.endsWith(separator), round }));
     const start = after ? firstBehind(known, after) : 0, end = Next === null ? known.length : firstBehind(known, Next);
@@ -94,7 +94,7 @@ function firstBehind(items, key) {
 }
 
 /**
- * Looks for a word in the names of all keys below a folder, or in their values as well. Calls onData(keys, done) as they are found.
+ * Searches the names, and optionally the values, of all keys under a folder. Calls onData(keys, done) as results arrive.
  */
 export async function search({ dc, prefix, word, values, signal, onData, most = part }) {
   const found = [];
@@ -104,7 +104,7 @@ export async function search({ dc, prefix, word, values, signal, onData, most = 
     for (const key of data.Keys) found.push({ key, name: key.slice(prefix.length), folder: false });
     after = data.Next;
     onData([...found], after === null || found.length >= most);
-    // The server has others to serve.
+    // Throttle the search so that the server can handle other clients.
     await sleep(40 + spent, signal);
   } while (after !== null && found.length < most && !signal.aborted);
 }

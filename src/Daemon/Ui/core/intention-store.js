@@ -1,5 +1,5 @@
-// Changing intentions. Those of one destination are one configuration entry, which is written with compare-and-set wherever the
-// agent has one. Elsewhere only the one intention is written, right after it was looked at.
+// Intention writes. The intentions of one destination form one config entry, which is written with check-and-set wherever the
+// API supports it. Otherwise only the single intention is written, immediately after it is read again.
 import { Failure, call, path } from './api.js';
 import { isOf, isSame } from './intentions.js';
 
@@ -7,15 +7,15 @@ const mostTries = 5;
 const content = ({ Action, Permissions, Description }) => ({ ...(Permissions?.length ? { Permissions } : { Action }), Description });
 
 /**
- * Writes an intention, or removes it when `wanted` is null. Resolves to null when it is not any more what was `seen`, otherwise to what
- * takes the change back.
+ * Writes an intention, or deletes it if `wanted` is null. Resolves to null if the stored intention no longer matches `seen`, and
+ * otherwise to a function that undoes the change.
  */
 export async function change(dc, names, seen, wanted) {
   let refused;
   for (let tries = 0; tries < mostTries; tries++) {
     const all = await read(dc, names.destination), old = all.find(one => isOf(one, names)) ?? null, index = all[0]?.ModifyIndex ?? 0;
     if (!isSame(old, seen)) return null;
-    // An entry cannot be empty, nor deleted on a condition. An index that is refused and stays is that of a secondary datacenter's copy.
+    // An entry cannot be empty, or deleted with check-and-set. If a rejected index stays unchanged, the entry is a secondary datacenter's replica.
     const isLast = !wanted && all.length === 1, isCopy = index === refused;
     if ((all[0] ?? wanted).ID && !wanted?.Permissions?.length) await writeById(dc, old, wanted);
     else if (isLast || isCopy) await send('connect/intentions/exact', { dc, ...names }, wanted && content(wanted));
@@ -27,7 +27,7 @@ export async function change(dc, names, seen, wanted) {
 
 const send = (at, query, body, method = body ? 'PUT' : 'DELETE') => call(at, { method, query, body: body && JSON.stringify(body) });
 
-/** Those of one entry. Each has the entry's indexes. */
+/** Reads the intentions of one config entry. Each intention carries the entry's indexes. */
 async function read(dc, name) {
   const { data } = await call('connect/intentions/match', { query: { dc, by: 'destination', name } });
   const all = (Object.values(data)[0] ?? []).filter(one => one.DestinationName.toLowerCase() === name.toLowerCase());
@@ -35,13 +35,13 @@ async function read(dc, name) {
   return all;
 }
 
-/** Writing their entry would take the ids, by which tools know them, from all intentions in it. */
+/** Writing the config entry would strip the IDs from all its intentions, and tools refer to intentions by those IDs. */
 function writeById(dc, old, wanted) {
   const body = wanted && { SourceName: wanted.SourceName, DestinationName: wanted.DestinationName, ...content(wanted), Meta: (old ?? wanted).Meta };
   return old ? send(`connect/intentions/${path(old.ID)}`, { dc }, body) : send('connect/intentions', { dc }, body, 'POST');
 }
 
-/** Resolves to false when the entry has changed since `index`. */
+/** Resolves to false if the entry has changed since `index`. */
 async function writeEntry(dc, { source, destination }, index, wanted) {
   const entry = index ? await readEntry(dc, destination) : { Kind: 'service-intentions', Name: destination, Meta: wanted.Meta, Sources: [] };
   if (!entry) return false;

@@ -1,4 +1,4 @@
-// Keys that work on a screen. Single letters do nothing in text fields, and can be switched off for those who speak to their computer.
+// Keyboard shortcuts. Single-letter shortcuts are ignored in text fields, and users of speech input can disable them.
 import { keep, recall } from './taste.js';
 
 const bindings = new Set();
@@ -10,8 +10,8 @@ export const letters = {
 };
 
 /**
- * @param key a letter, two letters one after the other ("g s"), or "Ctrl+k"
- * @param words what it does, for the list of keys
+ * @param key a letter, a sequence of two letters ("g s"), or "Ctrl+k"
+ * @param words the description in the shortcut list
  */
 export function bind(key, words, run, signal) {
   const binding = { key, words, run };
@@ -19,7 +19,7 @@ export function bind(key, words, run, signal) {
   signal?.addEventListener('abort', () => bindings.delete(binding));
 }
 
-/** All that work now, each once. */
+/** Returns the active shortcuts, without duplicates. */
 export const bound = () => [...new Map([...bindings].map(binding => [binding.key, binding.words]))];
 
 addEventListener('keydown', event => {

@@ -1,4 +1,4 @@
-// Figures of a service's traffic, from the provider that the operator has named: Prometheus, or scripts written for Consul's page.
+// Service traffic metrics from the configured provider: Prometheus, or scripts written for Consul's UI.
 import { apiAddress, settings } from './api.js';
 import { prometheus } from './prometheus.js';
 import { token } from './session.js';
@@ -8,7 +8,7 @@ let starting = null;
 
 export const hasMetrics = !!settings.metrics.provider;
 
-/** Resolves to a function that calls a method of the provider by its name. */
+/** Resolves to a function that calls a provider method by name. */
 export const provider = () => starting ??= start().catch(fault => { starting = null; throw fault; });
 
 async function start() {
@@ -24,7 +24,7 @@ async function start() {
   return (method, ...args) => methods[method](...args);
 }
 
-/** Whatever the path is made of, nothing else is asked with the token. */
+/** Ensures that the token is sent only to the metrics proxy, whatever the path contains. */
 async function throughProxy(path, headers = []) {
   const url = new URL(proxy + path.replace(/^\//, ''));
   if (!url.href.startsWith(proxy) || /%2f|%5c/i.test(url.pathname)) throw new Error(`${path} is no path of the metrics proxy.`);
@@ -32,7 +32,7 @@ async function throughProxy(path, headers = []) {
   return { status: answer.status, text: await answer.text() };
 }
 
-/** The operator's scripts run in a frame that reaches nothing but this page, by messages. */
+/** Provider scripts run in a sandboxed frame that can only exchange messages with the web UI. */
 async function openFrame() {
   const frame = Object.assign(document.createElement('iframe'), { hidden: true, sandbox: 'allow-scripts', src: '~provider' });
   const calls = new Map(), open = new AbortController(), tell = message => frame.contentWindow?.postMessage(message, '*');

@@ -1,18 +1,18 @@
-// Where the user is. Paths are Consul's: dc1/services/web, dc1/kv/folder/key/edit, below the root of the page.
+// Client-side routing. Paths match Consul's and are relative to the UI root: dc1/services/web, dc1/kv/folder/key/edit.
 const base = document.baseURI;
-// Frozen as an absolute address, so that moving on does not change what it means.
+// Pin the base as an absolute URL, so that navigation does not change how it resolves.
 document.querySelector('base').href = base;
 
 const listeners = new Set();
 
-// Browsers resolve "." and ".." in addresses even when they are escaped once. A name that looks like the escape gets one more.
+// Browsers resolve "." and ".." in URLs even when escaped once. A name that looks like the escaped form is escaped one more time.
 const escape = name => /^\.\.?$/.test(name) ? name.replaceAll('.', '%2E') : /^(%(25)*2E){1,2}$/i.test(name) ? name.replaceAll('%', '%25') : name;
 const unescape = part => /^(%2E){1,2}$/i.test(part) ? part.replaceAll(/%2E/gi, '.') : /^(%(25)*2E){1,2}$/i.test(part) ? part.replaceAll('%25', '%') : part;
 const decode = part => { try { return unescape(decodeURIComponent(part)); } catch { return part; } };
 
-/** The address of something below the root, each part a name of its own. */
+/** Builds a URL relative to the UI root, with one path segment per name. */
 export const link = (...names) => names.map(name => encodeURIComponent(escape(name))).join('/');
-/** The address of a folder of keys, or with an ending of a key. */
+/** Builds the URL of a KV folder or, with a suffix, of a key. */
 export const keyLink = (dc, key, end = '') => `${link(dc, 'kv')}/${link(...key.split('/'))}${end}`;
 
 export const here = () => {
@@ -20,7 +20,7 @@ export const here = () => {
   return { names: url.pathname.slice(new URL(base).pathname.length).split('/').map(decode), query: url.searchParams };
 };
 
-// One may end the screen of the next.
+// A listener may close the screen of a later listener, which must then be skipped.
 const tell = () => [...listeners].forEach(listener => listeners.has(listener) && listener());
 
 export function onMove(listener, signal) {
@@ -33,7 +33,7 @@ export function go(to, { replace = false } = {}) {
   tell();
 }
 
-/** Notes a filter in the address without a new entry in the history. */
+/** Stores a filter in the URL without adding a history entry. */
 export function note(name, value) {
   const url = new URL(location.href);
   if (value) url.searchParams.set(name, value);

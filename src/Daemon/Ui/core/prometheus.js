@@ -1,4 +1,4 @@
-// The built-in metrics provider: what Prometheus has collected of the last quarter of an hour, under the names of Envoy's figures.
+// The built-in metrics provider. Queries Prometheus for the last 15 minutes of Envoy metrics.
 import { short } from './words.js';
 
 const seconds = 15 * 60, step = 10, smoothing = 120;
@@ -7,7 +7,7 @@ const faults = { 403: 'They need a token that may read all services and nodes, a
 const is = (end, service, dc) => `consul_${end}_service=${JSON.stringify(service)},consul_${end}_datacenter=${JSON.stringify(dc)}`;
 const by = end => ['service', 'namespace', 'datacenter'].map(label => `consul_${end}_${label}`);
 
-/** For each side of a service: where its requests and connections are counted, the labels that name the other end, and Envoy's words for in and out. */
+/** For each side of a service: its request and connection metrics, the labels that identify the peer, and Envoy's names for inbound and outbound. */
 const sides = {
   own: (service, dc) => ({ labels: [], requests: ['envoy_http_downstream_rq', `${is('source', service, dc)},envoy_http_conn_manager_prefix="public_listener"`], connections: ['envoy_tcp_downstream_cx', `${is('source', service, dc)},envoy_tcp_prefix="public_listener"`] }),
   upstream: (service, dc) => ({ labels: by('upstream'), requests: ['envoy_http_downstream_rq', `${is('source', service, dc)},envoy_http_conn_manager_prefix="upstream"`], connections: ['envoy_tcp_downstream_cx', `${is('source', service, dc)},envoy_tcp_prefix=~"upstream.*"`] }),
@@ -15,10 +15,10 @@ const sides = {
 };
 
 const rate = ([name, selector], suffix, labels, more = '', range = seconds) => `sum by (${labels}) (rate(${name}_${suffix}{${selector}${more}}[${range}s]))`;
-/** Envoy has no such figure before the first error. */
+/** Envoy does not emit this metric until the first error. */
 const errors = (requests, labels, range) => `(${rate(requests, 'xx', labels, ',envoy_response_code_class="5"', range)} or 0 * ${rate(requests, 'xx', labels, '', range)})`;
 
-/** [label, meaning, query, unit] */
+/** [label, description, query, unit] */
 const ofRequests = ({ requests, labels }) => [
   ['Requests', 'Requests a second', rate(requests, 'completed', labels), '/s'],
   ['Errors', 'Answers with a status of 500 or more', `100 * ${errors(requests, labels)} / ${rate(requests, 'xx', labels)}`, '%'],
@@ -30,7 +30,7 @@ const ofConnections = ({ connections, labels, ways: [inbound, outbound] = ['rx',
   ['Out', 'From the service that is called', `8 * ${rate(connections, `${outbound}_bytes_total`, labels)}`, 'bit/s'],
 ];
 
-/** @param get resolves to the status and text of a path of Prometheus */
+/** @param get requests a Prometheus path, and resolves to the response status and text */
 export function prometheus(get) {
   async function ask(path, query) {
     const { status, text } = await get(`/api/v1/${path}?${new URLSearchParams(query)}`);
@@ -42,7 +42,7 @@ export function prometheus(get) {
     }
   }
 
-  /** By the other end. One query after the other: the browser has few connections for all tabs. */
+  /** Returns stats keyed by peer. Queries run sequentially, because all tabs share a few browser connections. */
   async function stats(side, figures) {
     const found = {};
     for (const [label, desc, query, unit] of figures) {

@@ -1,4 +1,4 @@
-// Whether the agent answers and the cluster has a leader. Lists are read from whichever server is at hand, so they do not tell.
+// Tracks whether the agent is reachable and the cluster has a leader. Lists use stale reads from any server, so they do not reveal this.
 import { call } from './api.js';
 
 const every = 15_000, withoutLeader = 2_000;
@@ -6,7 +6,7 @@ const listeners = new Set();
 const tell = () => [...listeners].forEach(listener => listener());
 let felt = 0, again = () => {};
 
-/** state: empty when all is well, else offline or leaderless. refusal: why the agent, which answers, does not renew what is shown. */
+/** state: empty when healthy, otherwise offline or leaderless. refusal: the error with which a reachable agent rejects a refresh. */
 export const pulse = { state: '', since: 0, refusal: null, get writes() { return !this.state; } };
 
 export function onPulse(listener, signal) {
@@ -14,7 +14,7 @@ export function onPulse(listener, signal) {
   signal?.addEventListener('abort', () => listeners.delete(listener));
 }
 
-/** Takes what an answer, or the lack of one, says. */
+/** Updates the state from a response, or from a request that got none. */
 export function feel({ live, leader }) {
   felt = Date.now();
   const state = !live ? 'offline' : !leader ? 'leaderless' : '';
@@ -39,7 +39,7 @@ async function beat(datacenter) {
   }
 }
 
-/** @param datacenter → the one that is looked at */
+/** @param datacenter returns the datacenter being viewed */
 export function startBeating(datacenter) {
   let timer;
   again = () => {

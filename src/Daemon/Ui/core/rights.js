@@ -1,5 +1,5 @@
-// What the token of this page may do, as far as the agent has said. The questions of one drawing go out together. Until they are answered
-// a button is on; the agent decides in any case.
+// Caches the session token's permissions, as reported by the agent. The checks of one render are batched. Buttons stay enabled until
+// the result arrives; the agent enforces ACLs in any case.
 import { call, settings } from './api.js';
 import { pulse } from './pulse.js';
 import { onSession } from './session.js';
@@ -10,7 +10,7 @@ let asked = [];
 
 onSession(() => known.clear());
 
-/** Called when an answer differs from what was taken for it. */
+/** Registers a listener that is called when a result differs from the assumed permission. */
 export function onRights(listener, signal) {
   listeners.add(listener);
   signal?.addEventListener('abort', () => listeners.delete(listener));
@@ -28,15 +28,15 @@ export function may(dc, access, resource, name = '') {
   return answer?.allow ?? true;
 }
 
-/** For a button that changes something: off, with the reason, when that cannot work. */
+/** Returns the attributes for a button that writes: disabled, with the reason, if the write cannot succeed. */
 export function writing(dc, resource, name = '') {
   const reason = !pulse.writes ? 'Nothing can be written now' : !may(dc, 'write', resource, name) ? `Your token lacks ${resource}:write${name && ` on "${name}"`}` : null;
   return { disabled: !!reason, title: reason };
 }
 
 /**
- * Asks the agent about a token.
- * @param as the secret of another token than that of this page
+ * Queries the agent for a token's permissions.
+ * @param as the secret of the token to check, if it is not the session's token
  */
 export async function authorize(dc, questions, { as, signal } = {}) {
   const answers = [];
@@ -52,7 +52,7 @@ async function ask() {
   asked = [];
   let isNews = false;
   for (const [dc, part] of Object.entries(Object.groupBy(all, each => each.dc))) {
-    // Without an answer everything stays as it was.
+    // If the request fails, the cached permissions stay unchanged.
     const answers = await authorize(dc, part.map(each => each.question)).catch(() => []);
     answers.forEach((allow, at) => {
       const answer = known.get(part[at].key);

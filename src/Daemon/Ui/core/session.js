@@ -1,5 +1,5 @@
-// The token lives in the memory of open tabs. A new tab asks its siblings; closing the last one forgets it.
-// Siblings are pages of the same agent: others may share the host behind a proxy.
+// The token is held only in the memory of open tabs. A new tab requests it from its siblings; closing the last tab discards it.
+// Siblings are tabs of the same agent's UI. Behind a proxy, other agents may share the host.
 const siblings = new BroadcastChannel(`consul-session ${document.baseURI}`);
 const listeners = new Set();
 let secret = '', answered = () => {};
@@ -20,7 +20,7 @@ function take(value) {
 }
 
 export const token = () => secret;
-/** Called when somebody signed in or out, in whatever tab. */
+/** Registers a listener that is called when the user signs in or out in any tab. */
 export const onSession = listener => listeners.add(listener);
 
 export function signIn(value) {
@@ -28,7 +28,7 @@ export function signIn(value) {
   take(value);
 }
 
-/** Asks the other tabs. Resolves when one has answered, or when none did in time. */
+/** Requests the token from the other tabs. Resolves on the first reply, or after a timeout. */
 export function join() {
   return new Promise(done => {
     answered = done;

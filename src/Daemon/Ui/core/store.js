@@ -1,10 +1,10 @@
-// Reading and changing keys. Every write names the index that was read: it is refused when somebody else was faster, and tells
-// the new index, so that it can be taken back. Transactions also reach keys that no address can name (a//b, ./c).
+// KV reads and writes. Every write uses check-and-set, so it is rejected after a concurrent change. It returns the new index, which
+// undo needs. Transactions also reach keys that a URL cannot express (a//b, ./c).
 import { Failure, call, path } from './api.js';
 import { stringify } from './json.js';
 import { pulse } from './pulse.js';
 
-/** The most operations that a transaction takes, and the most bytes that are safe in one. */
+/** The maximum number of operations in a transaction, and the largest size in bytes that safely fits. */
 const mostTogether = 64, mostBytes = 380_000;
 const strict = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
@@ -17,7 +17,7 @@ const encode = bytes => {
 export const keyPath = key => `kv/${path(...key.split('/'))}`;
 const addressable = key => key && !/^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(key) && !/[\p{C}\p{Z}]/u.test(key.replaceAll(' ', ''));
 
-/** An entry as people edit it. Text that an editor would damage (bytes, mixed line ends) is not text. */
+/** Decodes an entry for editing. `text` is null for values that an editor would corrupt (binary data, mixed line endings). */
 export function open(entry) {
   const bytes = Uint8Array.from(atob(entry.Value ?? ''), letter => letter.charCodeAt(0));
   let text = null, ends = '\n';
@@ -26,13 +26,13 @@ export function open(entry) {
     const all = text.split('\n').length - 1, windows = text.split('\r\n').length - 1;
     if (text.includes('\0') || /\r(?!\n)/.test(text) || (windows && windows !== all)) text = null;
     else if (windows) { ends = '\r\n'; text = text.replaceAll('\r\n', '\n'); }
-  } catch { /* bytes */ }
+  } catch { /* binary value */ }
   return { ...entry, bytes, text, ends };
 }
 
 export const valueOf = (text, ends = '\n') => encode(new TextEncoder().encode(ends === '\n' ? text : text.replaceAll('\n', ends)));
 
-/** Resolves to what came of each operation, or to null when one of them was refused because something had changed. */
+/** Resolves to the result of each operation, or to null if an operation was rejected because of a concurrent change. */
 async function transact(dc, operations, signal) {
   const reply = await call('txn', { method: 'PUT', query: { dc }, signal, body: stringify(operations.map(KV => ({ KV }))) });
   if (reply.status !== 409) return (reply.data.Results ?? []).map(result => result.KV);
@@ -41,7 +41,7 @@ async function transact(dc, operations, signal) {
   return null;
 }
 
-/** Resolves to null when there is no such key. The leader answers, who knows what was written last; any server while there is none. */
+/** Resolves to null if the key does not exist. Reads from the leader to see the latest write, or from any server if there is no leader. */
 export async function read(dc, key, signal) {
   if (!addressable(key)) return (await transact(dc, [{ Verb: 'get', Key: key }], signal))?.map(open)[0] ?? null;
   try {
@@ -52,16 +52,16 @@ export async function read(dc, key, signal) {
   }
 }
 
-/** All entries whose key starts with a prefix, with their values. */
+/** Reads all entries under a prefix, with their values. */
 export const readTree = async (dc, prefix, signal) => await transact(dc, [{ Verb: 'get-tree', Key: prefix }], signal) ?? [];
 
-/** Resolves to the entry's new indexes, or to null when it has changed since `index`. Index 0: only if there is none. */
+/** Resolves to the entry's new indexes, or to null if it has changed since `index`. Index 0 writes only if the key does not exist. */
 export async function write(dc, key, value, flags, index) {
   if (value.length < mostBytes) return (await transact(dc, [{ Verb: 'cas', Key: key, Value: value, Flags: flags, Index: index }]))?.[0] ?? null;
   const body = Uint8Array.from(atob(value), letter => letter.charCodeAt(0));
   const reply = await call(keyPath(key), { method: 'PUT', query: { dc, cas: index, flags }, body });
   if (!reply.data) return null;
-  // This way tells no index. That of a later change by somebody else must not pass for ours: one that is long past takes its place.
+  // This endpoint returns no index. If another client has written since, return an obsolete index so that its write is not mistaken for ours.
   const now = await read(dc, key);
   return now?.Value === value ? now : { Key: key, Flags: flags, ModifyIndex: 1 };
 }
@@ -69,9 +69,9 @@ export async function write(dc, key, value, flags, index) {
 export const remove = async (dc, key, index) => await transact(dc, [{ Verb: 'delete-cas', Key: key, Index: index }]) !== null;
 
 /**
- * Changes many keys, as many at once as a transaction takes. Stops at the first that somebody else has changed.
- * @param operations with Verb, Key, Index, and for writes Value and Flags
- * @returns what came of those that were done; fewer than asked when it stopped
+ * Changes many keys, in batches as large as a transaction allows. Stops at the first key that was modified concurrently.
+ * @param operations each with Verb, Key and Index; writes also have Value and Flags
+ * @returns the results of the completed operations; fewer than requested if it stopped early
  */
 export async function changeAll(dc, operations, onProgress = () => {}) {
   const done = [];

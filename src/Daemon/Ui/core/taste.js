@@ -1,4 +1,4 @@
-// How somebody likes the page. The only thing that a browser keeps of it; where it may not, the tab does.
+// User preferences, the only data that the web UI persists in the browser. If storage is blocked, they are held in the tab's memory.
 const tab = new Map();
 
 export function recall(name) {
@@ -10,10 +10,10 @@ export function keep(name, value) {
   try {
     if (value === null) localStorage.removeItem(`consul-fast ${name}`);
     else localStorage.setItem(`consul-fast ${name}`, value);
-  } catch { /* this tab remembers it */ }
+  } catch { /* kept in memory only */ }
 }
 
-/** @param theme light, dark, or null for that of the system */
+/** @param theme light, dark, or null for the system theme */
 export function wear(theme) {
   keep('theme', theme);
   document.documentElement.dataset.theme = theme ?? '';

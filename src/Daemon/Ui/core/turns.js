@@ -1,6 +1,6 @@
-// Answers overtake each other. Of those to the same question, none counts after that to a later one.
+// Responses can arrive out of order. Once a response is accepted, responses to earlier requests of the same query are ignored.
 
-/** Gives what is called before asking. That gives what says, once the answer is there, whether it counts. */
+/** Returns a function to call before each request. That call returns a function that reports whether to accept the response. */
 export function turns() {
   let asked = 0, taken = 0;
   return () => {

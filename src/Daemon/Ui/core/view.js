@@ -1,4 +1,4 @@
-// Screens describe what they show with h(); render() makes the page so, keeping the nodes that stay.
+// Screens describe their content with h(). render() updates the DOM to match, reusing existing nodes.
 // Values become text or attributes, never markup.
 
 const SVG = 'http://www.w3.org/2000/svg';
@@ -21,14 +21,14 @@ export function render(host, ...views) {
   let next = host.firstChild;
   for (const view of wanted) {
     const node = fitting(next, view, kept) ?? create(host, view);
-    // Moving a node would take the cursor out of it: what stands before it and is not wanted any more goes instead.
+    // Moving a node would make it lose focus, so remove the obsolete nodes before it instead.
     while (node[KEY] !== undefined && node.parentNode === host && next !== node && next && next[KEY] === undefined) next = drop(next);
     if (node === next) next = next.nextSibling;
     else host.insertBefore(node, next);
     if (view.tag === undefined) {
       if (node.data !== String(view)) node.data = String(view);
     } else {
-      // A custom element fills itself. A menu needs its choices before its value.
+      // A custom element renders its own children. A select needs its options before its value is set.
       if (!view.tag.includes('-')) render(node, ...view.children);
       assign(node, view.props);
     }
@@ -37,14 +37,14 @@ export function render(host, ...views) {
 }
 
 /**
- * Gives the nodes of children that are gone to those that come, before they are rendered: a list that is scrolled fast makes none anew.
- * For children that look alike and have nothing of their own.
+ * Recycles the nodes of removed children for new children before rendering, so that fast scrolling creates no nodes.
+ * Only for children that have the same structure and no state of their own.
  */
 export function reuse(host, keys) {
   const wanted = new Set(keys), kept = new Map(), spare = [];
   for (const node of host.childNodes) wanted.has(node[KEY]) ? kept.set(node[KEY], node) : spare.push(node);
   if (!spare.length) return;
-  // From the end, so that each finds its place before the one that follows it.
+  // Iterate backwards, so that each node can be inserted before its successor.
   let next = null;
   for (let at = keys.length - 1; at >= 0; at--) {
     let node = kept.get(keys[at]);
@@ -104,7 +104,7 @@ function set(node, name, value) {
   }
 }
 
-/** Only pages lead anywhere: a link with another scheme, from a registration's metadata say, leads nowhere. */
+/** Allows only http, https and blob URLs. A link with another scheme, for example from service metadata, becomes "#". */
 export function safeLink(text) {
   try {
     return ['http:', 'https:', 'blob:'].includes(new URL(text, document.baseURI).protocol) ? text : '#';

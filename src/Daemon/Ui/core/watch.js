@@ -1,11 +1,11 @@
-// Follows one list with blocking queries: one waiting request per tab, none while the tab is hidden, and never more than a twentieth
-// of the time spent on changes. Any server may answer, so that lists are there without a leader, too.
+// Watches one list with blocking queries: one per tab, and none while the tab is hidden. At most 5% of the time is spent processing
+// updates. Queries allow stale reads, so lists also load without a leader.
 import { call } from './api.js';
 import { crowded, onCrowd } from './crowd.js';
 import { feel, feelRefusal } from './pulse.js';
 
 const shortestRest = 200, longestRest = 10_000, pollEvery = 10_000;
-/** Leaves nothing behind: pages stay open for weeks. */
+/** Removes its timer and listener when done, because tabs stay open for weeks. */
 export const sleep = (ms, signal) => new Promise(done => {
   if (signal?.aborted) return done();
   const end = () => { clearTimeout(timer); signal?.removeEventListener('abort', end); done(); };
@@ -13,7 +13,7 @@ export const sleep = (ms, signal) => new Promise(done => {
   signal?.addEventListener('abort', end);
 });
 
-/** Resolves when the tab is in sight, or the signal ends the wait. */
+/** Resolves when the tab is visible or the signal is aborted. */
 export const shown = signal => new Promise(done => {
   if (!document.hidden || signal.aborted) return done();
   const end = () => { document.removeEventListener('visibilitychange', end); signal.removeEventListener('abort', end); done(); };
@@ -24,21 +24,21 @@ export const shown = signal => new Promise(done => {
 const running = new Set();
 
 /**
- * After a write: whatever is watched is read from the leader at once, and followed from that index on. Resolves when it is shown.
- * Screens keep no copy of what they wrote, which nothing would tell them to give up.
+ * Call after a write. Every watch immediately reads from the leader, and resumes from that index. Resolves when the data is rendered.
+ * Screens do not cache what they wrote, because nothing would invalidate that copy.
  */
 export const catchUp = () => Promise.all([...running].map(hurry => new Promise(hurry)));
 
 /**
- * Calls onData(data) at every change and onFault(fault) when there is no answer. Stops with the signal.
- * @param isGone whether a fault says that the thing is not there; after others, what the screen still shows is marked as old
+ * Calls onData(data) on every change, and onFault(fault) when a request fails. Stops when the signal is aborted.
+ * @param isGone whether an error means that the object does not exist; after other errors, the displayed data is marked as stale
  */
 export async function watch(at, { query, signal, onData, onFault, isGone = fault => fault.kind === 'missing' }) {
   let index = 0, faults = 0, hasData = false, round = new AbortController();
   const urgent = [], release = () => urgent.splice(0).forEach(done => done());
   const hurry = done => { urgent.push(done); round.abort(); };
 
-  /** Resolves to how long to rest. An answer of a round that was ended is older than that of the next, and is dropped. */
+  /** Resolves to the delay before the next request. A response from an aborted round is older than the next round's, and is dropped. */
   async function ask(waits) {
     try {
       const reply = await call(at, { query: { ...query, stale: urgent.length ? undefined : '', ...(waits ? { index, wait: '60s' } : {}) }, signal: round.signal });
@@ -48,7 +48,7 @@ export async function watch(at, { query, signal, onData, onFault, isGone = fault
       faults = 0;
       hasData = true;
       const changed = reply.index !== index || !index, start = performance.now();
-      // An index that went back belongs to a restored or new cluster: start over.
+      // If the index went backwards, the cluster was restored or replaced, so reset the index.
       index = reply.index < index ? 0 : reply.index;
       if (changed) onData(reply.data);
       release();
@@ -61,7 +61,7 @@ export async function watch(at, { query, signal, onData, onFault, isGone = fault
       feel({ live: fault.kind !== 'offline', leader: fault.kind !== 'leaderless' });
       feelRefusal(hasData && !isGone(fault) && ['denied', 'refused'].includes(fault.kind) ? fault : null);
       onFault(fault);
-      // The next one does not wait, so that the end of the trouble is seen at once.
+      // The next request does not block, so that recovery is detected immediately.
       index = 0;
       return Math.min(30_000, 500 * 2 ** faults++) * (0.75 + Math.random() / 2);
     }

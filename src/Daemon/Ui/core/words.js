@@ -1,22 +1,22 @@
-// Numbers, names and times as people read them.
+// Human-readable formatting of numbers, names and times.
 const number = new Intl.NumberFormat('en', { useGrouping: true });
 const names = new Intl.ListFormat('en');
 export const count = value => number.format(value).replaceAll(',', '\u2009');
 const brief = new Intl.NumberFormat('en', { notation: 'compact', maximumSignificantDigits: 3 });
 const prefixes = { K: 'k', B: 'G' };
-/** Three digits: "1.23K/s", "45 ms", "8 kbit/s". */
+/** Formats with three significant digits: "1.23K/s", "45 ms", "8 kbit/s". */
 export const short = (value, unit) => unit.startsWith('bit')
   ? brief.format(value).replace(/[A-Z]?$/, size => `\u00a0${prefixes[size] ?? size}${unit}`)
   : brief.format(value) + (/^(\/|$)/.test(unit) ? unit : `\u00a0${unit}`);
 export const many = (value, one, more = one + 's') => `${count(value)}\u00a0${value === 1 ? one : more}`;
 export const bytes = value => value < 1024 ? `${value}\u00a0B` : value < 1048576 ? `${(value / 1024).toFixed(1)}\u00a0KB` : `${(value / 1048576).toFixed(1)}\u00a0MB`;
 
-/** "a, b, and 3 more": never more names than anyone reads. */
+/** Formats a truncated list of names: "a, b, and 3 more". */
 export const list = (all, most = 4) => names.format(all.length > most ? [...all.slice(0, most), `${count(all.length - most)} more`] : all);
 
 export const time = ms => ms < 1 ? 'under 1\u00a0ms' : ms < 1000 ? `${Math.round(ms)}\u00a0ms` : ms < 90_000 ? `${(ms / 1000).toFixed(ms < 10_000 ? 1 : 0)}\u00a0s` : `${Math.round(ms / 60_000)}\u00a0min`;
 
-/** Go's "1m2.5s" or "3.0362ms" with as much detail as anyone reads. */
+/** Formats a Go duration such as "1m2.5s" or "3.0362ms", rounded for display. */
 export function duration(text) {
   const units = { h: 3_600_000, m: 60_000, s: 1000, ms: 1, 'µs': 0.001, ns: 0.000001 };
   return time([...text.matchAll(/([\d.]+)(h|ms|µs|ns|m|s)/g)].reduce((sum, [, value, unit]) => sum + value * units[unit], 0));

@@ -1,12 +1,12 @@
-// Health checks with what they said: the worst first, since that is what one came for.
+// Health checks and their output. The worst come first, because users look for those.
 import { h } from '../core/view.js';
 import { rank, sign } from './health.js';
 
-/** Where an instance listens. */
+/** Returns the address that an instance listens on. */
 export const addressOf = ({ Node, Service }) => Service.SocketPath || `${Service.Address || Node.Address}${Service.Port ? `:${Service.Port}` : ''}`;
 
 export const byTrouble = checks => [...checks].sort((a, b) => (rank[a.Status] ?? 0) - (rank[b.Status] ?? 0) || a.Name.localeCompare(b.Name));
-/** The state of the worst. */
+/** Returns the status of the worst check. */
 export const stateOf = checks => checks.length ? byTrouble(checks)[0].Status : 'unknown';
 
 export const checkList = checks => h('ul', { class: 'checks-list' }, byTrouble(checks).map(check => h('li', { key: `${check.Node} ${check.CheckID}` },
@@ -15,7 +15,7 @@ export const checkList = checks => h('ul', { class: 'checks-list' }, byTrouble(c
   check.Notes && h('p', {}, check.Notes),
   check.Output && h('pre', { class: 'output' }, check.Output))));
 
-/** Pairs of a name and a value; values that are addresses of pages lead there. */
+/** Renders name-value pairs. Values that are HTTP URLs become links. */
 export const facts = pairs => h('dl', { class: 'facts-list' }, pairs.filter(([, value]) => value !== undefined && value !== null && value !== '' && value !== false).map(([name, value]) => h('div', { key: name },
   h('dt', {}, name),
   h('dd', {}, typeof value === 'string' && /^https?:\/\/\S+$/.test(value) ? h('a', { href: value, target: '_blank', rel: 'noreferrer' }, value) : value))));

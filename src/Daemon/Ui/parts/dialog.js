@@ -1,9 +1,9 @@
-// Questions that have to be answered before anything else. Escape always means no.
+// Modal dialogs. Escape always cancels.
 import { h, render } from '../core/view.js';
 
 /**
- * Opens a dialog. Resolves to what it was closed with, or to undefined.
- * @param draw (close, redraw) → what it shows
+ * Opens a dialog. Resolves to the value passed to close(), or to undefined.
+ * @param draw (close, redraw) → the dialog's content
  */
 export function openDialog(label, draw) {
   const host = document.body.appendChild(document.createElement('dialog'));
@@ -20,8 +20,8 @@ export function openDialog(label, draw) {
 }
 
 /**
- * Asks before something that others would notice.
- * @param typed what has to be typed first, when a lot is at stake
+ * Asks for confirmation before an action that affects others.
+ * @param typed text that the user must type to confirm a high-risk action
  */
 export function confirm({ title, words, action, typed }) {
   let text = '';

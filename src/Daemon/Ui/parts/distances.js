@@ -1,11 +1,11 @@
-// How far the other nodes are: every one a dot on one line.
+// Round-trip times to the other nodes, drawn as dots on one axis.
 import { h } from '../core/view.js';
 import { go } from '../core/place.js';
 import { many, time } from '../core/words.js';
 
 const most = 1500;
 
-/** Milliseconds between two points of Vivaldi's space. */
+/** Returns the distance between two Vivaldi coordinates, in milliseconds. */
 function between(a, b) {
   const flat = Math.hypot(...a.Vec.map((value, at) => value - b.Vec[at])) + a.Height + b.Height, adjusted = flat + a.Adjustment + b.Adjustment;
   return 1000 * (adjusted > 0 ? adjusted : flat);

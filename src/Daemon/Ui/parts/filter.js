@@ -1,4 +1,4 @@
-// The head of a list: its title, a text to find things by, their number by health, their order. All of it stands in the address.
+// A list header: title, search field, counts by health status, and sort order. The filter state is stored in the URL.
 import { h } from '../core/view.js';
 import { here, note, onMove } from '../core/place.js';
 import { count } from '../core/words.js';
@@ -6,7 +6,7 @@ import { rank, sign } from './health.js';
 
 const states = ['critical', 'warning', 'passing'];
 
-/** Items have a `state`, and what is `sought` in lower case; they come sorted by name. */
+/** Items must be sorted by name, and have a `state` and lowercase search text in `sought`. */
 export function filtered({ title, one, hint, draw, signal }) {
   let text, chosen, sort, last = {};
 
@@ -30,7 +30,7 @@ export function filtered({ title, one, hint, draw, signal }) {
   return {
     get byName() { return sort.startsWith('Name:'); },
 
-    /** Those that match, in the order asked for; the same list as long as nothing has changed. */
+    /** Returns the matching items in the selected order. Returns the same array until the items or the filter change. */
     select(all) {
       if (last.all === all && last.search === location.search) return last.shown;
       const words = text.toLowerCase().split(/\s+/).filter(Boolean);

@@ -1,4 +1,4 @@
-// Health in form and colour: a ring, a triangle, a filled square. Only trouble is loud.
+// Health icons, distinguished by shape and color: a ring, a triangle, a filled square. Only failing states are prominent.
 import { h } from '../core/view.js';
 
 const shapes = {
@@ -9,6 +9,6 @@ const shapes = {
 };
 
 export const sign = (state, label = state) => h('svg', { class: `sign ${state}`, viewBox: '0 0 12 12', ...(label ? { role: 'img', 'aria-label': label } : { 'aria-hidden': 'true' }) }, shapes[state]());
-/** Trouble comes first. */
+/** Sort order: worst status first. */
 export const rank = { critical: 0, warning: 1, passing: 2, unknown: 3 };
 export const worst = item => item.ChecksCritical ? 'critical' : item.ChecksWarning ? 'warning' : item.ChecksPassing ? 'passing' : 'unknown';

@@ -1,14 +1,14 @@
-// A quiet line over time: the newest value is written out, the rest is for the eye. What was not measured leaves a gap.
+// A minimal time series chart. Only the latest value is shown as a number. Missing samples leave a gap.
 import { h, render } from '../core/view.js';
 
 const height = 72;
 
 class LinePlot extends HTMLElement {
-  /** [[time, value or null, perhaps a second], …] */ #points = [];
-  /** To ask for it while drawing would lay out the page once for each plot. */ #width = 0;
+  /** [[time, value or null, optional second value], …] */ #points = [];
+  /** Cached, because reading the width while drawing would force one layout per chart. */ #width = 0;
   label = '';
   write = String;
-  /** names of the values, when there are several */ names = [];
+  /** The series names, if there are several. */ names = [];
 
   connectedCallback() {
     this.size = new ResizeObserver(([entry]) => { this.#width = Math.floor(entry.contentRect.width); this.#draw(); });

@@ -1,4 +1,4 @@
-// What a screen says when it has no data to show.
+// The loading, error and empty states of a screen.
 import { h } from '../core/view.js';
 import { settings } from '../core/api.js';
 import { link } from '../core/place.js';
@@ -14,8 +14,8 @@ const words = {
 };
 
 /**
- * @param detail what the agent said, or what was looked for
- * @param needs the permission that is missing when this is not permitted: "node:read"
+ * @param detail the agent's error message, or the name that was not found
+ * @param needs the required permission, shown if the request was denied: "node:read"
  */
 export function notice(kind, detail, { needs, title, help, action } = {}) {
   if (detail === 'No path to datacenter') return notice(kind, '', { title: 'This datacenter is not known here', help: 'Its name is mistyped, or none of its servers can be reached.', action: h('a', { href: link(settings.datacenter, 'overview') }, `Go to ${settings.datacenter}`) });
@@ -28,8 +28,8 @@ export function notice(kind, detail, { needs, title, help, action } = {}) {
     action);
 }
 
-/** Nothing there yet, or nothing that this token may see. */
+/** The state for a list that is empty, or that this token cannot read. */
 export const none = (dc, resource, title, command, name) => may(dc, 'read', resource, name) ? empty(title, command) : notice('denied', '', { title: 'Your token may read none', needs: `${resource}:read` });
 
-/** Nothing there yet, and the command that makes one. */
+/** The empty state, with the command that creates the first item. */
 export const empty = (title, command) => h('section', { class: 'notice' }, h('h2', {}, title), command && [h('p', {}, 'Make one with '), h('pre', {}, command)]);

@@ -1,9 +1,9 @@
-// Several out of many: what is chosen can be taken out, and one more is found by the beginning of its name.
+// A multi-select field. Selected items can be removed, and new items are added by autocompleting their name.
 import { h } from '../core/view.js';
 
 /**
- * @param names those that there are; the browser offers them
- * @param free others may be given, too
+ * @param names the existing names, which the browser suggests
+ * @param free whether other names are accepted too
  */
 export function picks({ label, chosen, names, free = false, hint, onChange }) {
   const id = `choices-${label.toLowerCase().replaceAll(' ', '-')}`;

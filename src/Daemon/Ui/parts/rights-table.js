@@ -1,8 +1,8 @@
-// What a token may do, in the words of the agent: nobody has to read rules for it.
+// A token's effective permissions as reported by the agent, so that users need not read the ACL rules.
 import { h } from '../core/view.js';
 import { facts } from './checks.js';
 
-/** [in rules, in words, whether there are many] */
+/** [ACL resource, label, whether the resource has named segments] */
 const resources = [
   ['key', 'Keys', true], ['service', 'Services', true], ['intention', 'Intentions', true], ['node', 'Nodes', true], ['session', 'Sessions', true], ['query', 'Prepared queries', true],
   ['event', 'Events', true], ['agent', 'Agents', true], ['operator', 'Operator'], ['keyring', 'Gossip keys'], ['acl', 'Access control'],
@@ -12,7 +12,7 @@ const words = ([read, write]) => write ? 'read and write' : read ? 'read' : 'not
 
 /**
  * @param ask (questions) → true or false for each
- * @param draw shows the screen again
+ * @param draw re-renders the screen
  */
 export function rightsTable({ ask, draw }) {
   let known = null, fault = '', resource = 'key', name = '', answer = null, turn = 0;

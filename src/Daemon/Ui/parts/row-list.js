@@ -1,10 +1,10 @@
-// A list of any length that holds only the rows in sight. Rows keep their place by key while data changes,
-// one key press or touch reaches each of them, and the ruler at its side shows where trouble is.
+// A virtualized list of any length that renders only the visible rows. Rows keep their position by key when the data changes.
+// Every row is reachable by keyboard or touch, and the ruler at the side marks failing rows.
 import { h, render, reuse } from '../core/view.js';
 
-/** Rows above and below those in sight; while a list flies by, none. */
+/** Extra rows rendered above and below the viewport; none during fast scrolling. */
 const spare = 6, rest = 120;
-// Browsers cannot scroll further than some 17 million pixels: longer lists are mapped onto this height.
+// Browsers cannot scroll beyond about 17 million pixels, so longer lists are scaled to this height.
 const tallest = 10_000_000;
 
 class RowList extends HTMLElement {
@@ -17,14 +17,14 @@ class RowList extends HTMLElement {
   #chosen;
   #opened = false;
   #waiting = false;
-  /** Of a row. To ask for it while rows are drawn would make the browser lay out the page in between. */ #height = 36;
+  /** The row height. Cached, because reading it while rendering rows would force a layout. */ #height = 36;
   /** item → key */ keyOf = item => item;
-  /** item → what the row shows */ row = item => String(item);
-  /** item → address it leads to */ link = () => '#';
+  /** item → row content */ row = item => String(item);
+  /** item → link URL */ link = () => '#';
   /** item → 'warning', 'critical' or nothing, for the ruler */ mark = null;
-  /** Gets the first row in sight and the one behind the last. */ seen = null;
-  /** Gets the item that was clicked, instead of the page it leads to. */ pick = null;
-  /** Keys of rows that are selected, when several can be. */ marked = null;
+  /** Called with the index of the first visible row and the index after the last. */ seen = null;
+  /** If set, called with the clicked item instead of following its link. */ pick = null;
+  /** The keys of the selected rows, in multi-select mode. */ marked = null;
 
   connectedCallback() {
     this.tabIndex = 0;
@@ -50,21 +50,21 @@ class RowList extends HTMLElement {
     this.resize.disconnect();
   }
 
-  /** The item that the keys have reached. */
+  /** The item under the keyboard cursor. */
   get current() { return this.#items[this.#current]; }
 
   get items() { return this.#next; }
   set items(items) { this.#next = items; this.#soon(); }
 
-  /** The key of the row that is open, given from outside. */
+  /** The key of the open row, set by the caller. */
   get chosen() { return this.#chosen; }
   set chosen(key) { this.#chosen = key; this.#opened = true; this.#soon(); }
 
-  /** Anything else that rows show: they are drawn again when it changes. */
+  /** Any other state that rows depend on. Rows are re-rendered when it changes. */
   set stamp(stamp) { this.#soon(); }
   get stamp() { return undefined; }
 
-  /** Properties arrive one after the other; they take effect together. */
+  /** Properties are set one at a time, and applied together in a microtask. */
   #soon() {
     if (!this.#waiting) queueMicrotask(() => { this.#waiting = false; this.#take(); });
     this.#waiting = true;
@@ -79,7 +79,7 @@ class RowList extends HTMLElement {
       this.#items = items;
       this.#current = current === undefined ? -1 : this.#placeOf(this.keyOf(current));
       this.#stretch();
-      // What was on top stays on top, whatever came or went above it.
+      // Keep the top row in place when rows are added or removed above it.
       const now = anchor === undefined ? -1 : this.#placeOf(this.keyOf(anchor));
       if (now >= 0) this.#top += (now - first) * height;
     }
@@ -108,7 +108,7 @@ class RowList extends HTMLElement {
 
   #stretch() { this.body.style.height = `${Math.min(tallest, this.#items.length * this.#height)}px`; }
 
-  /** How many pixels of the whole list are above the view. */
+  /** The scroll offset within the unscaled list, in pixels. */
   get #top() { return this.scrollTop * this.#ratio(); }
   set #top(top) { this.scrollTop = top / this.#ratio(); }
 
@@ -117,7 +117,7 @@ class RowList extends HTMLElement {
     return whole > tallest ? (whole - this.clientHeight) / (tallest - this.clientHeight) : 1;
   }
 
-  /** Rows may take the places of others only while the list moves: otherwise a click could hit one that has just come there. */
+  /** Row nodes are recycled only while scrolling. Otherwise a click could hit a row that has just replaced another. */
   #later() {
     this.#frame ||= requestAnimationFrame(() => { this.#frame = 0; this.#draw(true); });
   }

@@ -1,7 +1,7 @@
-// Rules of the mesh in the words people say.
+// Describes intentions and mesh rules in plain language.
 import { h } from '../core/view.js';
 
-/** [who, what, whom]; names of services are objects. */
+/** Returns [source, verb, destination]. Service names are objects. */
 function say({ SourceName: from, DestinationName: to, Action, Permissions }) {
   const some = Permissions?.length > 0, denied = !some && Action === 'deny', any = denied ? 'no' : 'any';
   const who = from === '*' ? `${any} ${to === '*' ? '' : 'other '}service` : { name: from };
@@ -15,7 +15,7 @@ export const sentence = one => say(one).map((part, at) => [at > 0 && ' ', part.n
 
 const header = each => `${each.Invert ? 'not ' : ''}${each.Name} ${each.Present ? 'is there' : each.Exact !== undefined ? `is ${each.Exact}` : each.Prefix ? `starts with ${each.Prefix}` : each.Suffix ? `ends with ${each.Suffix}` : `matches ${each.Regex}`}`;
 
-/** Which requests a part of a rule is for: "GET /admin…, header x-test is there". */
+/** Describes the requests that an HTTP match applies to: "GET /admin…, header x-test is there". */
 export function requests(http) {
   const { PathExact, PathPrefix, PathRegex, Methods, Header, QueryParam } = http ?? {};
   const place = PathExact ?? (PathPrefix && PathPrefix !== '/' ? `${PathPrefix}…` : PathRegex && `paths like ${PathRegex}`);

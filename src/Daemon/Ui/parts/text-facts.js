@@ -1,4 +1,4 @@
-// What can be said of a text or of bytes beside showing them.
+// Helpers for text and binary values: summary line, JSON validation, hex dump and download.
 import { h } from '../core/view.js';
 
 const largestJson = 200_000, mostBytes = 4096;
@@ -20,7 +20,7 @@ export function hex(all) {
   return lines.join('\n');
 }
 
-/** Hands data that are here already to the user as a file. */
+/** Downloads in-memory data as a file. */
 export function save(name, parts, type = 'application/octet-stream') {
   const address = URL.createObjectURL(new Blob(parts, { type })), link = document.createElement('a');
   link.href = address;

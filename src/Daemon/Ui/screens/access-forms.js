@@ -1,4 +1,4 @@
-// What a token, a policy or a role consists of: to read, and to change.
+// The read-only views and edit forms for tokens, policies and roles.
 import { h } from '../core/view.js';
 import { call } from '../core/api.js';
 import { link } from '../core/place.js';
@@ -18,7 +18,7 @@ const linked = (dc, item) => [
   ['Nodes', (item.NodeIdentities ?? []).map(each => withPlaces(each.NodeName, [each.Datacenter])).join(', ')],
 ];
 
-/** What there is to choose from. Some of it may be hidden from this token. */
+/** Loads the names to choose from. ACLs may hide some of them from this token. */
 export async function loadNames(dc, signal) {
   const ask = at => call(at, { query: { dc }, signal }).then(reply => reply.data, () => []);
   const [policies, roles, services, nodes] = await Promise.all(['acl/policies', 'acl/roles', 'catalog/services', 'catalog/nodes'].map(ask));
@@ -27,11 +27,11 @@ export async function loadNames(dc, signal) {
 
 const field = (label, value, onChange, more = {}) => h('label', {}, h('span', {}, label), h('input', { value: value ?? '', name: label, autocomplete: 'off', spellcheck: 'false', ...more, oninput: event => onChange(event.target.value) }));
 
-/** Policies, roles and identities are chosen by name; what stays keeps all it had. */
+/** Policies, roles and identities are selected by name. Entries that stay selected keep all their fields. */
 function grantFields(dc, item, names, set, hasRoles) {
   const pick = (label, key, all, nameOf, make, hint) => {
     const now = item[key] ?? [];
-    // An identity is given before its service or node can register.
+    // Identities accept unknown names, because a service or node needs its identity before it can register.
     return picks({ label, names: all, free: key.endsWith('Identities'), chosen: now.map(nameOf), hint, onChange: chosen => set({ [key]: chosen.map(name => now.find(each => nameOf(each) === name) ?? make(name)) }) });
   };
   const named = (label, key, all) => pick(label, key, all.map(each => each.Name), each => each.Name, name => ({ ID: all.find(each => each.Name === name).ID, Name: name }));
@@ -44,7 +44,7 @@ function grantFields(dc, item, names, set, hasRoles) {
 
 const ids = all => (all ?? []).map(({ ID }) => ({ ID }));
 
-/** By the names in addresses. `body` is what is sent: links by id, and nothing that the agent sets. */
+/** Keyed by URL segment. `body` builds the request body: links by ID, and no fields that the agent sets. */
 export const forms = {
   tokens: {
     view: (dc, item) => facts([
@@ -69,7 +69,7 @@ export const forms = {
         field('Datacenters', item.typedPlaces ?? (item.Datacenters ?? []).join(', '), text => set({ typedPlaces: text, Datacenters: text.split(/[\s,]+/).filter(Boolean) }), { placeholder: 'all' }),
         h('label', {}, h('span', {}, 'Rules'), h('textarea', { value: item.Rules ?? '', name: 'Rules', spellcheck: 'false', placeholder: 'key_prefix "config/" {\n  policy = "read"\n}', oninput: event => set({ Rules: event.target.value }) })),
         before && before.Rules !== item.Rules && [h('h3', {}, 'What saving changes'), diff(before.Rules, item.Rules)]]],
-    // The built-in one is refused when datacenters are named at all.
+    // An update of the built-in policy is rejected if it has a Datacenters field at all.
     body: ({ ID, Name, Description = '', Rules = '', Datacenters }) => ({ Name, Description, Rules, ...(ID === builtIn ? {} : { Datacenters: Datacenters ?? [] }) }),
   },
   roles: {

@@ -1,4 +1,4 @@
-// One token, policy or role: what it is, who has it, what it allows; changed only on request, and never under somebody else's hands.
+// One token, policy or role: its details, users and permissions. Read-only until the user edits it; never overwrites a concurrent change.
 import { h, render } from '../core/view.js';
 import { bare, erase, isGone, kinds, save, secretOf, users } from '../core/access.js';
 import { call, path } from '../core/api.js';
@@ -21,7 +21,7 @@ export function show(host, { dc, signal, kind, name, id }) {
   let item = null, fault = null, trouble = '', busy = false, names = { policies: [], roles: [], services: [], nodes: [] }, having = null;
   const rights = name === 'tokens' && rightsTable({ draw, ask: async questions => authorize(dc, questions, { as: await secretOf(dc, id), signal }) });
 
-  // Drafts are texts; what they began as tells whether somebody was faster.
+  // Drafts are stored as text. A draft's base version is used to detect concurrent changes.
   const draft = () => { const kept = draftOf(place, id); return kept && JSON.parse(kept.text); };
   const begun = () => draftOf(place, id)?.entry.item ?? null;
   const keep = (now, from) => keepDraft(place, id, { text: JSON.stringify(now), entry: { item: from, text: JSON.stringify(from ?? {}) } });
@@ -64,7 +64,7 @@ export function show(host, { dc, signal, kind, name, id }) {
     }
   }
 
-  /** Unless the user has gone elsewhere meanwhile. */
+  /** Navigates, unless the user has already left this screen. */
   const moveOn = (to, how) => signal.aborted || go(to, how);
 
   async function remove() {
@@ -80,7 +80,7 @@ export function show(host, { dc, signal, kind, name, id }) {
     }
   }
 
-  /** Where the browser has no way to copy, the text is shown to be copied by hand. */
+  /** If the clipboard API is unavailable, shows the secret for manual copying. */
   async function copy() {
     try {
       const secret = await secretOf(dc, id);

@@ -1,4 +1,4 @@
-// Access control: tokens, policies, roles and auth methods in lists, and one of them opened.
+// ACLs: the lists of tokens, policies, roles and auth methods, and routing to their detail screens.
 import { h, render } from '../core/view.js';
 import { bare, kinds } from '../core/access.js';
 import { settings } from '../core/api.js';
@@ -58,7 +58,7 @@ export async function show(host, context) {
   });
 }
 
-/** What somebody gets by it, in names. */
+/** Returns the names of the policies, roles and identities that a token or role grants. */
 export const grants = item => [
   ...[...item.Policies ?? [], ...item.Roles ?? []].map(each => each.Name || each.ID),
   ...(item.ServiceIdentities ?? []).map(each => `service ${each.ServiceName}`), ...(item.NodeIdentities ?? []).map(each => `node ${each.NodeName}`)];

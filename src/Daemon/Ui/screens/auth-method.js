@@ -1,4 +1,4 @@
-// One auth method: whom it trusts, and what its logins get.
+// One auth method: its configuration and binding rules.
 import { h, render } from '../core/view.js';
 import { bare } from '../core/access.js';
 import { call, path } from '../core/api.js';

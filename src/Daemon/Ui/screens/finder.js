@@ -1,4 +1,4 @@
-// Goes to any service, node or key by a part of its name.
+// Jumps to any service, node or key by part of its name.
 import { h } from '../core/view.js';
 import { call } from '../core/api.js';
 import { search } from '../core/folder.js';
@@ -25,7 +25,7 @@ export function find(dc) {
       .catch(fault => take([], `No service or node of that name. Keys could not be searched: ${fault.message}`));
   }
 
-  /** Names that begin with the text come first. */
+  /** Prefix matches come first. */
   function matching(all) {
     const word = text.toLowerCase(), place = name => name.toLowerCase().indexOf(word);
     return all.filter(name => place(name) >= 0).sort((a, b) => (place(a) > 0) - (place(b) > 0) || a.length - b.length).slice(0, most);

@@ -1,4 +1,4 @@
-// One instance of a service: checks with all they said, address, metadata, its part in the mesh.
+// One service instance: health checks with their full output, address, metadata and service mesh settings.
 import { h, render } from '../core/view.js';
 import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
@@ -38,12 +38,12 @@ export function show(host, { dc, signal, names }) {
       upstreams.length > 0 && h('section', { id: 'upstreams' }, h('h2', {}, 'Upstreams'), facts(upstreams.map(up => [up.DestinationName, `at ${up.LocalBindAddress || '127.0.0.1'}:${up.LocalBindPort}`]))),
       exposed.length > 0 && h('section', { id: 'exposed-paths' }, h('h2', {}, 'Exposed paths'), facts(exposed.map(each => [each.Path, `port ${each.ListenerPort}, to ${each.LocalPathPort}`]))),
       h('section', {}, h('h2', {}, 'Removal'), removal())));
-    // Once: later changes do not move what is in sight.
+    // Scroll only once, so that later updates do not move the viewport.
     if (part) document.getElementById(part)?.scrollIntoView();
     part = '';
   }
 
-  /** An agent that lives would register its instance again. */
+  /** A live agent would register its instance again. */
   function removal() {
     const serf = item.Checks.find(check => check.CheckID === 'serfHealth');
     if (serf?.Status === 'passing') return [h('p', { class: 'soft' }, `The agent on ${node} keeps this instance registered. Remove it there:`), h('pre', { class: 'command' }, shell`consul-fast services deregister -id=${id}`)];
@@ -52,7 +52,7 @@ export function show(host, { dc, signal, names }) {
       h('button', { onclick: remove, ...removing() }, 'Remove')];
   }
 
-  /** The right to the node will do. */
+  /** Write permission on the node is also sufficient. */
   function removing() {
     const service = writing(dc, 'service', name);
     return service.disabled ? { ...writing(dc, 'node', node), title: service.title } : service;
@@ -70,7 +70,7 @@ export function show(host, { dc, signal, names }) {
     if (!signal.aborted) go(link(dc, 'services', name), { replace: true });
   }
 
-  /** Not over one that has registered since. */
+  /** Does not overwrite an instance that has registered since. */
   async function register({ Node, Service, Checks }) {
     if (Object.hasOwn((await call(`catalog/node/${path(node)}`, { query: { dc } })).data?.Services ?? {}, id)) return false;
     const body = { Datacenter: dc, ID: Node.ID, Node: Node.Node, Address: Node.Address, TaggedAddresses: Node.TaggedAddresses, NodeMeta: Node.Meta, SkipNodeUpdate: true, Service, Checks: Checks.filter(check => check.ServiceID) };

@@ -1,4 +1,4 @@
-// One intention: what it says, and the form that changes it.
+// One intention: its details and its edit form.
 import { h } from '../core/view.js';
 import { call } from '../core/api.js';
 import { changed } from '../core/changes.js';
@@ -14,7 +14,7 @@ import { requests, sentence, words } from '../parts/rule.js';
 
 const example = '[\n  { "Action": "allow", "HTTP": { "PathPrefix": "/public", "Methods": ["GET"] } }\n]';
 
-/** @param all gives the intentions as they are now, or null while nobody knows */
+/** @param all returns the current intentions, or null until they are loaded */
 export function intention({ dc, signal, draw, all }) {
   let names = null, creating = false, draft = null, verdict = '', services = null, asking = new AbortController(), busy = false;
 
@@ -34,7 +34,7 @@ export function intention({ dc, signal, draw, all }) {
     if (!services) call('catalog/services', { query: { dc }, signal }).then(reply => { services = Object.keys(reply.data); draw(); }, () => { services = []; });
   }
 
-  /** Says how it is without the new intention. */
+  /** Shows whether the connection is allowed without the new intention. */
   async function ask() {
     asking.abort();
     asking = new AbortController();
@@ -63,7 +63,7 @@ export function intention({ dc, signal, draw, all }) {
     else draw();
   }
 
-  /** The draft as the agent wants it; null while its text is no list in JSON. */
+  /** Converts the draft to the API format. Returns null unless its permissions are a non-empty JSON array. */
   function wanted() {
     const { source, destination, action, description, rules } = draft;
     const one = { SourceName: source, DestinationName: destination, Description: description };
@@ -84,7 +84,7 @@ export function intention({ dc, signal, draw, all }) {
 
   const remove = () => run(names, now(), null, `Removed: ${words(now())}`, link(dc, 'intentions'));
 
-  /** @param next where to go afterwards, unless the user has gone elsewhere */
+  /** @param next the URL to open afterwards, unless the user has navigated away */
   async function run(which, seen, one, done, next) {
     const from = draftName();
     busy = true;
@@ -126,7 +126,7 @@ export function intention({ dc, signal, draw, all }) {
   const service = name => name === '*' ? 'all services without an intention of their own' : h('a', { href: link(dc, 'services', name) }, name);
   const back = () => h('a', { class: 'back', href: link(dc, 'intentions') }, 'Back');
 
-  /** A few names for each field: thousands would be drawn again with each letter. */
+  /** Limits the suggestions per field, to avoid re-rendering thousands of names on every keystroke. */
   const offered = () => [...new Set([draft.source, draft.destination].flatMap(typed => (services ?? []).filter(name => name.includes(typed)).slice(0, 50)))];
 
   function form() {

@@ -1,4 +1,4 @@
-// Who may call whom: all rules on one side, one of them on the other.
+// The intentions screen: the list on one side, the selected intention on the other.
 import { h, render } from '../core/view.js';
 import { onChange } from '../core/changes.js';
 import { intentionLink, namesOf } from '../core/intentions.js';
@@ -77,7 +77,7 @@ export function show(host, { dc, signal }) {
   watch('connect/intentions', {
     query: { dc }, signal,
     onData(data) {
-      // Rules for one service stand together, in the order in which they count; those for all services come last.
+      // Group by destination, in precedence order. Wildcard destinations come last.
       const place = each => each.DestinationName === '*' ? '\uffff' : each.DestinationName;
       all = data.sort((a, b) => place(a) < place(b) ? -1 : place(a) > place(b) ? 1 : b.Precedence - a.Precedence);
       fault = null;

@@ -1,4 +1,4 @@
-// Many keys at once: saved to a file, read from one, deleted. Each is changed only as it was seen.
+// Bulk KV operations: export, import and delete. Every write uses check-and-set.
 import { h } from '../core/view.js';
 import { changed } from '../core/changes.js';
 import { parse, stringify } from '../core/json.js';
@@ -7,16 +7,16 @@ import { list, many } from '../core/words.js';
 import { confirm, openDialog } from '../parts/dialog.js';
 import { save as download } from '../parts/text-facts.js';
 
-/** More than this takes a name to be typed; more than that takes a file to bring them back. */
+/** Deleting more than `careful` keys requires typing a name. Above `undoable`, the keys can be restored only from an export file. */
 const careful = 20, undoable = 64;
 
-/** The entries behind the selected names: a folder stands for all that is in it. */
+/** Reads the entries for the selected names. A folder expands to all keys under it. */
 async function entriesOf(dc, keys) {
   const parts = await Promise.all([...keys].map(async key => key.endsWith('/') ? readTree(dc, key) : [await read(dc, key)]));
   return parts.flat().filter(Boolean);
 }
 
-/** The format of "kv export". */
+/** Downloads the entries in the "kv export" format. */
 function exported(entries, name) {
   const all = entries.map(({ Key, Flags, Value }) => ({ key: Key, flags: Flags, value: Value ?? '' }));
   download(`${name.replaceAll('/', '-').replace(/-$/, '') || 'keys'}.json`, [`${stringify(all, '\t')}\n`], 'application/json');
@@ -47,7 +47,7 @@ export async function deleteKeys(dc, keys, folder) {
     done.length > 0 && done.length <= undoable ? async () => (await changeAll(dc, back)).length === back.length : undefined);
 }
 
-/** Reads a file as "kv export" writes it, and shows what it would change before it does. */
+/** Reads a file in the "kv export" format, and previews the changes before applying them. */
 export async function importKeys(dc, file) {
   let wanted;
   try {

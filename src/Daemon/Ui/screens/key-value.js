@@ -1,4 +1,4 @@
-// One key: open for reading, changed on request, never under somebody else's hands.
+// One key. Read-only until the user edits it; never overwrites a concurrent change.
 import { h } from '../core/view.js';
 import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';
@@ -17,7 +17,7 @@ import '../parts/code-text.js';
 const nameOf = key => key.slice(key.lastIndexOf('/', key.length - 2) + 1);
 const folderOf = key => key.slice(0, key.lastIndexOf('/', key.length - 2) + 1);
 
-/** @param draw shows the screen again */
+/** @param draw re-renders the screen */
 export function keyValue({ dc, signal, draw }) {
   let key = null, entry = null, theirs = null, holder = null, fault = null, busy = null;
   const turn = turns();
@@ -28,7 +28,7 @@ export function keyValue({ dc, signal, draw }) {
     if (key !== null) await look();
   }
 
-  /** Reads the key. A text that is being edited stays on what it began as. */
+  /** Reads the key. An open draft keeps its base version. */
   async function look() {
     const asked = key, counts = turn();
     let found;
@@ -65,7 +65,7 @@ export function keyValue({ dc, signal, draw }) {
     document.querySelector('.value textarea')?.focus();
   }
 
-  /** Writes, and shows what became of it. Nothing is lost when it fails. */
+  /** Runs a write and shows the outcome. The draft is retained if the write fails. */
   async function attempt(change) {
     busy = key;
     draw();
@@ -78,7 +78,7 @@ export function keyValue({ dc, signal, draw }) {
       return undefined;
     } finally {
       busy = null;
-      // What was asked before the write is older than it.
+      // Ignore reads that started before the write, because they are stale.
       turn()();
     }
   }
@@ -89,7 +89,7 @@ export function keyValue({ dc, signal, draw }) {
     const value = valueOf(draft.text, before.ends), flags = before.Flags ?? 0;
     const now = await attempt(() => write(dc, saved, value, flags, before.ModifyIndex ?? 0));
     if (now) {
-      // What was typed while it was on its way is the next draft.
+      // Text typed while the write was in flight becomes the next draft.
       const typed = draftOf(dc, saved)?.text, written = open({ ...now, Value: value });
       if (typed === undefined || typed === draft.text) dropDraft(dc, saved);
       else keepDraft(dc, saved, { text: typed, entry: written });

@@ -1,4 +1,4 @@
-// Folders and keys on one side, one value on the other.
+// The KV browser: folders and keys on one side, the selected value on the other.
 import { h, render } from '../core/view.js';
 import { changed, onChange } from '../core/changes.js';
 import { draftCount, draftOf, keepDraft } from '../core/drafts.js';
@@ -44,13 +44,13 @@ export function show(host, { dc, signal }) {
     fault = null;
     list = new Folder({
       dc, prefix: folder, signal: AbortSignal.any([signal, watching.signal]),
-      // The folder's index moves with each value in it: one waiting request follows both.
+      // The folder's index changes with every value in it, so one blocking query covers both the list and the open key.
       onData() { fault = null; draw(); if (value.key !== null) value.look(); },
       onFault(now) { if (!list.items) { fault = now; draw(); } },
     });
   }
 
-  /** Looks further than this folder, once the typing rests. */
+  /** Searches recursively under this folder, once the user stops typing. */
   async function seek() {
     searching.abort();
     searching = new AbortController();
@@ -85,7 +85,7 @@ export function show(host, { dc, signal }) {
   function draw() {
     if (folder === null) return;
     host.classList.toggle('reading', value.key !== null || creating);
-    // What is typed on the right stays, whatever becomes of the list: those elements have keys.
+    // The elements on the right are keyed, so their input survives changes to the list.
     render(host, head(), h('div', { class: 'halves' }, rows(), creating ? creation() : value.key !== null ? value.view() : h('section', { class: 'value none' }, h('p', { class: 'soft' }, 'Choose a key to read it.'))));
   }
 
@@ -154,7 +154,7 @@ export function show(host, { dc, signal }) {
     const start = event => {
       event.preventDefault();
       const key = folder + event.target.elements.key.value;
-      // Where there is one already, the draft began as nothing, and is not written over it.
+      // The draft has no base version, so saving it cannot overwrite an existing key.
       if (!draftOf(dc, key)) keepDraft(dc, key, { text: '', entry: { Key: key, gone: true, text: '', bytes: new Uint8Array() } });
       go(keyLink(dc, key, '/edit'), { replace: true });
     };

@@ -1,4 +1,4 @@
-// One node: checks, instances, how far the others are, the sessions it holds.
+// One node: health checks, service instances, round-trip times and lock sessions.
 import { h, render } from '../core/view.js';
 import { call, path } from '../core/api.js';
 import { changed } from '../core/changes.js';

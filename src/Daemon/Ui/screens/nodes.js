@@ -50,7 +50,7 @@ export function show(host, { dc, signal, before }) {
 
 const checks = (failing, all) => h('span', { class: failing ? 'side checks failing' : 'side checks' }, failing ? `${failing} of ${many(all, 'check')} failing` : many(all, 'check'));
 
-/** Agents of Consul answer in full. */
+/** HashiCorp Consul agents return full node details instead of a summary. */
 function sumUp(item) {
   if (item.ServiceCount !== undefined) return item;
   const number = state => item.Checks.filter(check => check.Status === state).length;

@@ -1,4 +1,4 @@
-// The cluster at a glance: is it well, who leads, who lags, what does it do.
+// The cluster overview: health, leader, replication lag and activity.
 import { h, render } from '../core/view.js';
 import { call, settings } from '../core/api.js';
 import { lookAt } from '../core/cluster.js';
@@ -12,7 +12,7 @@ import '../parts/line-plot.js';
 import '../parts/dot-field.js';
 
 const every = 10_000;
-/** Plots are the dearest part of an idle page. The more they span, the less a new sample shows: they rest a tenth of it, at most this. */
+/** Charts are the main cost of an idle tab. A new sample matters less in a longer span, so they refresh every tenth of the span, up to this limit. */
 const longestPlotRest = 60_000;
 const states = ['critical', 'warning', 'passing'];
 
@@ -98,7 +98,7 @@ function table(servers) {
       h('td', {}, server.version)))));
 }
 
-/** [what is the case, what follows from it, whether it is trouble] */
+/** Returns [headline, explanation, whether the cluster is unhealthy]. */
 function sentence({ fault, servers, state }) {
   const leader = servers.find(server => server.leads), missing = servers.filter(server => server.missing).map(server => server.name);
   const silent = missing.length && `${list(missing)} ${missing.length > 1 ? 'do' : 'does'} not answer.`;

@@ -1,4 +1,4 @@
-// The services that a gateway leads to.
+// The services linked to a gateway.
 import { h } from '../core/view.js';
 import { path } from '../core/api.js';
 import { link } from '../core/place.js';

@@ -1,4 +1,4 @@
-// The rules that count for one service, in the order in which they count.
+// The intentions that apply to one service, in precedence order.
 import { h } from '../core/view.js';
 import { intentionLink } from '../core/intentions.js';
 import { link } from '../core/place.js';

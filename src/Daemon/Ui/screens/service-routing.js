@@ -1,4 +1,4 @@
-// Where calls to a service go: routes, shares, and who steps in when nobody is well.
+// A service's discovery chain: routes, splits and failover targets.
 import { h } from '../core/view.js';
 import { path } from '../core/api.js';
 import { link } from '../core/place.js';

@@ -1,4 +1,4 @@
-// Who calls a service over the mesh, and whom it calls.
+// A service's downstreams and upstreams in the service mesh.
 import { h } from '../core/view.js';
 import { path } from '../core/api.js';
 import { intentionLink } from '../core/intentions.js';

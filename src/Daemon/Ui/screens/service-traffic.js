@@ -1,4 +1,4 @@
-// What flows through a service and between it and its neighbours, where the operator has named a metrics provider.
+// Traffic metrics for a service and its upstreams and downstreams, if a metrics provider is configured.
 import { h } from '../core/view.js';
 import { hasMetrics, provider } from '../core/metrics.js';
 import { shown, sleep } from '../core/watch.js';
@@ -7,18 +7,18 @@ import '../parts/line-plot.js';
 
 const askEvery = 30_000, space = 'default';
 
-/** Whatever a provider says is text. */
+/** Provider output is always rendered as plain text. */
 const figures = stats => Array.isArray(stats) && stats.length > 0 && h('span', { class: 'figures' },
   stats.map(each => h('span', { title: String(each?.desc ?? '').replace(/<[^>]*>/g, '') }, h('small', {}, String(each?.label)), ' ', String(each?.value))));
 
-/** One for each line, which has its own scale that way. */
+/** Returns one chart per series, so that each series has its own scale. */
 function plotsOf({ data, labels, unitSuffix }) {
   const inOrder = data.toSorted((one, other) => one.time - other.time), write = value => short(value, String(unitSuffix ?? '').trim());
   return Object.keys(labels ?? data[0] ?? {}).filter(label => label !== 'time' && data.some(point => label in point))
     .map(label => ({ label, write, points: inOrder.map(point => [+point.time, Number.isFinite(point[label]) ? point[label] : null]) }));
 }
 
-/** Asks from the first time that the protocol is told, while the tab is in sight. */
+/** Starts polling once the protocol is known, and polls only while the tab is visible. */
 export function traffic({ dc, name, signal, draw }) {
   let protocol, found = null, fault = '';
 

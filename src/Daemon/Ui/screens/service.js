@@ -1,4 +1,4 @@
-// One service: its instances and what is wrong with them, and its place in the mesh.
+// One service: its instances, their failing checks, and its service mesh tabs.
 import { h, render } from '../core/view.js';
 import { path, settings } from '../core/api.js';
 import { watch } from '../core/watch.js';
@@ -16,7 +16,7 @@ import { topology } from './service-topology.js';
 import '../parts/row-list.js';
 
 const mesh = { topology: ['Topology', topology], intentions: ['Intentions', intentions], routing: ['Routing', routing] };
-/** The parts beside the instances, by kind of service. */
+/** The tabs other than Instances, by service kind. */
 const parts = {
   '': mesh,
   'ingress-gateway': { upstreams: ['Services', gateway], topology: mesh.topology },
@@ -61,7 +61,7 @@ export function show(host, { dc, signal, names, before }) {
     follow();
   }
 
-  /** One waiting request at a time: that of the part in sight. What kind of service it is has to be known first. */
+  /** Runs one blocking query at a time, for the visible tab. The service kind must be loaded first. */
   function follow() {
     leaving.abort();
     leaving = new AbortController();

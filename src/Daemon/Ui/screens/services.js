@@ -1,4 +1,4 @@
-// All services of a datacenter, with trouble easy to find.
+// All services of a datacenter, with failing services easy to find.
 import { h, render } from '../core/view.js';
 import { watch } from '../core/watch.js';
 import { here, link, onMove } from '../core/place.js';
@@ -9,7 +9,7 @@ import { filtered } from '../parts/filter.js';
 import { empty, none, notice } from '../parts/notice.js';
 import '../parts/row-list.js';
 
-/** What Consul's addresses narrow the list by, and what a service is in their words. The short answer of the agent does not tell. */
+/** The filter parameters in Consul's URLs, and a service's values for each. The agent's summary response lacks these fields. */
 const narrowings = {
   kind: item => [item.Kind || 'service', item.ConnectedWithProxy || item.ConnectedWithGateway ? 'in-mesh' : 'not-in-mesh'],
   source: item => item.ExternalSources ?? [],

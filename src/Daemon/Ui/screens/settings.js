@@ -1,4 +1,4 @@
-// Who one is, how the page behaves, and what was changed in this tab.
+// Settings: the current token, UI preferences, and the changes made in this tab.
 import { h, render } from '../core/view.js';
 import { call, settings } from '../core/api.js';
 import { changes, onChange, takeBack } from '../core/changes.js';
@@ -22,7 +22,7 @@ export function show(host, { dc, signal }) {
     if (token()) {
       try {
         self = (await call('acl/token/self', { signal })).data;
-        // Nothing here needs the secret twice.
+        // This screen does not need a second copy of the secret.
         delete self.SecretID;
       } catch (fault) {
         if (signal.aborted) return;
