@@ -19,20 +19,20 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Type("Name", "app-writers");
         await tab.Type("Rules", "key_prefix");
         tab.Expected = "Failed to load resource";
-        await tab.Click("Make it");
+        await tab.Click("Create");
         // The server's validation error is shown in the form.
         await tab.Sees("Failed to parse ACL rules: At 1:");
         await tab.Type("Rules", Rules);
-        await tab.Click("Make it");
-        await tab.Sees("Nobody.");
+        await tab.Click("Create");
+        await tab.Sees("Not in use.");
         Assert.Equal(Rules, (await guarded.GetAsync("acl/policy/name/app-writers")).GetProperty("Rules").GetString());
         await tab.Click("Edit");
         await tab.Type("Rules", Rules.Replace("write", "read", StringComparison.Ordinal));
-        await tab.Sees("What saving changes");
+        await tab.Sees("Changes to save");
         await tab.Click("Save");
         await tab.Sees("Saved policy app-writers");
         await tab.Click("Undo");
-        await tab.Sees("Taken back");
+        await tab.Sees("Undone");
         Assert.Equal(Rules, (await guarded.GetAsync("acl/policy/name/app-writers")).GetProperty("Rules").GetString());
 
         await tab.Click("Policies");
@@ -44,16 +44,16 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Press("Enter");
         await tab.Type("Add to services", "not-registered-yet");
         await tab.Press("Enter");
-        await tab.Click("Make it");
+        await tab.Click("Create");
         await tab.Sees("Copy secret");
         await CopiesAndForgetsAsync(tab);
         await tab.Click("Show");
-        await tab.Type("Name of the thing", "app/db");
+        await tab.Type("Resource name", "app/db");
         await tab.Sees("app/db: read and write");
-        await tab.Type("Name of the thing", "other");
+        await tab.Type("Resource name", "other");
         await tab.Sees("other: nothing");
         await tab.Click("Delete");
-        await tab.Sees("Whoever uses it can do nothing any more.");
+        await tab.Sees("Clients that use this token will lose access.");
         await tab.Click("Delete");
         await tab.Sees("Deleted token for the app");
         Assert.DoesNotContain("for the app", (await guarded.GetAsync("acl/tokens")).GetRawText(), StringComparison.Ordinal);
@@ -72,7 +72,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await guarded.PutAsync($"acl/role/{id}", """{"Name":"both","Description":"theirs"}""");
         await tab.Sees("Somebody changed this while you were editing.");
         Assert.True(await tab.Ask<bool>("document.querySelector('form .main').disabled"));
-        await tab.Click("I have seen it: save mine");
+        await tab.Click("Keep my changes");
         await tab.Click("Save");
         await tab.Sees("Saved role both");
         Assert.Equal("mine", (await guarded.GetAsync($"acl/role/{id}")).GetProperty("Description").GetString());
@@ -86,7 +86,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Type("Name", "shared");
         await tab.Type("Datacenters", "dc1,");
         await tab.Send("Input.insertText", new() { ["text"] = "dc2" });
-        await tab.Click("Make it");
+        await tab.Click("Create");
         await tab.Sees("dc1, dc2");
         await tab.Click("Edit");
         string id = (await guarded.GetAsync("acl/policy/name/shared")).GetProperty("ID").GetString()!;
@@ -96,7 +96,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Sees("theirs");
         await tab.Click("Settings");
         await tab.Click("Undo");
-        await tab.Sees("not taken back");
+        await tab.Sees("not undone");
         await guarded.GetAsync($"acl/policy/{id}");
     }
 
@@ -128,7 +128,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         (await guarded.Agent.Api.Delete($"/v1/acl/token/{token.GetProperty("AccessorID")}?token={GuardedStage.Master}")).Expect(200);
         // Wakes the blocking query.
         await guarded.PutAsync("kv/later", "");
-        await tab.Sees("Your token may not read this any more");
+        await tab.Sees("Your token can no longer read this");
         await tab.Click("Sign in with another token");
         await tab.Sees("The agent does not know this token, or it has expired.");
         await tab.SeesNot("out of date");
@@ -145,7 +145,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         foreach ((string screen, string right) in new[] { ("Services", "service"), ("Nodes", "node"), ("Keys", "key"), ("Intentions", "intention"), ("Access", "acl") })
         {
             await tab.Click(screen);
-            await tab.Sees($"It takes {right}:read.");
+            await tab.Sees($"Requires {right}:read.");
         }
     }
 
@@ -165,8 +165,8 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Until($"{Lacks} === 'Your token lacks key:write on \"motd\"'", "the reason");
         await tab.Sees("Hello");
         await tab.Click("Services");
-        await tab.Sees("Your token may read none");
-        await tab.Sees("It takes service:read.");
+        await tab.Sees("Your token cannot read these");
+        await tab.Sees("Requires service:read.");
     }
 
     [BrowserTheory]

@@ -7,9 +7,9 @@ public sealed class AddressTests(Stage stage)
     /// <summary>URLs, each with a text that its screen must show.</summary>
     private static readonly (string Address, string Text)[] s_screens =
     [
-        ("", "server-1 leads and is healthy"),
-        ("dc1", "server-1 leads and is healthy"),
-        ("dc1/overview", "server-1 leads and is healthy"),
+        ("", "server-1 is the leader and is healthy"),
+        ("dc1", "server-1 is the leader and is healthy"),
+        ("dc1/overview", "server-1 is the leader and is healthy"),
         ("dc1/services", "1 of 1 check failing"),
         ("dc1/services?filter=db", "db"),
         ("dc1/services?status=critical,warning&sort=Name:asc&searchproperty=Name", "web"),
@@ -21,7 +21,7 @@ public sealed class AddressTests(Stage stage)
         ("dc1/services/web/instances", "web-2"),
         ("dc1/services/web/topology", "Called by"),
         ("dc1/services/web/intentions", "web may call db"),
-        ("dc1/services/web/routing", "Calls over the mesh, by tcp"),
+        ("dc1/services/web/routing", "Service mesh protocol: tcp"),
         ("dc1/services/web/tags", "blue"),
         ("dc1/services/web/instances/node-1/web-1", "connection refused"),
         ("dc1/services/web/instances/node-1/web-1/health-checks", "connection refused"),
@@ -31,14 +31,14 @@ public sealed class AddressTests(Stage stage)
         ("dc1/nodes/node-1/health-checks", "disk is full"),
         ("dc1/nodes/node-1/service-instances", "db-1"),
         ("dc1/nodes/node-1/round-trip-time", "Not measured yet."),
-        ("dc1/nodes/node-1/lock-sessions", "This node holds none."),
-        ("dc1/nodes/node-1/metadata", "None given."),
+        ("dc1/nodes/node-1/lock-sessions", "This node has no sessions."),
+        ("dc1/nodes/node-1/metadata", "No metadata."),
         ("dc1/kv", "motd"),
         ("dc1/kv/config/", "markup"),
         ("dc1/kv/config/create", "New key"),
         ("dc1/kv/config/db/edit", "valid JSON"),
         ("setting", "Sign in"),
-        ("dc1/acls/tokens", "Access control is off"),
+        ("dc1/acls/tokens", "ACLs are disabled"),
         ("dc1/intentions", "web may call db"),
         ("dc1/intentions/create", "New intention"),
         ("dc1/intentions/default:web:default:db", "orders"),
@@ -68,7 +68,7 @@ public sealed class AddressTests(Stage stage)
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "500";
         await tab.GoAsync(stage.Root + "dc9");
-        await tab.Sees("This datacenter is not known here");
+        await tab.Sees("Unknown datacenter");
         await tab.Click("Go to dc1");
         await tab.Sees("server-1");
     }
@@ -121,7 +121,7 @@ public sealed class AddressTests(Stage stage)
     public async Task Keyboard_shortcuts_navigate_the_ui()
     {
         await using Tab tab = await stage.OpenAsync();
-        await tab.Sees("server-1 leads");
+        await tab.Sees("server-1 is the leader");
         await tab.Press("g");
         await tab.Press("n");
         await tab.Sees("node-2");

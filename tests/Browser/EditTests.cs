@@ -16,13 +16,13 @@ public sealed class EditTests(Stage stage)
         await tab.Click("Edit");
         Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
         await tab.Type("Text", "a\nB\nc");
-        await tab.Sees("What saving changes");
+        await tab.Sees("Changes to save");
         Assert.Equal(["−b", "+B"], await tab.Ask<string[]>("[...document.querySelectorAll('.diff del, .diff ins')].map(each => each.innerText.trim())"));
         await tab.Press("Ctrl+s");
         await tab.Sees("Saved one");
         Assert.Equal("a\nB\nc", await Value("edit/one"));
         await tab.Click("Undo");
-        await tab.Sees("Taken back");
+        await tab.Sees("Undone");
         Assert.Equal("a\nb\nc", await Value("edit/one"));
     }
 
@@ -43,7 +43,7 @@ public sealed class EditTests(Stage stage)
         // Undo does not overwrite a later write.
         await stage.Keys(("edit/two", "newest"));
         await tab.Click("Undo");
-        await tab.Sees("Changed by somebody else meanwhile: not taken back");
+        await tab.Sees("Changed by another client: not undone");
         Assert.Equal("newest", await Value("edit/two"));
         tab.Expected = "409";
     }
@@ -77,13 +77,13 @@ public sealed class EditTests(Stage stage)
         await using Tab tab = await stage.OpenAsync("dc1/kv/edit/create");
         tab.Expected = "404";
         await tab.Type("key", "five");
-        await tab.Click("Write its value");
-        await tab.Sees("There is a key of this name already");
+        await tab.Click("Enter value");
+        await tab.Sees("A key with this name already exists");
         await tab.Click("Discard");
         await tab.Sees("precious");
         await tab.Click("New key");
         await tab.Type("key", "deep/six");
-        await tab.Click("Write its value");
+        await tab.Click("Enter value");
         await tab.Type("Text", "fresh");
         await tab.Click("Save");
         await tab.Sees("Created six");
@@ -152,7 +152,7 @@ public sealed class EditTests(Stage stage)
         Assert.Equal("sibling", await Value("many2"));
         Assert.Equal(404, (await stage.Agent.Api.Get("/v1/kv/many/?keys")).Status);
         await tab.Click("Undo");
-        await tab.Sees("Taken back");
+        await tab.Sees("Undone");
         Assert.Equal("29", await Value("many/29"));
     }
 
@@ -195,12 +195,12 @@ public sealed class EditTests(Stage stage)
         await stage.Register("zombie", "zombie-1", "node-8", "passing", "old");
         await using Tab tab = await stage.OpenAsync("dc1/services/zombie/instances/node-8/zombie-1");
         await tab.Click("Remove");
-        await tab.Sees("Clients in dc1 will not find it any more.");
+        await tab.Sees("Clients in dc1 will no longer discover it.");
         await tab.Click("Remove");
         await tab.Sees("Removed zombie-1 on node-8");
         await stage.Register("zombie", "zombie-1", "node-8", "passing", "newer");
         await tab.Click("Undo");
-        await tab.Sees("not taken back");
+        await tab.Sees("not undone");
         Assert.Contains("newer", (await stage.Agent.Api.Get("/v1/health/checks/zombie")).Text, StringComparison.Ordinal);
     }
 

@@ -15,7 +15,7 @@ public sealed class IntentionTests(Stage stage)
         await tab.Click("New intention");
         await tab.Type("Source", "batch");
         await tab.Type("Destination", "store");
-        await tab.Sees("So far batch may call store.");
+        await tab.Sees("Currently batch may call store.");
         await Choose(tab, "deny");
         await tab.Click("Save");
         await tab.Sees("Saved: batch may not call store");
@@ -26,14 +26,14 @@ public sealed class IntentionTests(Stage stage)
         await tab.Sees("Saved: batch may call store");
         Assert.True(await IsAllowed("batch", "store"));
         await tab.Click("Undo");
-        await tab.Sees("Taken back");
+        await tab.Sees("Undone");
         Assert.False(await IsAllowed("batch", "store"));
         await tab.Sees("batch may not call store");
         await tab.Click("Delete");
         await tab.Sees("Removed: batch may not call store");
         Assert.True(await IsAllowed("batch", "store"));
         await tab.Click("Undo");
-        await tab.Sees("Taken back");
+        await tab.Sees("Undone");
         Assert.False(await IsAllowed("batch", "store"));
     }
 
@@ -50,7 +50,7 @@ public sealed class IntentionTests(Stage stage)
         // The draft survives navigation and remembers its base version.
         await tab.Click("Nodes");
         await tab.Move("dc1/intentions/default:one:default:two");
-        await tab.Click("Go on with mine");
+        await tab.Click("Keep my changes");
         await tab.Click("Save");
         await tab.Sees("Saved: one may call two");
         Assert.True(await IsAllowed("one", "two"));
@@ -64,15 +64,15 @@ public sealed class IntentionTests(Stage stage)
         await stage.Intend("*", "cache", """{"Action":"deny"}""");
         await using Tab tab = await stage.OpenAsync("dc1/services/web/topology");
         await tab.Click("Allow");
-        await tab.Sees("So far web may not call cache.");
+        await tab.Sees("Currently web may not call cache.");
         await tab.Click("Save");
         await tab.Sees("Saved: web may call cache");
         await tab.GoAsync(stage.Root + "dc1/services/web/topology");
         await tab.Sees("Calls");
-        await tab.SeesNot("refused");
+        await tab.SeesNot("denied");
         // Changes by other clients appear automatically, through a single blocking query.
         await stage.Intend("web", "cache", """{"Action":"deny"}""");
-        await tab.Sees("refused");
+        await tab.Sees("denied");
         await Until.True(() => tab.Waiting == 1, "one waiting request");
         await tab.Click("Change");
         await tab.Sees("web may not call cache");
@@ -85,15 +85,15 @@ public sealed class IntentionTests(Stage stage)
         await stage.Intend("web", "site", """{"Permissions":[{"Action":"deny","HTTP":{"PathPrefix":"/admin","Methods":["GET","PUT"]}},{"Action":"allow","HTTP":{"Header":[{"Name":"x-test","Present":true}]}}]}""");
         await using Tab tab = await stage.OpenAsync("dc1/intentions/default:web:default:site");
         await tab.Sees("web may send some requests to site");
-        await tab.Sees("Refused GET, PUT /admin…");
-        await tab.Sees("Allowed header x-test is there");
+        await tab.Sees("Denied GET, PUT /admin…");
+        await tab.Sees("Allowed header x-test is present");
         // The server normalizes the input, but the UI still recognizes the stored value as its own change.
         await tab.Click("Edit");
         await tab.Type("rules", """[{"http":{"methods":["get"],"path_exact":"/a","header":[]},"action":"allow"}]""");
         await tab.Click("Save");
         await tab.Sees("Allowed GET /a");
         await tab.Click("Undo");
-        await tab.Sees("Refused GET, PUT /admin…");
+        await tab.Sees("Denied GET, PUT /admin…");
     }
 
     [BrowserFact]
@@ -109,7 +109,7 @@ public sealed class IntentionTests(Stage stage)
         await tab.Sees("Saved: quick may call undone");
         Assert.Equal("quick may call undone", await Heading(tab));
         await tab.Click("Undo");
-        await tab.Sees("Taken back");
+        await tab.Sees("Undone");
         Assert.Equal("quick may not call undone", await Heading(tab));
     }
 
@@ -152,7 +152,7 @@ public sealed class IntentionTests(Stage stage)
         await tab.Click("Delete");
         await tab.Sees("Removed: noted may call");
         await tab.Click("Undo");
-        await tab.Sees("Taken back");
+        await tab.Sees("Undone");
         Assert.Equal("blue", (await Stored("noted", destination)).GetProperty("Meta").GetProperty("team").GetString());
     }
 
@@ -171,7 +171,7 @@ public sealed class IntentionTests(Stage stage)
         Assert.True(await IsAllowed("far", "copied"));
     }
 
-    private static Task Choose(Tab tab, string action) => tab.Choose("What it may", action);
+    private static Task Choose(Tab tab, string action) => tab.Choose("Action", action);
 
     private static Task<string> Heading(Tab tab) => tab.Ask<string>("document.querySelector('.value h2').innerText");
 

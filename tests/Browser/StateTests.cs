@@ -12,9 +12,9 @@ public sealed class StateTests(Stage stage)
     private const string NoLeader = "No cluster leader";
 
     [BrowserTheory]
-    [InlineData(403, "Permission denied", "Your token may not read this", "services services/web services/web/instances/node-1/web-1 nodes nodes/node-1 kv intentions")]
+    [InlineData(403, "Permission denied", "Your token cannot read this", "services services/web services/web/instances/node-1/web-1 nodes nodes/node-1 kv intentions")]
     [InlineData(500, NoLeader, "The cluster has no leader", "services kv/motd/edit")]
-    [InlineData(502, "", "The agent does not answer", "overview")]
+    [InlineData(502, "", "The agent is not responding", "overview")]
     [InlineData(500, "something else", "something else", "nodes/node-1")]
     public async Task Screen_says_why_it_is_empty(int status, string body, string text, string screens)
     {
@@ -106,7 +106,7 @@ public sealed class StateTests(Stage stage)
         await stage.Keys(("config/new", "x"));
         await tab.Sees("new");
         await tab.GoAsync($"{proxy.Root}/ui/");
-        await tab.Sees("server-1 leads");
+        await tab.Sees("server-1 is the leader");
     }
 
     [BrowserFact]
@@ -193,10 +193,10 @@ public sealed class StateTests(Stage stage)
         await tab.Sees("1234");
         await stage.Keys(("large/deeper/needle", "x"));
         await tab.Type("Find keys", "needle");
-        await tab.Click("Search everything below");
+        await tab.Click("Search subfolders");
         await tab.Sees("deeper/needle");
         await tab.Until("document.activeElement.type === 'search'", "the focus in the field");
-        await tab.Choose("Where to look", "");
+        await tab.Choose("Search scope", "");
         await tab.Sees("No name matches");
     }
 

@@ -28,7 +28,7 @@ public sealed class TrafficTests(Stage stage)
         prometheus.Answer = static _ => new FakeAnswer(503, "not ready");
         tab.Expected = "503";
         await tab.GoAsync(TopologyOf(agent));
-        await tab.Sees("No figures. Prometheus answers 503: not ready");
+        await tab.Sees("No metrics. Prometheus returned 503: not ready");
         await tab.Sees("db");
         prometheus.Answer = static _ => new FakeAnswer(200, "{}");
         await tab.GoAsync(TopologyOf(agent));

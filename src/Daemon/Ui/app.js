@@ -17,7 +17,7 @@ const screens = {
   overview: () => import('./screens/overview.js'), services: () => import('./screens/services.js'), service: () => import('./screens/service.js'), instance: () => import('./screens/instance.js'),
   nodes: () => import('./screens/nodes.js'), node: () => import('./screens/node.js'), kv: () => import('./screens/keys.js'), intentions: () => import('./screens/intentions.js'), access: () => import('./screens/access.js'), setting: () => import('./screens/settings.js'),
 };
-const troubles = { offline: 'The agent has not answered', leaderless: 'The cluster has had no leader' };
+const troubles = { offline: 'The agent has not responded', leaderless: 'The cluster has had no leader' };
 
 let leaving = new AbortController(), open = '', last = [], datacenters = [];
 
@@ -52,13 +52,13 @@ function frame() {
     h('div', { class: 'items' },
       places.map(([name, title]) => h('a', { class: 'item', href: link(dc, name), 'aria-current': name === area ? 'page' : null }, title)),
       h('a', { class: 'item last', href: 'setting', 'aria-current': area === 'setting' ? 'page' : null }, 'Settings')),
-    h('p', { class: pulse.state || pulse.refusal ? 'live lost' : 'live' }, { offline: 'Reconnecting', leaderless: 'No leader' }[pulse.state] ?? (pulse.refusal ? 'Refused' : 'Live')));
+    h('p', { class: pulse.state || pulse.refusal ? 'live lost' : 'live' }, { offline: 'Reconnecting', leaderless: 'No leader' }[pulse.state] ?? (pulse.refusal ? 'Rejected' : 'Live')));
   render(old, !pulse.state ? pulse.refusal && refusal(pulse.refusal) : area !== 'overview' && `${troubles[pulse.state]} since ${new Date(pulse.since).toLocaleTimeString()}: what you see may be out of date, and nothing can be written.`);
 }
 
 const refusal = ({ kind, message }) => kind === 'denied'
-  ? ['Your token may not read this any more: what you see may be out of date. ', h('a', { href: 'setting' }, 'Sign in with another token')]
-  : `What you see may be out of date. The agent says: ${message}`;
+  ? ['Your token can no longer read this: what you see may be out of date. ', h('a', { href: 'setting' }, 'Sign in with another token')]
+  : `What you see may be out of date. Agent error: ${message}`;
 
 async function show() {
   const { names } = here(), screen = screenOf(names);
@@ -88,17 +88,17 @@ async function show() {
 
 /** Shows the latest change for as long as the user is likely to undo it. */
 function report() {
-  const change = changes[0], age = Date.now() - (change?.time ?? 0), words = { back: 'Taken back', late: 'Changed by somebody else meanwhile: not taken back', going: 'Taking it back' };
+  const change = changes[0], age = Date.now() - (change?.time ?? 0), words = { back: 'Undone', late: 'Changed by another client: not undone', going: 'Undoing' };
   render(done, change && age < undoTime && h('div', { class: 'done' }, change.fault ?? words[change.state] ?? change.words, change.undo && change.state === 'done' && h('button', { onclick: () => takeBack(change) }, 'Undo')));
   if (change && age < undoTime) setTimeout(report, undoTime - age + 10);
 }
 
-const help = () => openDialog('Keys', close => [h('h2', {}, 'Keys'), h('dl', { class: 'keys-list' }, bound().map(([key, words]) => h('div', {}, h('dt', {}, key.split(' ').map(each => h('kbd', {}, each))), h('dd', {}, words)))), h('footer', {}, h('button', { onclick: () => close() }, 'Close'))]);
+const help = () => openDialog('Shortcuts', close => [h('h2', {}, 'Shortcuts'), h('dl', { class: 'keys-list' }, bound().map(([key, words]) => h('div', {}, h('dt', {}, key.split(' ').map(each => h('kbd', {}, each))), h('dd', {}, words)))), h('footer', {}, h('button', { onclick: () => close() }, 'Close'))]);
 
 for (const [name, title, key] of places) bind(`g ${key}`, `Go to ${title.toLowerCase()}`, () => go(link(datacenter(), name)));
 bind('/', 'Find', () => document.querySelector('[data-find]')?.focus());
 bind('Ctrl+k', 'Go to a service, node or key', async () => { if (!document.querySelector('dialog[open]')) (await import('./screens/finder.js')).find(datacenter()); });
-bind('?', 'These keys', help);
+bind('?', 'Show shortcuts', help);
 
 onMove(show);
 onChange(report);

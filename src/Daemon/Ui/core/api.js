@@ -33,7 +33,7 @@ export async function call(at, { query = {}, method = 'GET', body, signal, as = 
     text = await (isKnown ? answer.body.cancel() : answer.text());
   } catch (fault) {
     if (signal?.aborted) throw fault;
-    throw new Failure('offline', 'The agent does not answer.');
+    throw new Failure('offline', 'The agent is not responding.');
   } finally {
     answered();
   }
@@ -53,7 +53,7 @@ function read(text) {
   try {
     return parse(text);
   } catch {
-    throw new Failure('offline', 'What answers is not the agent.');
+    throw new Failure('offline', 'The response is not from the agent.');
   }
 }
 

@@ -22,7 +22,7 @@ export async function change(dc, names, seen, wanted) {
     else if (!await writeEntry(dc, names, index, wanted)) { refused = index; continue; }
     return async () => await change(dc, names, wanted, old) !== null;
   }
-  throw new Failure('refused', `Others keep changing the intentions of ${names.destination}.`);
+  throw new Failure('refused', `Too many concurrent changes to the intentions of ${names.destination}.`);
 }
 
 const send = (at, query, body, method = body ? 'PUT' : 'DELETE') => call(at, { method, query, body: body && JSON.stringify(body) });
@@ -31,7 +31,7 @@ const send = (at, query, body, method = body ? 'PUT' : 'DELETE') => call(at, { m
 async function read(dc, name) {
   const { data } = await call('connect/intentions/match', { query: { dc, by: 'destination', name } });
   const all = (Object.values(data)[0] ?? []).filter(one => one.DestinationName.toLowerCase() === name.toLowerCase());
-  if (all.length && all[0].DestinationName !== name) throw new Failure('refused', `The intentions of ${name} are kept as those of ${all[0].DestinationName}.`);
+  if (all.length && all[0].DestinationName !== name) throw new Failure('refused', `The intentions of ${name} are stored under ${all[0].DestinationName}.`);
   return all;
 }
 
@@ -46,7 +46,7 @@ async function writeEntry(dc, { source, destination }, index, wanted) {
   const entry = index ? await readEntry(dc, destination) : { Kind: 'service-intentions', Name: destination, Meta: wanted.Meta, Sources: [] };
   if (!entry) return false;
   const noted = entry.Sources.find(each => Object.keys(each.LegacyMeta ?? {}).length);
-  if (noted) throw new Failure('refused', `Permissions cannot stand beside the metadata of ${noted.Name} → ${destination}.`);
+  if (noted) throw new Failure('refused', `Permissions cannot be combined with the metadata of ${noted.Name} → ${destination}.`);
   const Sources = entry.Sources.map(({ LegacyID, LegacyMeta, LegacyCreateTime, LegacyUpdateTime, ...rest }) => rest);
   const place = Sources.findIndex(each => each.Name === source);
   Sources.splice(place < 0 ? Sources.length : place, 1, ...wanted ? [{ Name: source, ...content(wanted) }] : []);

@@ -19,7 +19,7 @@ async function start() {
     return frame.call;
   }
   if (name !== 'prometheus') throw new Error(`The metrics provider "${name}" is not built in, and ui_config.metrics_provider_files names no script.`);
-  if (!isProxied) throw new Error('Prometheus is asked through the agent: set ui_config.metrics_proxy.base_url.');
+  if (!isProxied) throw new Error('Prometheus is queried through the agent: set ui_config.metrics_proxy.base_url.');
   const methods = prometheus(throughProxy);
   return (method, ...args) => methods[method](...args);
 }
@@ -27,7 +27,7 @@ async function start() {
 /** Ensures that the token is sent only to the metrics proxy, whatever the path contains. */
 async function throughProxy(path, headers = []) {
   const url = new URL(proxy + path.replace(/^\//, ''));
-  if (!url.href.startsWith(proxy) || /%2f|%5c/i.test(url.pathname)) throw new Error(`${path} is no path of the metrics proxy.`);
+  if (!url.href.startsWith(proxy) || /%2f|%5c/i.test(url.pathname)) throw new Error(`${path} is not a metrics proxy path.`);
   const answer = await fetch(url, { headers: [...headers, ...token() ? [['X-Consul-Token', token()]] : []], redirect: 'error', cache: 'no-store', signal: AbortSignal.timeout(patience) });
   return { status: answer.status, text: await answer.text() };
 }
@@ -44,7 +44,7 @@ async function openFrame() {
   }, { signal: open.signal });
   await new Promise(loaded => { frame.onload = loaded; document.body.append(frame); });
   const call = (method, ...args) => new Promise((done, fail) => {
-    const id = ++made, timer = setTimeout(() => calls.get(id)({ fault: 'The metrics provider does not answer.' }), patience);
+    const id = ++made, timer = setTimeout(() => calls.get(id)({ fault: 'The metrics provider is not responding.' }), patience);
     calls.set(id, ({ result, fault }) => {
       calls.delete(id);
       clearTimeout(timer);

@@ -3,7 +3,7 @@ import { short } from './words.js';
 
 const seconds = 15 * 60, step = 10, smoothing = 120;
 const isHttp = protocol => ['http', 'http2', 'grpc'].includes(protocol);
-const faults = { 403: 'They need a token that may read all services and nodes, and paths that the metrics proxy allows.', 502: 'The agent does not reach Prometheus.' };
+const faults = { 403: 'Metrics require a token that can read all services and nodes, and paths that the metrics proxy allows.', 502: 'The agent cannot reach Prometheus.' };
 const is = (end, service, dc) => `consul_${end}_service=${JSON.stringify(service)},consul_${end}_datacenter=${JSON.stringify(dc)}`;
 const by = end => ['service', 'namespace', 'datacenter'].map(label => `consul_${end}_${label}`);
 
@@ -20,12 +20,12 @@ const errors = (requests, labels, range) => `(${rate(requests, 'xx', labels, ',e
 
 /** [label, description, query, unit] */
 const ofRequests = ({ requests, labels }) => [
-  ['Requests', 'Requests a second', rate(requests, 'completed', labels), '/s'],
-  ['Errors', 'Answers with a status of 500 or more', `100 * ${errors(requests, labels)} / ${rate(requests, 'xx', labels)}`, '%'],
+  ['Requests', 'Requests per second', rate(requests, 'completed', labels), '/s'],
+  ['Errors', 'Responses with status 500 or higher', `100 * ${errors(requests, labels)} / ${rate(requests, 'xx', labels)}`, '%'],
   ...[50, 99].map(share => [`P${share}`, `${share} % of the requests took less`, `histogram_quantile(${share / 100}, ${rate(requests, 'time_bucket', [...labels, 'le'])})`, 'ms']),
 ];
 const ofConnections = ({ connections, labels, ways: [inbound, outbound] = ['rx', 'tx'] }) => [
-  ['Connections', 'New connections a second', rate(connections, 'total', labels), '/s'],
+  ['Connections', 'New connections per second', rate(connections, 'total', labels), '/s'],
   ['In', 'To the service that is called', `8 * ${rate(connections, `${inbound}_bytes_total`, labels)}`, 'bit/s'],
   ['Out', 'From the service that is called', `8 * ${rate(connections, `${outbound}_bytes_total`, labels)}`, 'bit/s'],
 ];
@@ -34,11 +34,11 @@ const ofConnections = ({ connections, labels, ways: [inbound, outbound] = ['rx',
 export function prometheus(get) {
   async function ask(path, query) {
     const { status, text } = await get(`/api/v1/${path}?${new URLSearchParams(query)}`);
-    if (status !== 200) throw new Error(faults[status] ?? `Prometheus answers ${status}: ${text.slice(0, 200)}`);
+    if (status !== 200) throw new Error(faults[status] ?? `Prometheus returned ${status}: ${text.slice(0, 200)}`);
     try {
       return [...JSON.parse(text).data.result];
     } catch {
-      throw new Error('What answers at ui_config.metrics_proxy.base_url is not Prometheus.');
+      throw new Error('The server at ui_config.metrics_proxy.base_url is not Prometheus.');
     }
   }
 

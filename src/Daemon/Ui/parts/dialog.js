@@ -28,7 +28,7 @@ export function confirm({ title, words, action, typed }) {
   return openDialog(title, (close, redraw) => [
     h('h2', {}, title),
     h('p', {}, words),
-    typed && h('label', {}, h('span', {}, 'Type ', h('b', {}, typed), ' to go on'), h('input', { value: text, autocomplete: 'off', spellcheck: 'false', oninput: event => { text = event.target.value; redraw(); } })),
+    typed && h('label', {}, h('span', {}, 'Type ', h('b', {}, typed), ' to confirm'), h('input', { value: text, autocomplete: 'off', spellcheck: 'false', oninput: event => { text = event.target.value; redraw(); } })),
     h('footer', {},
       h('button', { onclick: () => close(false) }, 'Cancel'),
       h('button', { class: 'main', disabled: !!typed && text !== typed, onclick: () => close(true) }, action)),

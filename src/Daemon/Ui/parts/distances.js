@@ -17,7 +17,7 @@ export function distances(name, coordinates, linkOf) {
   if (!far.length) return h('p', { class: 'soft' }, own ? 'There is no other node to measure.' : 'Not measured yet.');
   const longest = far.at(-1)[0] || 1, step = Math.ceil(far.length / most);
   return [
-    h('p', {}, `Least ${time(far[0][0])} to ${far[0][1]}, median ${time(far[far.length >> 1][0])}, most ${time(longest)} to ${far.at(-1)[1]}.`),
+    h('p', {}, `Minimum ${time(far[0][0])} to ${far[0][1]}, median ${time(far[far.length >> 1][0])}, maximum ${time(longest)} to ${far.at(-1)[1]}.`),
     h('svg', { class: 'distances', viewBox: '0 0 1000 40', role: 'img', 'aria-label': `Round-trip times to ${many(far.length, 'node')}` },
       h('path', { d: 'M0 39.5H1000' }),
       far.filter((_, at) => at % step === 0).map(([ms, node]) => h('circle', { key: node, cx: 6 + ms / longest * 988, cy: 24, r: 5, onclick: () => go(linkOf(node)) }, h('title', {}, `${node}: ${time(ms)}`))))];

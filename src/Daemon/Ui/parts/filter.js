@@ -50,8 +50,8 @@ export function filtered({ title, one, hint, draw, signal }) {
         h('div', { class: 'chips', role: 'group', 'aria-label': 'Health' },
           chip('', `All ${count(all.length)}`),
           states.map(state => (tally[state] > 0 || chosen.includes(state)) && chip(state, sign(state, ''), ` ${count(tally[state])} ${state}`))),
-        h('select', { class: 'sort', 'aria-label': 'Order', value: sort, onchange: event => set('sort', event.target.value) },
-          h('option', { value: 'Status:asc' }, 'Trouble first'), h('option', { value: 'Name:asc' }, 'By name'), sort.endsWith(':desc') && h('option', { value: sort }, sort.startsWith('Name') ? 'By name, backwards' : 'Trouble last')));
+        h('select', { class: 'sort', 'aria-label': 'Sort', value: sort, onchange: event => set('sort', event.target.value) },
+          h('option', { value: 'Status:asc' }, 'Unhealthy first'), h('option', { value: 'Name:asc' }, 'By name'), sort.endsWith(':desc') && h('option', { value: sort }, sort.startsWith('Name') ? 'By name, Z to A' : 'Unhealthy last')));
     },
   };
 }

@@ -6,10 +6,10 @@ import { may } from '../core/rights.js';
 
 const words = {
   loading: ['Loading', ''],
-  offline: ['The agent does not answer', 'This page tries again by itself.'],
-  leaderless: ['The cluster has no leader', 'Nothing can be written until a majority of the servers agree on one. Check that they run and reach each other.'],
-  denied: ['Your token may not read this', ''],
-  refused: ['The agent refused the request', ''],
+  offline: ['The agent is not responding', 'Retrying automatically.'],
+  leaderless: ['The cluster has no leader', 'Nothing can be written until a quorum of servers elects one. Check that they are running and can reach each other.'],
+  denied: ['Your token cannot read this', ''],
+  refused: ['The agent rejected the request', ''],
   missing: ['Not found', 'It may have been removed.'],
 };
 
@@ -18,18 +18,18 @@ const words = {
  * @param needs the required permission, shown if the request was denied: "node:read"
  */
 export function notice(kind, detail, { needs, title, help, action } = {}) {
-  if (detail === 'No path to datacenter') return notice(kind, '', { title: 'This datacenter is not known here', help: 'Its name is mistyped, or none of its servers can be reached.', action: h('a', { href: link(settings.datacenter, 'overview') }, `Go to ${settings.datacenter}`) });
+  if (detail === 'No path to datacenter') return notice(kind, '', { title: 'Unknown datacenter', help: 'Its name is mistyped, or none of its servers can be reached.', action: h('a', { href: link(settings.datacenter, 'overview') }, `Go to ${settings.datacenter}`) });
   const [usual, usualHelp] = words[kind] ?? words.refused;
   const denied = kind === 'denied';
   return h('section', { class: `notice ${kind}`, role: kind === 'loading' ? 'status' : null },
     h('h2', {}, title ?? usual),
-    denied ? h('p', {}, needs && `It takes ${needs}. `, h('a', { href: 'setting' }, 'Sign in with another token')) : (help ?? usualHelp) && h('p', {}, help ?? usualHelp),
+    denied ? h('p', {}, needs && `Requires ${needs}. `, h('a', { href: 'setting' }, 'Sign in with another token')) : (help ?? usualHelp) && h('p', {}, help ?? usualHelp),
     detail && h('pre', {}, detail),
     action);
 }
 
 /** The state for a list that is empty, or that this token cannot read. */
-export const none = (dc, resource, title, command, name) => may(dc, 'read', resource, name) ? empty(title, command) : notice('denied', '', { title: 'Your token may read none', needs: `${resource}:read` });
+export const none = (dc, resource, title, command, name) => may(dc, 'read', resource, name) ? empty(title, command) : notice('denied', '', { title: 'Your token cannot read these', needs: `${resource}:read` });
 
 /** The empty state, with the command that creates the first item. */
-export const empty = (title, command) => h('section', { class: 'notice' }, h('h2', {}, title), command && [h('p', {}, 'Make one with '), h('pre', {}, command)]);
+export const empty = (title, command) => h('section', { class: 'notice' }, h('h2', {}, title), command && [h('p', {}, 'Create one with '), h('pre', {}, command)]);

@@ -11,14 +11,14 @@ export function picks({ label, chosen, names, free = false, hint, onChange }) {
     const name = event.target.value.trim();
     if (!name) return;
     const isKnown = free || names.includes(name);
-    event.target.setCustomValidity(isKnown ? '' : `There is none called ${name}`);
+    event.target.setCustomValidity(isKnown ? '' : `${name} does not exist`);
     if (!isKnown) return event.target.reportValidity();
     event.target.value = '';
     if (!chosen.includes(name)) onChange([...chosen, name]);
   };
   return h('fieldset', { class: 'picks' },
     h('legend', {}, label),
-    chosen.map(name => h('span', { key: name, class: 'tag' }, name, h('button', { type: 'button', class: 'plain', 'aria-label': `Take out ${name}`, onclick: () => onChange(chosen.filter(other => other !== name)) }, '×'))),
+    chosen.map(name => h('span', { key: name, class: 'tag' }, name, h('button', { type: 'button', class: 'plain', 'aria-label': `Remove ${name}`, onclick: () => onChange(chosen.filter(other => other !== name)) }, '×'))),
     h('input', {
       key: ' add', list: id, 'aria-label': `Add to ${label.toLowerCase()}`, placeholder: 'Add', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', onchange: add,
       oninput: event => event.target.setCustomValidity(''),

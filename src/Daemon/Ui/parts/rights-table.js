@@ -5,7 +5,7 @@ import { facts } from './checks.js';
 /** [ACL resource, label, whether the resource has named segments] */
 const resources = [
   ['key', 'Keys', true], ['service', 'Services', true], ['intention', 'Intentions', true], ['node', 'Nodes', true], ['session', 'Sessions', true], ['query', 'Prepared queries', true],
-  ['event', 'Events', true], ['agent', 'Agents', true], ['operator', 'Operator'], ['keyring', 'Gossip keys'], ['acl', 'Access control'],
+  ['event', 'Events', true], ['agent', 'Agents', true], ['operator', 'Operator'], ['keyring', 'Gossip keys'], ['acl', 'ACLs'],
 ];
 const levels = ['read', 'write'];
 const words = ([read, write]) => write ? 'read and write' : read ? 'read' : 'nothing';
@@ -41,11 +41,11 @@ export function rightsTable({ ask, draw }) {
     if (fault) return h('p', { class: 'soft', role: 'alert' }, fault);
     if (!known) return h('button', { onclick: load }, 'Show');
     return [
-      h('p', { class: 'soft' }, 'What no rule names:'),
+      h('p', { class: 'soft' }, 'Default permissions:'),
       facts(resources.map(([, title], at) => [title, words(known.slice(at * levels.length))])),
       h('p', { class: 'line-form' },
         h('select', { 'aria-label': 'Kind', value: resource, onchange: event => { resource = event.target.value; look(); } }, resources.filter(([, , many]) => many).map(([each, title]) => h('option', { value: each }, title))),
-        h('input', { value: name, placeholder: 'Name', 'aria-label': 'Name of the thing', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', oninput: event => { name = event.target.value; look(); } }),
+        h('input', { value: name, placeholder: 'Name', 'aria-label': 'Resource name', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', oninput: event => { name = event.target.value; look(); } }),
         answer && h('span', { role: 'status' }, `${name}: `, h('b', {}, words(answer)))),
     ];
   }

@@ -16,7 +16,7 @@ export function hex(all) {
     const part = [...all.subarray(at, at + 16)];
     lines.push(`${at.toString(16).padStart(6, '0')}  ${part.map(byte => byte.toString(16).padStart(2, '0')).join(' ').padEnd(47)}  ${part.map(byte => byte > 31 && byte < 127 ? String.fromCharCode(byte) : '·').join('')}`);
   }
-  if (all.length > mostBytes) lines.push(`… and ${all.length - mostBytes} bytes more`);
+  if (all.length > mostBytes) lines.push(`… and ${all.length - mostBytes} more bytes`);
   return lines.join('\n');
 }
 

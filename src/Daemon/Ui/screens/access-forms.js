@@ -38,8 +38,8 @@ function grantFields(dc, item, names, set, hasRoles) {
   return [
     named('Policies', 'Policies', names.policies),
     hasRoles && named('Roles', 'Roles', names.roles),
-    pick('Services', 'ServiceIdentities', names.services, each => each.ServiceName, ServiceName => ({ ServiceName }), 'It may register these and their proxies, and find all others.'),
-    pick('Nodes', 'NodeIdentities', names.nodes, each => each.NodeName, NodeName => ({ NodeName, Datacenter: dc }), 'It may register these nodes, as their agents do.')];
+    pick('Services', 'ServiceIdentities', names.services, each => each.ServiceName, ServiceName => ({ ServiceName }), 'Can register these services and their proxies, and discover all others.'),
+    pick('Nodes', 'NodeIdentities', names.nodes, each => each.NodeName, NodeName => ({ NodeName, Datacenter: dc }), 'Can register these nodes, as their agents do.')];
 }
 
 const ids = all => (all ?? []).map(({ ID }) => ({ ID }));
@@ -48,19 +48,19 @@ const ids = all => (all ?? []).map(({ ID }) => ({ ID }));
 export const forms = {
   tokens: {
     view: (dc, item) => facts([
-      ['Accessor', item.AccessorID], ...linked(dc, item), ['Good in', item.Local ? `${dc} only` : 'all datacenters'], ['Made', new Date(item.CreateTime).toLocaleString()],
-      ['Ends', item.ExpirationTime && new Date(item.ExpirationTime).toLocaleString()], ['Made by a login with', item.AuthMethod && h('a', { href: link(dc, 'acls', 'auth-methods', item.AuthMethod) }, item.AuthMethod)]]),
+      ['Accessor', item.AccessorID], ...linked(dc, item), ['Valid in', item.Local ? `${dc} only` : 'all datacenters'], ['Created', new Date(item.CreateTime).toLocaleString()],
+      ['Expires', item.ExpirationTime && new Date(item.ExpirationTime).toLocaleString()], ['Auth method', item.AuthMethod && h('a', { href: link(dc, 'acls', 'auth-methods', item.AuthMethod) }, item.AuthMethod)]]),
     edit: (dc, item, names, set, isNew) => [
       field('Description', item.Description, Description => set({ Description })),
       grantFields(dc, item, names, set, true),
-      isNew && h('label', {}, h('span', {}, 'Ends'), h('select', { value: item.ExpirationTTL ?? '', onchange: event => set({ ExpirationTTL: event.target.value }) }, [['', 'never'], ['1h', 'after an hour'], ['8h', 'after 8 hours'], ['24h', 'after a day']].map(([value, title]) => h('option', { value }, title)))),
-      isNew && h('label', { class: 'choice' }, h('input', { type: 'checkbox', checked: item.Local, onchange: event => set({ Local: event.target.checked }) }), `Good in ${dc} only`)],
+      isNew && h('label', {}, h('span', {}, 'Expires'), h('select', { value: item.ExpirationTTL ?? '', onchange: event => set({ ExpirationTTL: event.target.value }) }, [['', 'never'], ['1h', 'after an hour'], ['8h', 'after 8 hours'], ['24h', 'after a day']].map(([value, title]) => h('option', { value }, title)))),
+      isNew && h('label', { class: 'choice' }, h('input', { type: 'checkbox', checked: item.Local, onchange: event => set({ Local: event.target.checked }) }), `Valid in ${dc} only`)],
     body: ({ Description = '', Policies, Roles, ServiceIdentities, NodeIdentities, Local = false, ExpirationTTL }, before) =>
       ({ Description, Policies: ids(Policies), Roles: ids(Roles), ServiceIdentities, NodeIdentities, Local, ...(before || !ExpirationTTL ? {} : { ExpirationTTL }) }),
   },
   policies: {
     view: (dc, item) => [
-      facts([['Description', item.Description], ['Good in', item.Datacenters?.join(', ') || 'all datacenters'], ['ID', item.ID]]),
+      facts([['Description', item.Description], ['Valid in', item.Datacenters?.join(', ') || 'all datacenters'], ['ID', item.ID]]),
       h('h2', {}, 'Rules'), item.Rules.trim() ? h('code-text', { text: item.Rules.trim() }) : h('p', { class: 'soft' }, 'None: it grants nothing.')],
     edit: (dc, item, names, set, isNew, before) => [
       field('Name', item.Name, Name => set({ Name }), { required: true }),
@@ -68,7 +68,7 @@ export const forms = {
       item.ID !== builtIn && [
         field('Datacenters', item.typedPlaces ?? (item.Datacenters ?? []).join(', '), text => set({ typedPlaces: text, Datacenters: text.split(/[\s,]+/).filter(Boolean) }), { placeholder: 'all' }),
         h('label', {}, h('span', {}, 'Rules'), h('textarea', { value: item.Rules ?? '', name: 'Rules', spellcheck: 'false', placeholder: 'key_prefix "config/" {\n  policy = "read"\n}', oninput: event => set({ Rules: event.target.value }) })),
-        before && before.Rules !== item.Rules && [h('h3', {}, 'What saving changes'), diff(before.Rules, item.Rules)]]],
+        before && before.Rules !== item.Rules && [h('h3', {}, 'Changes to save'), diff(before.Rules, item.Rules)]]],
     // An update of the built-in policy is rejected if it has a Datacenters field at all.
     body: ({ ID, Name, Description = '', Rules = '', Datacenters }) => ({ Name, Description, Rules, ...(ID === builtIn ? {} : { Datacenters: Datacenters ?? [] }) }),
   },

@@ -52,9 +52,9 @@ export function show(host, { dc, signal, kind, name, id }) {
     try {
       const saved = await save(dc, kind, form.body(now, before), before);
       await catchUp();
-      if (!saved) return changed(`${kind.nameOf(before)} was ${item ? 'changed' : 'deleted'} meanwhile: nothing was saved`);
+      if (!saved) return changed(`${kind.nameOf(before)} was ${item ? 'changed' : 'deleted'} concurrently: nothing was saved`);
       dropDraft(place, id);
-      changed(`${before ? 'Saved' : 'Made'} ${kind.one} ${kind.nameOf(saved)}`, async () => before ? !!await save(dc, kind, form.body(before, before), saved) : erase(dc, kind, saved));
+      changed(`${before ? 'Saved' : 'Created'} ${kind.one} ${kind.nameOf(saved)}`, async () => before ? !!await save(dc, kind, form.body(before, before), saved) : erase(dc, kind, saved));
       if (isNew) moveOn(link(dc, 'acls', name, saved[kind.id]), { replace: true });
     } catch (problem) {
       trouble = problem.message;
@@ -69,10 +69,10 @@ export function show(host, { dc, signal, kind, name, id }) {
 
   async function remove() {
     const seen = item, title = kind.nameOf(seen), held = having?.flat().length;
-    const words = name === 'tokens' ? 'Whoever uses it can do nothing any more.' : held ? `${many(held, 'token or role', 'tokens and roles')} ${held === 1 ? 'has' : 'have'} it and will lose what it grants.` : having ? 'Nothing uses it.' : 'Whoever has it will lose what it grants.';
-    if (!await confirm({ title: `Delete ${kind.one} ${title} in ${dc}?`, words: `${words} This cannot be taken back.`, action: 'Delete' })) return;
+    const words = name === 'tokens' ? 'Clients that use this token will lose access.' : held ? `${many(held, 'token or role', 'tokens and roles')} ${held === 1 ? 'has' : 'have'} it and will lose what it grants.` : having ? 'Nothing uses it.' : 'Tokens and roles that use it will lose what it grants.';
+    if (!await confirm({ title: `Delete ${kind.one} ${title} in ${dc}?`, words: `${words} This cannot be undone.`, action: 'Delete' })) return;
     try {
-      if (!await erase(dc, kind, seen)) return changed(`${title} was changed meanwhile: nothing was deleted`);
+      if (!await erase(dc, kind, seen)) return changed(`${title} was changed concurrently: nothing was deleted`);
       changed(`Deleted ${kind.one} ${title}`);
       moveOn(all, { replace: true });
     } catch (problem) {
@@ -88,7 +88,7 @@ export function show(host, { dc, signal, kind, name, id }) {
         await navigator.clipboard.writeText(secret);
         changed('Copied the secret');
       } else {
-        await openDialog('Secret', close => [h('h2', {}, 'Secret'), h('input', { readonly: true, value: secret, 'aria-label': 'Secret', onfocus: event => event.target.select() }), h('p', { class: 'soft' }, 'This connection is not encrypted: others on the way could read it.'), h('footer', {}, h('button', { onclick: () => close() }, 'Close'))]);
+        await openDialog('Secret', close => [h('h2', {}, 'Secret'), h('input', { readonly: true, value: secret, 'aria-label': 'Secret', onfocus: event => event.target.select() }), h('p', { class: 'soft' }, 'This connection is not encrypted: others on the network could read it.'), h('footer', {}, h('button', { onclick: () => close() }, 'Close'))]);
       }
     } catch (problem) {
       changed(`The secret was not copied: ${problem.message}`);
@@ -98,10 +98,10 @@ export function show(host, { dc, signal, kind, name, id }) {
   async function duplicate() {
     try {
       const twin = bare((await call(`acl/token/${path(id)}/clone`, { method: 'PUT', query: { dc }, body: '{}' })).data);
-      changed(`Made another ${kind.nameOf(twin)}`, () => erase(dc, kind, twin));
+      changed(`Duplicated ${kind.nameOf(twin)}`, () => erase(dc, kind, twin));
       moveOn(link(dc, 'acls', name, twin.AccessorID));
     } catch (problem) {
-      changed(`It was not duplicated: ${problem.message}`);
+      changed(`The token was not duplicated: ${problem.message}`);
     }
   }
 
@@ -120,11 +120,11 @@ export function show(host, { dc, signal, kind, name, id }) {
   }
 
   const editor = (now, able) => h('form', { key: 'edit', class: 'fields', onsubmit: submit },
-    isLate() && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, 'Somebody changed this while you were editing. Saving would undo what they did.'), h('button', { type: 'button', onclick: rebase }, 'I have seen it: save mine')),
+    isLate() && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, 'Somebody changed this while you were editing. Saving would undo what they did.'), h('button', { type: 'button', onclick: rebase }, 'Keep my changes')),
     isLate() && form.view(dc, item),
     h('div', { key: 'fields', class: 'fields', inert: busy }, form.edit(dc, now, names, set, isNew, begun())),
     trouble && h('p', { class: 'fault', role: 'alert' }, trouble),
-    h('footer', {}, h('button', { type: 'button', onclick: leave }, 'Cancel'), h('button', { class: 'main', title: able.title, disabled: able.disabled || busy || isLate() }, isNew ? 'Make it' : 'Save')));
+    h('footer', {}, h('button', { type: 'button', onclick: leave }, 'Cancel'), h('button', { class: 'main', title: able.title, disabled: able.disabled || busy || isLate() }, isNew ? 'Create' : 'Save')));
 
   const reader = able => [
     h('div', { key: 'tools', class: 'actions' },
@@ -132,10 +132,10 @@ export function show(host, { dc, signal, kind, name, id }) {
       name === 'tokens' && [h('button', { ...able, onclick: copy }, 'Copy secret'), h('button', { ...able, onclick: duplicate }, 'Duplicate')],
       h('button', { class: 'plain', ...able, onclick: remove }, 'Delete')),
     h('section', { key: 'view' }, form.view(dc, item)),
-    name === 'tokens' && item.Rules && h('section', { key: 'rules' }, h('h2', {}, 'Rules of its own'), h('code-text', { text: item.Rules })),
-    rights && h('section', { key: 'rights' }, h('h2', {}, 'What it may do'), able.disabled ? h('p', { class: 'soft' }, able.title) : rights.view()),
-    having && h('section', { key: 'having' }, h('h2', {}, 'Who has it'), having.flat().length ? having.map((some, at) => some.length > 0 && h('p', {}, `${at ? 'Roles' : 'Tokens'}: `, some.length > 12 ? list(some.map(kinds[at ? 'roles' : 'tokens'].nameOf), 12)
-      : some.map((each, place) => [place > 0 && ', ', h('a', { href: link(dc, 'acls', at ? 'roles' : 'tokens', each.ID ?? each.AccessorID) }, kinds[at ? 'roles' : 'tokens'].nameOf(each))]))) : h('p', { class: 'soft' }, 'Nobody.'))];
+    name === 'tokens' && item.Rules && h('section', { key: 'rules' }, h('h2', {}, 'Legacy rules'), h('code-text', { text: item.Rules })),
+    rights && h('section', { key: 'rights' }, h('h2', {}, 'Permissions'), able.disabled ? h('p', { class: 'soft' }, able.title) : rights.view()),
+    having && h('section', { key: 'having' }, h('h2', {}, 'Used by'), having.flat().length ? having.map((some, at) => some.length > 0 && h('p', {}, `${at ? 'Roles' : 'Tokens'}: `, some.length > 12 ? list(some.map(kinds[at ? 'roles' : 'tokens'].nameOf), 12)
+      : some.map((each, place) => [place > 0 && ', ', h('a', { href: link(dc, 'acls', at ? 'roles' : 'tokens', each.ID ?? each.AccessorID) }, kinds[at ? 'roles' : 'tokens'].nameOf(each))]))) : h('p', { class: 'soft' }, 'Not in use.'))];
 
   bind('e', 'Edit', () => { if (item && !draft() && !writing(dc, 'acl').disabled) edit(); }, signal);
   bind('Ctrl+s', 'Save', () => submit(), signal);

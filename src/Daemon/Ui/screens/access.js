@@ -11,7 +11,7 @@ import { tabs } from '../parts/menu.js';
 import { empty, notice } from '../parts/notice.js';
 import '../parts/row-list.js';
 
-const off = () => notice('refused', '{ "acl": { "enabled": true, "default_policy": "deny" } }', { title: 'Access control is off', help: 'Everybody may do everything here. It is switched on in the configuration of each agent:' });
+const off = () => notice('refused', '{ "acl": { "enabled": true, "default_policy": "deny" } }', { title: 'ACLs are disabled', help: 'All requests are allowed. Enable ACLs in the configuration of each agent:' });
 
 export async function show(host, context) {
   const { dc, signal, names, before } = context, name = names[2] || 'tokens', kind = kinds[name];
@@ -67,7 +67,7 @@ export const endOf = item => item.ExpirationTime ? `until ${new Date(item.Expira
 
 const line = (name, said, ...side) => [h('span', { class: 'name' }, name), h('span', { class: 'said' }, said), side.filter(Boolean).map(each => h('span', { class: 'side' }, each))];
 const rows = {
-  tokens: item => line(item.Description || 'No description', list(grants(item)) || (item.Legacy ? 'rules of its own' : 'nothing'), endOf(item), item.Local && 'here only', item.AccessorID.slice(0, 8)),
+  tokens: item => line(item.Description || 'No description', list(grants(item)) || (item.Legacy ? 'legacy rules' : 'nothing'), endOf(item), item.Local && 'local', item.AccessorID.slice(0, 8)),
   policies: item => line(item.Name, item.Description, item.Datacenters && `in ${list(item.Datacenters)}`),
   roles: item => line(item.Name, list(grants(item)) || item.Description),
   'auth-methods': item => line(item.DisplayName || item.Name, item.Description, item.Type),

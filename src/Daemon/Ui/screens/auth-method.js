@@ -16,8 +16,8 @@ export function show(host, { dc, signal, id }) {
     if (!item) return render(host, fault ? notice(fault.kind, fault.message, { needs: 'acl:read', title: fault.kind === 'missing' ? 'No such auth method' : undefined, action: h('a', { href: all }, 'Auth methods') }) : notice('loading'));
     render(host, h('div', { class: 'page' },
       h('header', { class: 'thing' }, h('p', { class: 'soft' }, h('a', { href: all }, 'Auth methods')), h('h1', {}, item.DisplayName || item.Name)),
-      h('section', {}, facts([['Name', item.Name], ['Type', item.Type], ['Description', item.Description], ['Tokens last', item.MaxTokenTTL && item.MaxTokenTTL !== '0s' ? item.MaxTokenTTL : 'until logout'], ['Tokens are good in', item.TokenLocality === 'global' ? 'all datacenters' : `${dc} only`]])),
-      h('section', {}, h('h2', {}, 'What a login gets'), rules && (rules.length ? facts(rules.map(rule => [rule.Selector || 'everybody', `${rule.BindType} ${rule.BindName}`])) : h('p', { class: 'soft' }, 'Nothing: it has no binding rules, so nobody can log in.'))),
+      h('section', {}, facts([['Name', item.Name], ['Type', item.Type], ['Description', item.Description], ['Maximum token TTL', item.MaxTokenTTL && item.MaxTokenTTL !== '0s' ? item.MaxTokenTTL : 'until logout'], ['Tokens are valid in', item.TokenLocality === 'global' ? 'all datacenters' : `${dc} only`]])),
+      h('section', {}, h('h2', {}, 'Binding rules'), rules && (rules.length ? facts(rules.map(rule => [rule.Selector || 'all logins', `${rule.BindType} ${rule.BindName}`])) : h('p', { class: 'soft' }, 'None, so all logins are denied.'))),
       h('section', {}, h('h2', {}, 'Settings'), h('code-text', { text: JSON.stringify(item.Config ?? {}, null, 2) }))));
   }
 

@@ -21,8 +21,8 @@ export function find(dc) {
     take(matching(keys), 'Searching');
     await sleep(rest, signal);
     if (!text || signal.aborted) return;
-    await search({ dc, prefix: '', word: text, most, signal, onData: (found, done) => take(found.map(item => item.key), done ? 'Nothing of that name' : 'Searching') })
-      .catch(fault => take([], `No service or node of that name. Keys could not be searched: ${fault.message}`));
+    await search({ dc, prefix: '', word: text, most, signal, onData: (found, done) => take(found.map(item => item.key), done ? 'No matches' : 'Searching') })
+      .catch(fault => take([], `No service or node matches. Keys could not be searched: ${fault.message}`));
   }
 
   /** Prefix matches come first. */

@@ -31,7 +31,7 @@ export function show(host, { dc, signal, names }) {
       h('header', { class: 'thing' },
         h('p', { class: 'soft' }, h('a', { href: link(dc, 'services', name) }, name), ' on ', h('a', { href: link(dc, 'nodes', node) }, node)),
         h('h1', {}, sign(stateOf(checks)), id || name)),
-      h('section', { id: 'health-checks' }, h('h2', {}, 'Checks'), checks.length ? checkList(checks) : h('p', { class: 'soft' }, 'None: nobody knows whether it works.')),
+      h('section', { id: 'health-checks' }, h('h2', {}, 'Checks'), checks.length ? checkList(checks) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.')),
       h('section', { id: 'addresses' }, h('h2', {}, 'Address'), facts([['Address', addressOf(item)], ['Tags', (service.Tags ?? []).join(', ')], ['Weight', service.Weights && `${service.Weights.Passing} when passing, ${service.Weights.Warning} with a warning`],
         ...Object.entries(service.TaggedAddresses ?? {}).map(([tag, place]) => [tag, `${place.Address}:${place.Port}`])])),
       Object.keys(service.Meta ?? {}).length > 0 && h('section', { id: 'metadata' }, h('h2', {}, 'Metadata'), facts(Object.entries(service.Meta))),
@@ -48,7 +48,7 @@ export function show(host, { dc, signal, names }) {
     const serf = item.Checks.find(check => check.CheckID === 'serfHealth');
     if (serf?.Status === 'passing') return [h('p', { class: 'soft' }, `The agent on ${node} keeps this instance registered. Remove it there:`), h('pre', { class: 'command' }, shell`consul-fast services deregister -id=${id}`)];
     return [
-      h('p', { class: 'soft' }, serf ? `The agent on ${node} does not answer.` : `No agent looks after ${node}.`, ' The instance stays in the catalog until somebody removes it.'),
+      h('p', { class: 'soft' }, serf ? `The agent on ${node} is not responding.` : `No agent manages ${node}.`, ' The instance stays in the catalog until it is removed.'),
       h('button', { onclick: remove, ...removing() }, 'Remove')];
   }
 
@@ -60,7 +60,7 @@ export function show(host, { dc, signal, names }) {
 
   async function remove() {
     const before = item;
-    if (!await confirm({ title: `Remove ${id} on ${node}?`, words: `Clients in ${dc} will not find it any more.`, action: 'Remove' })) return;
+    if (!await confirm({ title: `Remove ${id} on ${node}?`, words: `Clients in ${dc} will no longer discover it.`, action: 'Remove' })) return;
     try {
       await call('catalog/deregister', { method: 'PUT', body: JSON.stringify({ Datacenter: dc, Node: node, ServiceID: id }) });
     } catch (problem) {

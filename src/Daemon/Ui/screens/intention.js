@@ -45,7 +45,7 @@ export function intention({ dc, signal, draw, all }) {
     if (mine.aborted) return;
     const reply = await call('connect/intentions/check', { query: { dc, source, destination }, signal: mine }).catch(() => null);
     if (!reply || mine.aborted) return;
-    verdict = `So far ${words({ SourceName: source, DestinationName: destination, Action: reply.data.Allowed ? 'allow' : 'deny' })}.`;
+    verdict = `Currently ${words({ SourceName: source, DestinationName: destination, Action: reply.data.Allowed ? 'allow' : 'deny' })}.`;
     draw();
   }
 
@@ -92,7 +92,7 @@ export function intention({ dc, signal, draw, all }) {
     try {
       const undo = await change(dc, which, seen, one);
       await catchUp();
-      if (!undo) return changed(seen ? 'Somebody changed this intention meanwhile: nothing was saved' : 'There is an intention for these two already');
+      if (!undo) return changed(seen ? 'Somebody changed this intention concurrently: nothing was saved' : 'An intention for these services already exists');
       dropDraft(place, from);
       changed(done, undo);
       if (signal.aborted || draftName() !== from) return;
@@ -117,9 +117,9 @@ export function intention({ dc, signal, draw, all }) {
       h('header', {}, back(), h('h2', {}, sentence(one)),
         h('button', { ...able(one.DestinationName), onclick: edit }, 'Edit'), h('button', { class: 'plain', ...able(one.DestinationName), onclick: remove }, 'Delete')),
       others && h('p', {}, `It is managed by ${others}, which may undo what you change here.`),
-      one.Permissions?.length > 0 && [h('p', { class: 'soft' }, 'The first line that fits a request counts. Whatever fits none is refused.'),
-        h('ol', { class: 'ways' }, one.Permissions.map(each => h('li', {}, h('b', {}, each.Action === 'allow' ? 'Allowed' : 'Refused'), ` ${requests(each.HTTP)}`)))],
-      facts([['Description', one.Description], ['Source', service(one.SourceName)], ['Destination', service(one.DestinationName)], ['Precedence', one.Precedence && `${one.Precedence} of 9: closer names count first`], ['ID', one.ID],
+      one.Permissions?.length > 0 && [h('p', { class: 'soft' }, 'The first matching permission applies. Requests that match none are denied.'),
+        h('ol', { class: 'ways' }, one.Permissions.map(each => h('li', {}, h('b', {}, each.Action === 'allow' ? 'Allowed' : 'Denied'), ` ${requests(each.HTTP)}`)))],
+      facts([['Description', one.Description], ['Source', service(one.SourceName)], ['Destination', service(one.DestinationName)], ['Precedence', one.Precedence && `${one.Precedence} of 9: exact names take precedence`], ['ID', one.ID],
         ...Object.entries(one.Meta ?? {})]));
   }
 
@@ -134,14 +134,14 @@ export function intention({ dc, signal, draw, all }) {
     const side = (name, title) => h('input', { name, 'aria-label': title, value: draft[name], required: true, placeholder: `${title}, * for all`, list: 'service-names', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', readonly: !creating, oninput: event => set({ [name]: event.target.value.trim() }) });
     return h('form', { key: 'form', class: 'value', inert: busy, onsubmit: save },
       h('header', {}, back(), h('h2', {}, !draft.seen ? 'New intention' : ['Change: ', sentence(draft.seen)])),
-      late && h('section', { class: 'theirs' }, h('p', {}, 'Somebody changed this intention while you were editing: ', theirs ? sentence(theirs) : 'it is gone', '.'), h('button', { type: 'button', onclick: () => set({ seen: theirs }) }, 'Go on with mine')),
+      late && h('section', { class: 'theirs' }, h('p', {}, 'Somebody changed this intention while you were editing: ', theirs ? sentence(theirs) : 'it was deleted', '.'), h('button', { type: 'button', onclick: () => set({ seen: theirs }) }, 'Keep my changes')),
       h('div', { class: 'saying' }, side('source', 'Source'),
-        h('select', { 'aria-label': 'What it may', value: draft.action, onchange: event => set({ action: event.target.value }) }, h('option', { value: 'allow' }, 'may call'), h('option', { value: 'deny' }, 'may not call'), h('option', { value: 'some' }, 'may send some requests to')),
+        h('select', { 'aria-label': 'Action', value: draft.action, onchange: event => set({ action: event.target.value }) }, h('option', { value: 'allow' }, 'may call'), h('option', { value: 'deny' }, 'may not call'), h('option', { value: 'some' }, 'may send some requests to')),
         side('destination', 'Destination')),
       creating && h('datalist', { id: 'service-names' }, offered().map(name => h('option', { value: name }))),
       verdict && h('p', { class: 'soft' }, verdict),
-      draft.action === 'some' && h('label', {}, h('span', { class: 'soft' }, 'Permissions as JSON; the first that fits counts. The destination has to speak HTTP.'), h('textarea', { name: 'rules', value: draft.rules, spellcheck: 'false', oninput: event => set({ rules: event.target.value }) })),
-      !one && h('p', { class: 'fault' }, 'The permissions have to be a list in JSON, with at least one in it.'),
+      draft.action === 'some' && h('label', {}, h('span', { class: 'soft' }, 'Permissions as JSON; the first match applies. The destination must use HTTP.'), h('textarea', { name: 'rules', value: draft.rules, spellcheck: 'false', oninput: event => set({ rules: event.target.value }) })),
+      !one && h('p', { class: 'fault' }, 'Permissions must be a non-empty JSON array.'),
       h('label', {}, h('span', { class: 'soft' }, 'Description'), h('input', { name: 'description', value: draft.description, maxlength: 512, oninput: event => set({ description: event.target.value }) })),
       h('footer', {}, h('button', { type: 'button', class: 'plain', onclick: cancel }, 'Cancel'),
         h('button', { class: 'main', title: may.title, disabled: may.disabled || !one || late || isSame(one, draft.seen) }, 'Save')));

@@ -13,7 +13,7 @@ import { sentence } from '../parts/rule.js';
 import { intention } from './intention.js';
 import '../parts/row-list.js';
 
-const kinds = { allow: 'allow', deny: 'refuse', 'app-aware': 'depend on the request' };
+const kinds = { allow: 'allow', deny: 'deny', 'app-aware': 'depend on the request' };
 const kindOf = one => one.Permissions?.length ? 'app-aware' : one.Action;
 const keyOf = one => `${one.SourceName} ${one.DestinationName}`;
 
@@ -45,14 +45,14 @@ export function show(host, { dc, signal }) {
   function draw() {
     host.classList.toggle('reading', one.isOpen);
     if (!all) return render(host, fault ? notice(fault.kind, fault.message, { needs: 'intention:read' }) : notice('loading'));
-    render(host, head(), h('div', { class: 'halves' }, rows(), one.isOpen ? one.view() : h('section', { class: 'value none' }, h('p', { class: 'soft' }, 'Choose a rule to see what it says.'))));
+    render(host, head(), h('div', { class: 'halves' }, rows(), one.isOpen ? one.view() : h('section', { class: 'value none' }, h('p', { class: 'soft' }, 'Select an intention to view it.'))));
   }
 
   const chip = (kind, ...label) => h('button', { class: 'chip', 'aria-pressed': String(kind ? chosen.includes(kind) : !chosen.length), onclick: () => set('access', kind) }, label);
   const head = () => h('header', { class: 'head' },
     h('h1', {}, 'Intentions'),
     h('input', { class: 'search', type: 'search', value: text, placeholder: 'Service', 'aria-label': 'Find an intention', 'data-find': true, oninput: event => set('filter', event.target.value) }),
-    h('div', { class: 'chips', role: 'group', 'aria-label': 'What they say' }, chip('', `All ${count(all.length)}`), Object.entries(kinds).map(([kind, title]) => {
+    h('div', { class: 'chips', role: 'group', 'aria-label': 'Filter by action' }, chip('', `All ${count(all.length)}`), Object.entries(kinds).map(([kind, title]) => {
       const number = all.filter(each => kindOf(each) === kind).length;
       return (number > 0 || chosen.includes(kind)) && chip(kind, `${count(number)} ${title}`);
     })),

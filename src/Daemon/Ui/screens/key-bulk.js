@@ -43,7 +43,7 @@ export async function deleteKeys(dc, keys, folder) {
   const done = await changeAll(dc, entries.map(({ Key, ModifyIndex }) => ({ Verb: 'delete-cas', Key, Index: ModifyIndex })));
   const back = entries.slice(0, done.length).map(({ Key, Value, Flags }) => ({ Verb: 'cas', Key, Value: Value ?? '', Flags, Index: 0 }));
   changed(
-    done.length === entries.length ? `Deleted ${number}` : `Deleted ${done.length} of ${number}: somebody changed the others meanwhile`,
+    done.length === entries.length ? `Deleted ${number}` : `Deleted ${done.length} of ${number}: somebody changed the others concurrently`,
     done.length > 0 && done.length <= undoable ? async () => (await changeAll(dc, back)).length === back.length : undefined);
 }
 
@@ -52,18 +52,18 @@ export async function importKeys(dc, file) {
   let wanted;
   try {
     wanted = parse(await file.text()).map(({ key, flags, value }) => ({ Key: key, Flags: flags ?? 0, Value: value ?? '' }));
-    if (wanted.some(({ Key, Value }) => typeof Key !== 'string' || !Key || typeof Value !== 'string')) throw new Error('an entry has no key, or a value that is no text');
+    if (wanted.some(({ Key, Value }) => typeof Key !== 'string' || !Key || typeof Value !== 'string')) throw new Error('an entry has no key, or a value that is not a string');
     wanted.forEach(({ Value }) => atob(Value));
   } catch (fault) {
-    return changed(`${file.name} is no export of keys: ${fault.message}`);
+    return changed(`${file.name} is not a KV export: ${fault.message}`);
   }
   const known = new Map((await Promise.all([...new Set(wanted.map(({ Key }) => Key.slice(0, Key.indexOf('/') + 1) || Key))].map(prefix => readTree(dc, prefix)))).flat().map(entry => [entry.Key, entry]));
   const fresh = wanted.filter(({ Key }) => !known.has(Key));
   const other = wanted.filter(({ Key, Value, Flags }) => known.has(Key) && ((known.get(Key).Value ?? '') !== Value || known.get(Key).Flags !== Flags));
   const chosen = await openDialog('Import keys', close => [
     h('h2', {}, `Import ${file.name} into ${dc}?`),
-    h('p', {}, `${many(fresh.length, 'key')} would be new, ${wanted.length - fresh.length - other.length} are there already with the same value.`),
-    other.length > 0 && h('p', {}, `${many(other.length, 'key')} would get another value: ${list(other.map(({ Key }) => Key))}.`),
+    h('p', {}, `${many(fresh.length, 'key')} would be new, ${wanted.length - fresh.length - other.length} already exist with the same value.`),
+    other.length > 0 && h('p', {}, `${many(other.length, 'key')} would be overwritten: ${list(other.map(({ Key }) => Key))}.`),
     h('footer', {},
       h('button', { onclick: () => close() }, 'Cancel'),
       other.length > 0 && h('button', { onclick: () => close([...fresh, ...other]) }, 'Import all'),
@@ -74,6 +74,6 @@ export async function importKeys(dc, file) {
   const undo = done.map(({ Key, ModifyIndex }) => known.has(Key)
     ? { Verb: 'cas', Key, Value: known.get(Key).Value ?? '', Flags: known.get(Key).Flags, Index: ModifyIndex }
     : { Verb: 'delete-cas', Key, Index: ModifyIndex });
-  changed(done.length === chosen.length ? `Imported ${many(done.length, 'key')}` : `Imported ${done.length} of ${many(chosen.length, 'key')}: somebody changed the others meanwhile`,
+  changed(done.length === chosen.length ? `Imported ${many(done.length, 'key')}` : `Imported ${done.length} of ${many(chosen.length, 'key')}: somebody changed the others concurrently`,
     done.length > 0 && done.length <= undoable ? async () => (await changeAll(dc, undo)).length === undo.length : undefined);
 }

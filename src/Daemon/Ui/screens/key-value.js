@@ -104,7 +104,7 @@ export function keyValue({ dc, signal, draw }) {
     const before = entry;
     const gone = await attempt(() => remove(dc, before.Key, before.ModifyIndex));
     if (!gone) {
-      if (gone === false) changed(`${nameOf(before.Key)} was changed meanwhile and is still there`);
+      if (gone === false) changed(`${nameOf(before.Key)} was changed concurrently: nothing was deleted`);
       return key === before.Key && look();
     }
     changed(`Deleted ${nameOf(before.Key)}`, async () => !!await write(dc, before.Key, before.Value ?? '', before.Flags, 0));
@@ -141,14 +141,14 @@ export function keyValue({ dc, signal, draw }) {
             entry.text !== null && h('button', { disabled: !able, title, onclick: edit }, entry.gone ? 'Create' : 'Edit')]),
       entry.gone && !draft ? notice('missing', key, { title: 'No such key' })
         : draft ? h('textarea', { value: draft.text, spellcheck: 'false', autocapitalize: 'off', autocomplete: 'off', 'aria-label': 'Text', oninput: type })
-          : entry.text === null ? [h('p', { class: 'soft' }, 'These bytes are not text that can be edited without damage.'), h('pre', { class: 'bytes' }, hex(entry.bytes))]
+          : entry.text === null ? [h('p', { class: 'soft' }, 'This value cannot be edited safely as text.'), h('pre', { class: 'bytes' }, hex(entry.bytes))]
             : h('code-text', { text: entry.text }),
       theirs && h('div', { class: 'theirs', role: 'alert' },
-        h('h3', {}, entry.gone ? 'There is a key of this name already' : theirs.gone ? 'Somebody deleted this key while you were editing' : 'Somebody changed this key while you were editing'),
-        !theirs.gone && (theirs.text === null ? h('p', {}, 'It is not text any more.') : diff(entry.text ?? '', theirs.text)),
+        h('h3', {}, entry.gone ? 'A key with this name already exists' : theirs.gone ? 'Somebody deleted this key while you were editing' : 'Somebody changed this key while you were editing'),
+        !theirs.gone && (theirs.text === null ? h('p', {}, 'The value is no longer text.') : diff(entry.text ?? '', theirs.text)),
         theirs.text !== null && h('button', { onclick: rebase }, 'Compare my text with theirs')),
-      differs && !theirs && h('div', { class: 'changes' }, h('h3', {}, entry.gone ? 'New key' : 'What saving changes'), diff(entry.text ?? '', draft.text)),
-      !entry.gone && facts([bytes(entry.bytes.length), entry.ends === '\r\n' && 'Windows line ends, kept', json(draft?.text ?? entry.text), entry.Flags && `flags ${entry.Flags}`,
+      differs && !theirs && h('div', { class: 'changes' }, h('h3', {}, entry.gone ? 'New key' : 'Changes to save'), diff(entry.text ?? '', draft.text)),
+      !entry.gone && facts([bytes(entry.bytes.length), entry.ends === '\r\n' && 'Windows line endings preserved', json(draft?.text ?? entry.text), entry.Flags && `flags ${entry.Flags}`,
         entry.Session && holder && `locked by ${holder.Name || `session ${holder.ID}`}${holder.Node ? ` on ${holder.Node}` : ''}`, `changed at index ${count(entry.ModifyIndex)}`]));
   }
 

@@ -62,7 +62,7 @@ export function show(host, { dc, signal }) {
     try {
       await search({ dc, prefix: folder, word: text, values: scope === 'values', signal: mine, onData(keys, done) { if (!mine.aborted) { found = { keys, done }; draw(); } } });
     } catch (problem) {
-      if (!mine.aborted) changed(problem.kind === 'missing' ? 'The servers are of Consul, which cannot search' : `The search ended: ${problem.message}`);
+      if (!mine.aborted) changed(problem.kind === 'missing' ? 'HashiCorp Consul servers do not support search' : `The search failed: ${problem.message}`);
     }
   }
 
@@ -70,7 +70,7 @@ export function show(host, { dc, signal }) {
     if (scope) return empty(scope === 'values' ? 'No name or value matches' : 'No name matches', null);
     return notice('missing', '', {
       title: list.whole ? 'No name matches' : 'No name matches among those loaded', help: '',
-      action: h('p', {}, h('button', { onclick: () => { set('in', 'below'); host.querySelector('.search').focus(); } }, 'Search everything below')),
+      action: h('p', {}, h('button', { onclick: () => { set('in', 'below'); host.querySelector('.search').focus(); } }, 'Search subfolders')),
     });
   }
 
@@ -89,11 +89,11 @@ export function show(host, { dc, signal }) {
     render(host, head(), h('div', { class: 'halves' }, rows(), creating ? creation() : value.key !== null ? value.view() : h('section', { class: 'value none' }, h('p', { class: 'soft' }, 'Choose a key to read it.'))));
   }
 
-  const places = [['', 'In this folder'], ['below', 'In all below'], ['values', 'In values, too']];
+  const places = [['', 'In this folder'], ['below', 'In subfolders'], ['values', 'In values, too']];
   const head = () => h('header', { class: 'head' },
     h('h1', { class: 'trail' }, h('a', { href: link(dc, 'kv') }, 'Keys'), folder.split('/').slice(0, -1).map((part, place, all) => [h('span', { class: 'slash' }, '/'), h('a', { href: keyLink(dc, [...all.slice(0, place + 1), ''].join('/')) }, part || '(empty)')])),
     h('input', { class: 'search', type: 'search', value: text, placeholder: 'Find', 'aria-label': 'Find keys', 'data-find': true, oninput: event => set('filter', event.target.value) }),
-    text && h('select', { class: 'scope', 'aria-label': 'Where to look', value: scope, onchange: event => set('in', event.target.value) }, places.map(([name, title]) => h('option', { value: name }, title))),
+    text && h('select', { class: 'scope', 'aria-label': 'Search scope', value: scope, onchange: event => set('in', event.target.value) }, places.map(([name, title]) => h('option', { value: name }, title))),
     list?.items && h('span', { class: 'soft' }, found ? `${count(found.keys.length)} found${found.done ? '' : ' so far'}` : `${count(list.items.length)}${list.whole ? '' : '+'} ${list.items.length === 1 ? 'entry' : 'entries'}`),
     h('div', { class: 'tools' }, marking ? [
       h('span', { class: 'soft' }, `${count(marked.size)} selected`),
@@ -106,7 +106,7 @@ export function show(host, { dc, signal }) {
       h('a', { class: 'button', href: keyLink(dc, folder, 'create') }, 'New key'),
     ]));
 
-  const work = promise => promise.then(() => { catchUp(); seek(); }).catch(problem => changed(`That did not work: ${problem.message}`));
+  const work = promise => promise.then(() => { catchUp(); seek(); }).catch(problem => changed(`The operation failed: ${problem.message}`));
   async function run(action) {
     await work(action(dc, marked, folder));
     marked = new Set();
@@ -160,8 +160,8 @@ export function show(host, { dc, signal }) {
     };
     return h('form', { key: 'new', class: 'value', onsubmit: start },
       h('header', {}, h('a', { class: 'back', href: keyLink(dc, folder) }, 'Back'), h('h2', {}, 'New key')),
-      h('label', {}, h('span', { class: 'soft' }, `Name below ${folder || 'the root'}; a slash makes a folder`), h('input', { name: 'key', required: true, autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' })),
-      h('footer', {}, h('button', { class: 'main' }, 'Write its value')));
+      h('label', {}, h('span', { class: 'soft' }, `Name under ${folder || 'the root'}; a slash creates a folder`), h('input', { name: 'key', required: true, autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false' })),
+      h('footer', {}, h('button', { class: 'main' }, 'Enter value')));
   }
 
   bind('e', 'Edit the value', () => value.edit(), signal);

@@ -22,11 +22,11 @@ export function show(host, { dc, signal, names }) {
   const turn = turns();
 
   const parts = {
-    'health-checks': () => node.Checks.length ? checkList(node.Checks) : h('p', { class: 'soft' }, 'None: nobody knows whether it works.'),
+    'health-checks': () => node.Checks.length ? checkList(node.Checks) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.'),
     'service-instances': instances,
     'round-trip-time': () => coordinates && distances(name, coordinates, other => link(dc, 'nodes', other)),
     'lock-sessions': locks,
-    metadata: () => Object.keys(node.Meta ?? {}).length ? facts(Object.entries(node.Meta)) : h('p', { class: 'soft' }, 'None given.'),
+    metadata: () => Object.keys(node.Meta ?? {}).length ? facts(Object.entries(node.Meta)) : h('p', { class: 'soft' }, 'No metadata.'),
   };
 
   function draw() {
@@ -34,7 +34,7 @@ export function show(host, { dc, signal, names }) {
     const open = parts[here().names[3]] ? here().names[3] : 'health-checks';
     render(host,
       h('header', { class: 'head thing' }, h('h1', {}, sign(stateOf(node.Checks)), name), h('p', { class: 'soft' }, node.Address)),
-      tabs('Parts of the node', address, [
+      tabs('Node sections', address, [
         ['health-checks', 'Checks', count(node.Checks.length)], ['service-instances', 'Instances', count(node.Services.length)], ['round-trip-time', 'Round-trip time'],
         ['lock-sessions', 'Sessions', sessions && count(sessions.length)], ['metadata', 'Metadata']], open),
       open === 'service-instances' ? instances() : h('section', { key: open, class: 'part', tabindex: 0, 'aria-label': open.replaceAll('-', ' ') }, parts[open]()));
@@ -49,15 +49,15 @@ export function show(host, { dc, signal, names }) {
 
   function locks() {
     if (!sessions) return null;
-    if (!sessions.length) return h('p', { class: 'soft' }, 'This node holds none.');
+    if (!sessions.length) return h('p', { class: 'soft' }, 'This node has no sessions.');
     return h('ul', { class: 'checks-list' }, sessions.map(session => h('li', { key: session.ID },
-      h('h3', {}, session.Name || 'Without a name', h('button', { class: 'plain', ...writing(dc, 'session', name), onclick: () => end(session) }, 'End')),
+      h('h3', {}, session.Name || 'Unnamed', h('button', { class: 'plain', ...writing(dc, 'session', name), onclick: () => end(session) }, 'End')),
       facts([['ID', session.ID], ['When it ends', session.Behavior === 'delete' ? 'its keys are deleted' : 'its locks are released'], ['Time to live', session.TTL], ['Lock delay', `${session.LockDelay / 1e9} s`], ['Checks', (session.NodeChecks ?? session.Checks ?? []).join(', ')]]))));
   }
 
   async function end(session) {
     const what = session.Name || session.ID;
-    if (!await confirm({ title: `End session ${what}?`, words: `${session.Behavior === 'delete' ? 'The keys that it has locked are deleted' : 'Its locks are released'} in ${dc}. This cannot be taken back.`, action: 'End session' })) return;
+    if (!await confirm({ title: `End session ${what}?`, words: `${session.Behavior === 'delete' ? 'The keys that it has locked are deleted' : 'Its locks are released'} in ${dc}. This cannot be undone.`, action: 'End session' })) return;
     try {
       await call(`session/destroy/${path(session.ID)}`, { method: 'PUT', query: { dc } });
       changed(`Ended session ${what}`);

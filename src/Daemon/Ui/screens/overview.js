@@ -34,7 +34,7 @@ export function show(host, { dc, signal }) {
   }
 
   function services() {
-    if (!all) return trouble && h('p', { class: 'soft' }, trouble.kind === 'denied' ? 'Your token may not read them: it takes service:read and node:read.' : trouble.message);
+    if (!all) return trouble && h('p', { class: 'soft' }, trouble.kind === 'denied' ? 'Your token cannot read services: it needs service:read and node:read.' : trouble.message);
     if (!all.length) return h('p', { class: 'soft' }, 'None registered yet.');
     const number = state => tally[state]?.length ?? 0;
     return [
@@ -44,9 +44,9 @@ export function show(host, { dc, signal }) {
 
   const plot = (label, points, write, names = []) => h('line-plot', { label, write, names, points });
   const plots = () => [
-    plot(`Requests a second at ${settings.node}`, history.map(point => [point.Time, point.Requests]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
-    plot('Answer time', history.map(point => [point.Time, point.P50 ?? null, point.P99 ?? null]), value => value < 0.1 ? '< 0.1\u2009ms' : `${value.toFixed(value < 10 ? 1 : 0)}\u2009ms`, ['half below ', '99% below ']),
-    history.at(-1).LogIndex > 0 && plot('Log entries a second', history.slice(1).map((point, place) => [point.Time, Math.max(0, point.LogIndex - history[place].LogIndex) / (point.Time - history[place].Time) * 1000]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
+    plot(`Requests per second at ${settings.node}`, history.map(point => [point.Time, point.Requests]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
+    plot('Response time', history.map(point => [point.Time, point.P50 ?? null, point.P99 ?? null]), value => value < 0.1 ? '< 0.1\u2009ms' : `${value.toFixed(value < 10 ? 1 : 0)}\u2009ms`, ['p50 ', 'p99 ']),
+    history.at(-1).LogIndex > 0 && plot('Log entries per second', history.slice(1).map((point, place) => [point.Time, Math.max(0, point.LogIndex - history[place].LogIndex) / (point.Time - history[place].Time) * 1000]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
     plot('Memory', history.map(point => [point.Time, point.Memory]), bytes),
     plot('Failing checks', history.map(point => [point.Time, point.ChecksCritical + point.ChecksWarning]), count),
   ];
@@ -87,12 +87,12 @@ export function show(host, { dc, signal }) {
 }
 
 function table(servers) {
-  const behind = server => server.missing ? h('b', {}, 'does not answer') : server.behind === null ? '–' : server.behind ? h('b', {}, many(server.behind, 'entry', 'entries')) : h('span', { class: 'soft' }, 'up to date');
+  const behind = server => server.missing ? h('b', {}, 'not responding') : server.behind === null ? '–' : server.behind ? h('b', {}, many(server.behind, 'entry', 'entries')) : h('span', { class: 'soft' }, 'up to date');
   return h('table', {},
     h('thead', {}, h('tr', {}, ['Name', 'Role', 'Behind the leader', 'Last contact', 'Version'].map(title => h('th', { scope: 'col' }, title)))),
     h('tbody', {}, servers.map(server => h('tr', { key: server.name },
-      h('th', { scope: 'row' }, sign(server.health, { passing: 'healthy', critical: 'in trouble', unknown: 'not known' }[server.health]), server.name),
-      h('td', {}, server.led ? 'led last' : server.leads ? h('b', {}, 'leader') : server.role),
+      h('th', { scope: 'row' }, sign(server.health, { passing: 'healthy', critical: 'unhealthy', unknown: 'unknown' }[server.health]), server.name),
+      h('td', {}, server.led ? 'last leader' : server.leads ? h('b', {}, 'leader') : server.role),
       h('td', {}, behind(server)),
       h('td', {}, server.contact === null ? '–' : duration(server.contact)),
       h('td', {}, server.version)))));
@@ -101,14 +101,14 @@ function table(servers) {
 /** Returns [headline, explanation, whether the cluster is unhealthy]. */
 function sentence({ fault, servers, state }) {
   const leader = servers.find(server => server.leads), missing = servers.filter(server => server.missing).map(server => server.name);
-  const silent = missing.length && `${list(missing)} ${missing.length > 1 ? 'do' : 'does'} not answer.`;
-  if (fault?.kind === 'leaderless') return ['The cluster has no leader: nothing can be written', silent ? `${silent} Bring back enough servers for a majority.` : 'The servers are there but have not agreed yet.', true];
-  if (fault?.kind === 'denied') return [leader ? `${leader.name} leads` : 'The cluster', `${silent || ''} How the servers are takes operator:read.`, !!missing.length];
-  if (fault) return ['The agent does not answer', 'What you see may be out of date.', true];
+  const silent = missing.length && `${list(missing)} ${missing.length > 1 ? 'are' : 'is'} not responding.`;
+  if (fault?.kind === 'leaderless') return ['The cluster has no leader: nothing can be written', silent ? `${silent} Bring back enough servers for a quorum.` : 'The servers are up but have not elected a leader yet.', true];
+  if (fault?.kind === 'denied') return [leader ? `${leader.name} is the leader` : 'The cluster', `${silent || ''} Server health requires operator:read.`, !!missing.length];
+  if (fault) return ['The agent is not responding', 'What you see may be out of date.', true];
   if (!leader) return ['The cluster has no leader', silent || '', true];
   const ill = servers.filter(server => server.health === 'critical').map(server => server.name);
-  const spare = state.FailureTolerance ? `The cluster can lose ${many(state.FailureTolerance, 'server')} and go on.` : servers.length > 1 ? 'It cannot lose a server without stopping writes.' : 'A single server has no stand-in.';
+  const spare = state.FailureTolerance ? `The cluster can lose ${many(state.FailureTolerance, 'server')} and keep quorum.` : servers.length > 1 ? 'It cannot lose a server without stopping writes.' : 'A single server has no failure tolerance.';
   return ill.length
-    ? [`${list(ill)} ${ill.length > 1 ? 'are' : 'is'} in trouble; ${leader.name} leads`, spare, true]
-    : [servers.length > 1 ? `${leader.name} leads, all ${servers.length} servers are healthy` : `${leader.name} leads and is healthy`, spare, false];
+    ? [`${list(ill)} ${ill.length > 1 ? 'are' : 'is'} unhealthy; ${leader.name} is the leader`, spare, true]
+    : [servers.length > 1 ? `${leader.name} is the leader, all ${servers.length} servers are healthy` : `${leader.name} is the leader and is healthy`, spare, false];
 }

@@ -13,7 +13,7 @@ export function gateway({ dc, name, signal, draw }) {
 
   function view() {
     if (!all) return fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}"` }) : notice('loading');
-    if (!all.length) return empty('This gateway leads to no service', 'consul-fast config write gateway.hcl');
+    if (!all.length) return empty('This gateway has no linked services', 'consul-fast config write gateway.hcl');
     return h('row-list', { key: 'linked', class: 'instances', 'aria-label': 'Linked services', items: all, keyOf: item => item.Name, link: item => link(dc, 'services', item.Name), row });
   }
 

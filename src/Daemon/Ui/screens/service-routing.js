@@ -13,8 +13,8 @@ export function routing({ dc, name, signal, draw }) {
   let chain = null, fault = null;
 
   function view() {
-    if (!chain) return fault ? notice(fault.kind, fault.message, fault.kind === 'missing' ? { title: 'This agent does not tell', help: 'It is too old to say where calls go.' } : { needs: `service:read on "${name}"` }) : notice('loading');
-    return h('section', { key: 'routing', class: 'part' }, h('p', { class: 'soft' }, `Calls over the mesh, by ${chain.Protocol}`), way(chain.StartNode));
+    if (!chain) return fault ? notice(fault.kind, fault.message, fault.kind === 'missing' ? { title: 'Routing is unavailable', help: 'This agent is too old to report the discovery chain.' } : { needs: `service:read on "${name}"` }) : notice('loading');
+    return h('section', { key: 'routing', class: 'part' }, h('p', { class: 'soft' }, `Service mesh protocol: ${chain.Protocol}`), way(chain.StartNode));
   }
 
   function way(id) {
@@ -25,7 +25,7 @@ export function routing({ dc, name, signal, draw }) {
     const { Target, Failover, ConnectTimeout } = node.Resolver;
     return h('div', { class: 'target' },
       h('p', {}, target(Target), notes([ConnectTimeout !== usualTimeout && `connects within ${duration(ConnectTimeout)}`, node.LoadBalancer?.Policy?.replaceAll('_', ' ')])),
-      (Failover?.Targets ?? []).map((id, at) => h('p', { class: 'soft' }, at ? 'then ' : 'when none is well ', target(id))));
+      (Failover?.Targets ?? []).map((id, at) => h('p', { class: 'soft' }, at ? 'then ' : 'fails over ', target(id))));
   }
 
   function target(id) {
@@ -34,7 +34,7 @@ export function routing({ dc, name, signal, draw }) {
   }
 
   const notes = all => all.some(Boolean) && h('span', { class: 'soft' }, `  ·  ${all.filter(Boolean).join(', ')}`);
-  const extras = to => to && notes([to.PrefixRewrite && `path becomes ${to.PrefixRewrite}`, to.RequestTimeout && `within ${duration(to.RequestTimeout)}`, to.NumRetries && `${to.NumRetries} more tries`]);
+  const extras = to => to && notes([to.PrefixRewrite && `path becomes ${to.PrefixRewrite}`, to.RequestTimeout && `within ${duration(to.RequestTimeout)}`, to.NumRetries && `${to.NumRetries} retries`]);
 
   watch(`discovery-chain/${path(name)}`, {
     query: { dc }, signal,

@@ -11,7 +11,7 @@ import { traffic } from './service-traffic.js';
 
 const most = 200;
 const reasons = {
-  'default-allow': 'since everybody may', 'wildcard-intention': 'by an intention for all', 'specific-intention': 'by its intention', 'routing-config': 'by its routing',
+  'default-allow': 'allowed by default', 'wildcard-intention': 'by a wildcard intention', 'specific-intention': 'by its intention', 'routing-config': 'by its routing',
 };
 
 export function topology({ dc, name, kind, signal, draw }) {
@@ -21,10 +21,10 @@ export function topology({ dc, name, kind, signal, draw }) {
   function view() {
     if (!found) return fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}"` }) : notice('loading');
     return h('section', { key: 'topology', class: 'part topology' },
-      side('Called by', 'Downstreams', 'Nobody is known to call it over the mesh.', other => [other, name]),
+      side('Called by', 'Downstreams', 'No known downstreams.', other => [other, name]),
       h('div', { class: 'centre' }, h('b', {}, name), h('span', { class: 'soft' }, found.Protocol)),
-      side('Calls', 'Upstreams', 'It is not known to call anybody over the mesh.', other => [name, other]),
-      found.FilteredByACLs && h('p', { class: 'soft' }, 'There are more: your token may not read them.'),
+      side('Calls', 'Upstreams', 'No known upstreams.', other => [name, other]),
+      found.FilteredByACLs && h('p', { class: 'soft' }, 'Some services are hidden by ACLs.'),
       flow.view());
   }
 
@@ -37,7 +37,7 @@ export function topology({ dc, name, kind, signal, draw }) {
     const rule = HasExact ? intentionLink(dc, source, destination) : `${link(dc, 'intentions', 'create')}?source=${encodeURIComponent(source)}&destination=${encodeURIComponent(destination)}`;
     return [
       sign(worst(each)), h('a', { class: 'name', href: link(each.Datacenter || dc, 'services', each.Name) }, each.Name),
-      h('span', { class: 'said' }, HasPermissions ? 'some requests' : refused ? ['refused  ', h('a', { href: rule }, HasExact ? 'Change' : 'Allow')] : reasons[each.Source]),
+      h('span', { class: 'said' }, HasPermissions ? 'some requests' : refused ? ['denied  ', h('a', { href: rule }, HasExact ? 'Change' : 'Allow')] : reasons[each.Source]),
       h('span', { class: 'soft' }, [each.Datacenter && each.Datacenter !== dc && `in ${each.Datacenter}`, many(each.InstanceCount, 'instance')].filter(Boolean).join(', ')),
     ];
   }

@@ -46,7 +46,7 @@ export function traffic({ dc, name, signal, draw }) {
     /** @param side Upstreams or Downstreams */
     of: (side, other) => figures(found?.[side]?.[`${other.Name}.${space}.${other.Datacenter || dc}`]),
     view: () => (found || fault) && h('section', { class: 'traffic' }, h('h2', {}, 'Traffic'), fault
-      ? h('p', { class: 'soft' }, `No figures. ${fault}`)
-      : [figures(found.own), found.plots.length ? h('div', { class: 'plots' }, found.plots.map(plot => h('line-plot', plot))) : h('p', { class: 'soft' }, 'Nothing was measured lately.')]),
+      ? h('p', { class: 'soft' }, `No metrics. ${fault}`)
+      : [figures(found.own), found.plots.length ? h('div', { class: 'plots' }, found.plots.map(plot => h('line-plot', plot))) : h('p', { class: 'soft' }, 'No recent data.')]),
   };
 }

@@ -34,14 +34,14 @@ export function show(host, { dc, signal, names, before }) {
 
   function draw() {
     if (!all) return render(host, fault ? notice(fault.kind, fault.message, { needs: `service:read on "${name}", and node:read` }) : notice('loading'));
-    if (!all.length) return render(host, notice('missing', name, { title: 'No such service', help: 'Nothing is registered under this name, or your token may not read it.', action: h('a', { href: link(dc, 'services') }, 'All services') }));
+    if (!all.length) return render(host, notice('missing', name, { title: 'No such service', help: 'Nothing is registered under this name, or your token cannot read it.', action: h('a', { href: link(dc, 'services') }, 'All services') }));
     const tags = [...new Set(all.flatMap(item => item.Service.Tags ?? []))].sort(), more = Object.entries(others());
     render(host, part ? h('header', { key: 'head', class: 'head' }, h('h1', {}, name)) : filter.head(all),
       h('p', { class: 'below-head' },
         kind() && h('span', { class: 'soft' }, kind()),
         tags.map(tag => h('span', { class: 'tag' }, tag)),
         settings.dashboards.service && h('a', { href: dashboard(settings.dashboards.service), target: '_blank', rel: 'noreferrer' }, 'Dashboard')),
-      more.length > 0 && tabs('Parts of the service', link(dc, 'services', name), [['instances', 'Instances', count(all.length)], ...more.map(([id, [title]]) => [id, title])], part ? open : 'instances'),
+      more.length > 0 && tabs('Service sections', link(dc, 'services', name), [['instances', 'Instances', count(all.length)], ...more.map(([id, [title]]) => [id, title])], part ? open : 'instances'),
       part ? part.view() : instances());
   }
 

@@ -8,7 +8,7 @@ import { signIn, token } from '../core/session.js';
 import { recall, wear } from '../core/taste.js';
 import { rightsTable } from '../parts/rights-table.js';
 
-const ends = { going: 'is being taken back', back: 'taken back', late: 'not taken back: somebody has changed it since' };
+const ends = { going: 'undoing', back: 'undone', late: 'not undone: changed by another client' };
 
 export function show(host, { dc, signal }) {
   let self = null, trouble = '', rights = mine();
@@ -26,7 +26,7 @@ export function show(host, { dc, signal }) {
         delete self.SecretID;
       } catch (fault) {
         if (signal.aborted) return;
-        trouble = fault.kind === 'denied' ? 'The agent does not know this token, or it has expired.' : fault.kind === 'offline' ? fault.message : 'The token is sent with each request. This agent does not say whose it is.';
+        trouble = fault.kind === 'denied' ? 'The agent does not know this token, or it has expired.' : fault.kind === 'offline' ? fault.message : 'The token is sent with each request. This agent cannot identify it.';
       }
     }
     draw();
@@ -47,12 +47,12 @@ export function show(host, { dc, signal }) {
       h('h1', {}, 'Settings'),
       h('section', {}, h('h2', {}, 'Token'), token()
         ? [h('p', {}, self ? `Signed in: ${self.Description || self.AccessorID}.` : trouble || 'Signed in.'), h('button', { onclick: leave }, 'Sign out')]
-        : [h('p', { class: 'soft' }, settings.acl ? 'Without one you may do what everybody may.' : 'This agent asks for none.'),
+        : [h('p', { class: 'soft' }, settings.acl ? 'Without a token, you have anonymous permissions.' : 'This agent does not require a token.'),
           h('form', { class: 'line-form', onsubmit: enter }, h('input', { name: 'token', type: 'password', required: true, autocomplete: 'off', 'aria-label': 'Token' }), h('button', { class: 'main' }, 'Sign in'))],
-      h('p', { class: 'soft' }, 'It stays in the memory of your open tabs; closing the last one forgets it.', !isSecureContext && ' This connection is not encrypted: others on the way can read it.')),
-      settings.acl && h('section', {}, h('h2', {}, token() ? 'What it may do' : 'What you may do'), rights.view()),
-      h('section', {}, h('h2', {}, 'Look'), h('label', {}, 'Colours', h('select', { value: recall('theme') ?? '', onchange: event => wear(event.target.value || null) }, h('option', { value: '' }, 'as the system'), h('option', { value: 'light' }, 'light'), h('option', { value: 'dark' }, 'dark')))),
-      h('section', {}, h('h2', {}, 'Keys'), h('label', {}, h('input', { type: 'checkbox', checked: letters.on, onchange: event => { letters.on = event.target.checked; } }), 'Single letters do something: press ? for the list')),
+      h('p', { class: 'soft' }, 'It stays in the memory of your open tabs; closing the last one forgets it.', !isSecureContext && ' This connection is not encrypted: others on the network can read it.')),
+      settings.acl && h('section', {}, h('h2', {}, token() ? 'Permissions' : 'Your permissions'), rights.view()),
+      h('section', {}, h('h2', {}, 'Appearance'), h('label', {}, 'Theme', h('select', { value: recall('theme') ?? '', onchange: event => wear(event.target.value || null) }, h('option', { value: '' }, 'system'), h('option', { value: 'light' }, 'light'), h('option', { value: 'dark' }, 'dark')))),
+      h('section', {}, h('h2', {}, 'Shortcuts'), h('label', {}, h('input', { type: 'checkbox', checked: letters.on, onchange: event => { letters.on = event.target.checked; } }), 'Enable single-key shortcuts: press ? for the list')),
       h('section', {}, h('h2', {}, 'Changes from this tab'), changes.length ? h('ul', { class: 'changes-list' }, changes.map(change => h('li', {},
         h('span', { class: 'soft' }, new Date(change.time).toLocaleTimeString()), h('span', {}, change.words, ends[change.state] && ` – ${ends[change.state]}`, change.fault && ` – ${change.fault}`),
         change.undo && change.state === 'done' && h('button', { onclick: () => takeBack(change) }, 'Undo')))) : h('p', { class: 'soft' }, 'None yet.'))));
