@@ -48,10 +48,10 @@ internal static partial class Log
     [LoggerMessage(3013, LogLevel.Error, "failed to restore user snapshot: error={Error}")]
     public static partial void UserRestoreFailed(ILogger logger, string error);
 
-    [LoggerMessage(3014, LogLevel.Critical, "failed to apply committed entries, raft stops")]
+    [LoggerMessage(3014, LogLevel.Critical, "failed to apply committed entries, stopping raft")]
     public static partial void ApplyFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(3015, LogLevel.Critical, "raft loop failed, raft stops")]
+    [LoggerMessage(3015, LogLevel.Critical, "raft loop failed, stopping raft")]
     public static partial void LoopFailed(ILogger logger, Exception exception);
 
     [LoggerMessage(3016, LogLevel.Error, "leadership handler failed")]
@@ -78,7 +78,7 @@ internal static partial class Log
     [LoggerMessage(3024, LogLevel.Warning, "failed to contact quorum of nodes, stepping down")]
     public static partial void QuorumLost(ILogger logger);
 
-    [LoggerMessage(3025, LogLevel.Error, "the disk does not finish a write, handing leadership over")]
+    [LoggerMessage(3025, LogLevel.Error, "disk write is stalled, transferring leadership")]
     public static partial void DiskHangs(ILogger logger);
 
     [LoggerMessage(3026, LogLevel.Information, "added peer, starting replication: peer={Peer}")]
@@ -87,7 +87,7 @@ internal static partial class Log
     [LoggerMessage(3027, LogLevel.Information, "removed peer, stopping replication: peer={Peer} last-index={LastIndex}")]
     public static partial void PeerRemoved(ILogger logger, string peer, ulong lastIndex);
 
-    [LoggerMessage(3028, LogLevel.Warning, "the leader's log never held the state here, waiting for its snapshot: leader={Leader}")]
+    [LoggerMessage(3028, LogLevel.Warning, "local state is not in the leader's log, waiting for the leader's snapshot: leader={Leader}")]
     public static partial void Estranged(ILogger logger, string leader);
 
     [LoggerMessage(3018, LogLevel.Information, "recovered from peers.json: index={Index} servers={Servers}")]
@@ -114,7 +114,7 @@ internal static partial class Log
     [LoggerMessage(3106, LogLevel.Error, "failed to decode incoming command: remote={Remote} error={Error}")]
     public static partial void UndecodableRequest(ILogger logger, EndPoint remote, string error);
 
-    [LoggerMessage(3108, LogLevel.Error, "refused a server of another cluster: remote={Remote} error={Error}")]
+    [LoggerMessage(3108, LogLevel.Error, "rejected a server from another cluster: remote={Remote} error={Error}")]
     public static partial void ForeignPeer(ILogger logger, EndPoint remote, string error);
 
     [LoggerMessage(3107, LogLevel.Debug, "accepted connection: remote={Remote}")]

@@ -27,7 +27,7 @@ internal static partial class Log
     [LoggerMessage(6506, LogLevel.Information, "memberlist: Suspect {Name} has failed, no acks received: address={Address}")]
     public static partial void Suspected(ILogger logger, string name, string address);
 
-    [LoggerMessage(6507, LogLevel.Warning, "memberlist: Refuting an accusation of this node")]
+    [LoggerMessage(6507, LogLevel.Warning, "memberlist: Refuting a suspect or dead message about this node")]
     public static partial void Refuted(ILogger logger);
 
     [LoggerMessage(6508, LogLevel.Debug, "memberlist: Dropped a packet: reason={Reason} from={From}")]
@@ -36,7 +36,7 @@ internal static partial class Log
     [LoggerMessage(6509, LogLevel.Debug, "memberlist: Stream failed: peer={Peer} error={Error}")]
     public static partial void StreamFailed(ILogger logger, IPEndPoint peer, string error);
 
-    [LoggerMessage(6510, LogLevel.Error, "serf: The pool knows another node of this name, this one has to stop: name={Name}")]
+    [LoggerMessage(6510, LogLevel.Error, "serf: Another node in the pool has this name, this node must shut down: name={Name}")]
     public static partial void NameLost(ILogger logger, string name);
 
     [LoggerMessage(6511, LogLevel.Information, "serf: Attempting re-join to previously known node: {Name} {Address}")]
@@ -48,7 +48,7 @@ internal static partial class Log
     [LoggerMessage(6513, LogLevel.Error, "serf: Failed to write the snapshot: path={Path} error={Error}")]
     public static partial void SnapshotFailed(ILogger logger, string path, string error);
 
-    [LoggerMessage(6514, LogLevel.Warning, "serf: Skipped unusable lines of the snapshot: path={Path} lines={Lines}")]
+    [LoggerMessage(6514, LogLevel.Warning, "serf: Skipped invalid snapshot lines: path={Path} lines={Lines}")]
     public static partial void SnapshotLinesSkipped(ILogger logger, string path, int lines);
 
     [LoggerMessage(6515, LogLevel.Information, "memberlist: Node is up: name={Name} bind={Bind} advertise={Advertise}")]
@@ -76,9 +76,9 @@ internal static partial class Log
     [LoggerMessage(6518, LogLevel.Warning, "serf: Member is advertising a malformed reconnect timeout: rc_tm={Text}")]
     public static partial void MalformedForgetTag(ILogger logger, string text);
 
-    [LoggerMessage(6516, LogLevel.Error, "memberlist: The loop of a gossip node failed")]
+    [LoggerMessage(6516, LogLevel.Error, "memberlist: Gossip node loop failed")]
     public static partial void LoopFailed(ILogger logger, Exception exception);
 
-    [LoggerMessage(6519, LogLevel.Warning, "serf: Events wait too long and the oldest are lost: dropped={Count}")]
+    [LoggerMessage(6519, LogLevel.Warning, "serf: event queue is full, dropping oldest events: dropped={Count}")]
     public static partial void EventsDropped(ILogger logger, long count);
 }

@@ -13,7 +13,7 @@ internal static partial class Log
     [LoggerMessage(6301, LogLevel.Information, "batched datagram calls are not available, using one call per datagram: reason={Reason}")]
     public static partial void DatagramBatchingUnavailable(ILogger logger, string reason);
 
-    [LoggerMessage(6302, LogLevel.Information, "datagram receive buffer is smaller than asked for: wanted={Wanted} granted={Granted}")]
+    [LoggerMessage(6302, LogLevel.Information, "datagram receive buffer is smaller than requested: wanted={Wanted} granted={Granted}")]
     public static partial void DatagramReceiveBufferSmall(ILogger logger, int wanted, int granted);
 
     [LoggerMessage(6303, LogLevel.Debug, "datagram socket error ignored: address={Address} error={Error}")]

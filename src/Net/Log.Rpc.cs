@@ -12,16 +12,16 @@ internal static partial class RpcLog
     [LoggerMessage(6201, LogLevel.Error, "RPC method failed unexpectedly: method={Method} from={Remote}")]
     public static partial void MethodDefect(ILogger logger, string method, IPEndPoint remote, Exception exception);
 
-    [LoggerMessage(6202, LogLevel.Warning, "RPC requests refused, too many are running: refused={Refused} limit={Limit} from={Remote}")]
+    [LoggerMessage(6202, LogLevel.Warning, "RPC requests rejected, too many in flight: refused={Refused} limit={Limit} from={Remote}")]
     public static partial void Overloaded(ILogger logger, long refused, int limit, IPEndPoint remote);
 
     [LoggerMessage(6203, LogLevel.Debug, "RPC stream closed: reason={Reason} from={Remote}")]
     public static partial void StreamClosed(ILogger logger, string reason, IPEndPoint remote);
 
-    [LoggerMessage(6204, LogLevel.Information, "RPC server drains: streams={Streams} running={Running}")]
+    [LoggerMessage(6204, LogLevel.Information, "RPC server is draining: streams={Streams} running={Running}")]
     public static partial void Draining(ILogger logger, int streams, int running);
 
-    [LoggerMessage(6205, LogLevel.Warning, "RPC calls cut off at the end of the drain time: running={Running}")]
+    [LoggerMessage(6205, LogLevel.Warning, "RPCs aborted after the drain timeout: running={Running}")]
     public static partial void DrainCutOff(ILogger logger, int running);
 
     [LoggerMessage(6206, LogLevel.Error, "RPC stream failed unexpectedly: from={Remote}")]

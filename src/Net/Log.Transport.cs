@@ -10,13 +10,13 @@ internal static partial class TransportLog
     [LoggerMessage(6000, LogLevel.Information, "Listening: address={Address}")]
     public static partial void Listening(ILogger logger, IPEndPoint address);
 
-    [LoggerMessage(6001, LogLevel.Warning, "Failed to accept connections, trying on: address={Address} error={Error}")]
+    [LoggerMessage(6001, LogLevel.Warning, "Failed to accept connections, will retry: address={Address} error={Error}")]
     public static partial void AcceptFailed(ILogger logger, IPEndPoint address, string error);
 
-    [LoggerMessage(6002, LogLevel.Warning, "Closed a connection of a source that has too many: from={From}")]
+    [LoggerMessage(6002, LogLevel.Warning, "Closed a connection, too many connections from this source: from={From}")]
     public static partial void OverLimit(ILogger logger, IPEndPoint from);
 
-    [LoggerMessage(6003, LogLevel.Warning, "Refused a connection: from={From} reason={Reason} byte={Mode}")]
+    [LoggerMessage(6003, LogLevel.Warning, "Rejected a connection: from={From} reason={Reason} byte={Mode}")]
     public static partial void Refused(ILogger logger, IPEndPoint from, string reason, byte mode);
 
     [LoggerMessage(6004, LogLevel.Warning, "TLS handshake failed: from={From} reason={Reason}")]
@@ -34,18 +34,18 @@ internal static partial class TransportLog
     [LoggerMessage(6008, LogLevel.Warning, "Only one of cert_file and key_file is set, no certificate is used")]
     public static partial void HalfKeyPair(ILogger logger);
 
-    [LoggerMessage(6009, LogLevel.Error, "Kept the TLS certificates in use, the new ones are not usable: error={Error}")]
+    [LoggerMessage(6009, LogLevel.Error, "New TLS certificates are unusable, keeping the current certificates: error={Error}")]
     public static partial void ReloadFailed(ILogger logger, string error);
 
     [LoggerMessage(6010, LogLevel.Warning,
-        "Few files may be open for a server, raise the hard limit (ulimit -Hn, LimitNOFILE): limit={Limit} for_clients={ForClients}")]
+        "Open file limit is low for a server, raise the hard limit (ulimit -Hn, LimitNOFILE): limit={Limit} for_clients={ForClients}")]
     public static partial void FewFiles(ILogger logger, int limit, int forClients);
 
     [LoggerMessage(6011, LogLevel.Warning,
-        "Nearly all files are open that may be, new clients wait or are refused until others leave: limit={Limit}")]
+        "Open file limit almost reached, new clients wait or are rejected until others disconnect: limit={Limit}")]
     public static partial void OutOfFiles(ILogger logger, int limit);
 
     [LoggerMessage(6012, LogLevel.Warning,
-        "The RSA key of the certificate is short, replace it by one with 2048 bits or more: file={File} bits={Bits}")]
+        "The certificate's RSA key is short, replace it with a key of at least 2048 bits: file={File} bits={Bits}")]
     public static partial void ShortKey(ILogger logger, string file, int bits);
 }

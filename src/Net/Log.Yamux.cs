@@ -9,20 +9,20 @@ internal static partial class YamuxLog
     [LoggerMessage(6100, LogLevel.Debug, "yamux: session ended: peer={Peer} reason={Reason}")]
     public static partial void Ended(ILogger logger, object? peer, string reason);
 
-    [LoggerMessage(6101, LogLevel.Error, "yamux: session refused: peer={Peer} reason={Reason}")]
+    [LoggerMessage(6101, LogLevel.Error, "yamux: session rejected: peer={Peer} reason={Reason}")]
     public static partial void Refused(ILogger logger, object? peer, string reason);
 
-    [LoggerMessage(6102, LogLevel.Error, "yamux: session overdue: peer={Peer} reason={Reason}")]
+    [LoggerMessage(6102, LogLevel.Error, "yamux: session timed out: peer={Peer} reason={Reason}")]
     public static partial void Overdue(ILogger logger, object? peer, string reason);
 
     [LoggerMessage(6103, LogLevel.Error, "yamux: session failed: peer={Peer}")]
     public static partial void Failed(ILogger logger, Exception exception, object? peer);
 
-    [LoggerMessage(6104, LogLevel.Warning, "yamux: stream refused, later ones are not reported: peer={Peer} stream={Id} reason={Reason}")]
+    [LoggerMessage(6104, LogLevel.Warning, "yamux: stream rejected, logged only once: peer={Peer} stream={Id} reason={Reason}")]
     public static partial void StreamRefused(ILogger logger, object? peer, uint id, string reason);
 
     [LoggerMessage(6105, LogLevel.Warning,
-        "yamux: too much is unread, resetting stream: peer={Peer} stream={Id} session_bytes={SessionBytes} all_bytes={AllBytes}")]
+        "yamux: too much unread data, resetting stream: peer={Peer} stream={Id} session_bytes={SessionBytes} all_bytes={AllBytes}")]
     public static partial void UnreadLimit(ILogger logger, object? peer, uint id, long sessionBytes, long allBytes);
 
     [LoggerMessage(6106, LogLevel.Warning, "yamux: stream not closed by the peer in time: peer={Peer} stream={Id}")]

@@ -23,6 +23,6 @@ internal static partial class StorageLog
     [LoggerMessage(4005, LogLevel.Warning, "ignoring unknown message type, upgrade to newer version: type={Type}")]
     public static partial void IgnoredCommand(ILogger logger, int type);
 
-    [LoggerMessage(4006, LogLevel.Warning, "restored a snapshot of a newer version in part: {Skipped}")]
+    [LoggerMessage(4006, LogLevel.Warning, "partially restored a snapshot from a newer version: {Skipped}")]
     public static partial void SkippedRecords(ILogger logger, string skipped);
 }

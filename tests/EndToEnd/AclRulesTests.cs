@@ -9,8 +9,8 @@ public sealed class AclRulesTests
     private const string Root = "11111111-2222-4333-8444-555555555555";
 
     [Theory]
-    [InlineData("/v1/acl/policy", "ACL policy has rules without effect")]
-    [InlineData("/v1/acl/create", "legacy ACL token has rules without effect")]
+    [InlineData("/v1/acl/policy", "ACL policy has rules that have no effect")]
+    [InlineData("/v1/acl/create", "legacy ACL token has rules that have no effect")]
     public async Task Duplicate_keys_are_rejected_and_unknown_keys_are_reported(string route, string logLine)
     {
         using Agent agent = await Agent.StartAsync(new AgentOptions

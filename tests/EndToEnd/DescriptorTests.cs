@@ -21,11 +21,11 @@ public sealed class DescriptorTests
         try
         {
             for (int i = 0; i < Files; i++) waiting.Add(await ConnectAsync(agent, query));
-            await Until.True(() => agent.Output.Text.Contains("Nearly all files are open", StringComparison.Ordinal), "the line about open files");
+            await Until.True(() => agent.Output.Text.Contains("Open file limit almost reached", StringComparison.Ordinal), "the line about open files");
             // This request uses a connection that was opened earlier.
             (await agent.Api.Put("/v1/kv/watched", "2")).Expect(200);
             await Until.True(() => waiting.Count(static socket => socket.Available > 0) > Files / 4, "the queries that were accepted to wake");
-            Assert.Single(agent.Output.Text.Split('\n'), static line => line.Contains("files are open", StringComparison.Ordinal));
+            Assert.Single(agent.Output.Text.Split('\n'), static line => line.Contains("file limit almost reached", StringComparison.Ordinal));
         }
         finally
         {

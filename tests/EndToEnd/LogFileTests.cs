@@ -37,7 +37,7 @@ public sealed class LogFileTests
             {
                 // Each request logs a line, and the first few still fit.
                 (await agent.Api.Put("/v1/kv/a", "1")).Expect(200);
-                return agent.Output.Contains("Log lines do not get through, trying again: sink=file");
+                return agent.Output.Contains("Failed to write log lines, will retry: sink=file");
             },
             "the log tells of it");
         (await agent.Api.Get("/v1/kv/while-full")).Expect(404);

@@ -75,7 +75,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
         var open = new List<RpcPeer>();
         for (int i = 0; i < 5; i++) open.Add(await PingedAsync(agent));
         await using (RpcPeer sixth = await RpcPeer.ConnectAsync(agent.ServerPort)) await sixth.ExpectSilentEndAsync();
-        await Until.True(() => agent.Output.Contains("Closed a connection of a source that has too many"), "the log line");
+        await Until.True(() => agent.Output.Contains("Closed a connection, too many connections from this source"), "the log line");
 
         File.WriteAllText(agent.ConfigFile, """{"limits":{"rpc_max_conns_per_client":6}}""");
         agent.Send(Signal.Hangup);
@@ -177,7 +177,7 @@ public sealed class RpcPortTests(RpcPortTests.PortAgent shared) : IClassFixture<
         long grown = agent.ResidentBytes - before;
         Assert.True(grown < 100 * Megabyte, $"grown by {grown / Megabyte} MB");
         Assert.True(longest < TimeSpan.FromSeconds(5), $"a ping took {longest.TotalSeconds:F1} s");
-        await Until.True(() => agent.Output.Contains("yamux: stream refused"), "the log line");
+        await Until.True(() => agent.Output.Contains("yamux: stream rejected"), "the log line");
         flood.Abort();
         await draining;
         await other.PingAsync();

@@ -129,33 +129,33 @@ internal static partial class LogAgent
     [LoggerMessage(5641, LogLevel.Warning, "Syncing node info failed.: node={Node} error={Error}")]
     public static partial void NodeInfoRefused(this ILogger logger, string node, string error);
 
-    [LoggerMessage(5643, LogLevel.Warning, "service file was damaged, restored from its copy: service={ServiceId}")]
+    [LoggerMessage(5643, LogLevel.Warning, "service file was damaged, restored from its backup: service={ServiceId}")]
     public static partial void ServiceFileMended(this ILogger logger, string serviceId);
 
-    [LoggerMessage(5644, LogLevel.Warning, "check file was damaged, restored from its copy: check={CheckId}")]
+    [LoggerMessage(5644, LogLevel.Warning, "check file was damaged, restored from its backup: check={CheckId}")]
     public static partial void CheckFileMended(this ILogger logger, string checkId);
 
-    [LoggerMessage(5645, LogLevel.Warning, "could not keep a copy of a registration: file={File} error={Error}")]
+    [LoggerMessage(5645, LogLevel.Warning, "failed to back up a registration: file={File} error={Error}")]
     public static partial void CopyNotKept(this ILogger logger, string file, string error);
 
-    [LoggerMessage(5646, LogLevel.Warning, "check goes on under another ID: check={CheckId} new_id={NewId} error={Error}")]
+    [LoggerMessage(5646, LogLevel.Warning, "check was assigned a new ID: check={CheckId} new_id={NewId} error={Error}")]
     public static partial void CheckRenamed(this ILogger logger, string checkId, string newId, string error);
 
     [LoggerMessage(5647, LogLevel.Error, "failed to remove service file: service={ServiceId} error={Error}")]
     public static partial void ServiceFileNotRemoved(this ILogger logger, string serviceId, string error);
 
     [LoggerMessage(5648, LogLevel.Warning,
-        "The TLS certificate expires soon, replace the file and it is taken over: file={File} expires={Expires} time_left={Left}")]
+        "The TLS certificate expires soon, replace the file to reload it: file={File} expires={Expires} time_left={Left}")]
     public static partial void CertificateExpiresSoon(this ILogger logger, string file, DateTime expires, TimeSpan left);
 
     [LoggerMessage(5649, LogLevel.Error,
-        "The TLS certificate has expired, replace the file and it is taken over: file={File} expired={Expired}")]
+        "The TLS certificate has expired, replace the file to reload it: file={File} expired={Expired}")]
     public static partial void CertificateExpired(this ILogger logger, string file, DateTime expired);
 
-    [LoggerMessage(5650, LogLevel.Warning, "could not get the central settings of a service: service={ServiceId} error={Error}")]
+    [LoggerMessage(5650, LogLevel.Warning, "failed to fetch central service config: service={ServiceId} error={Error}")]
     public static partial void SettingsUnknown(this ILogger logger, string serviceId, string error);
 
-    [LoggerMessage(5651, LogLevel.Warning, "could not keep the central settings of a service: service={ServiceId} error={Error}")]
+    [LoggerMessage(5651, LogLevel.Warning, "failed to persist central service config: service={ServiceId} error={Error}")]
     public static partial void SettingsNotKept(this ILogger logger, string serviceId, string error);
 
     [LoggerMessage(5652, LogLevel.Error, "no ports available to expose check: check={CheckId}")]

@@ -23,7 +23,7 @@ internal static partial class LogChecks
     [LoggerMessage(5704, LogLevel.Warning, "check has interval below minimum: check={CheckId} minimum_interval={Minimum}")]
     public static partial void CheckIntervalTooShort(this ILogger logger, string checkId, string minimum);
 
-    [LoggerMessage(5705, LogLevel.Error, "Check failed in an unforeseen way: check={CheckId}")]
+    [LoggerMessage(5705, LogLevel.Error, "Check failed unexpectedly: check={CheckId}")]
     public static partial void CheckFailedUnexpectedly(this ILogger logger, Exception fault, string checkId);
 
     [LoggerMessage(5706, LogLevel.Warning, "Check missed TTL, is now critical: check={CheckId}")]

@@ -26,6 +26,6 @@ internal static partial class DatacenterLog
     [LoggerMessage(5506, LogLevel.Debug, "Rebalanced servers, new active server: number_of_servers={Count} active_server={Server}")]
     public static partial void Rebalanced(ILogger logger, int count, RpcServerAddress server);
 
-    [LoggerMessage(5507, LogLevel.Information, "datacenter can be reached again: datacenter={Datacenter}")]
+    [LoggerMessage(5507, LogLevel.Information, "datacenter is reachable again: datacenter={Datacenter}")]
     public static partial void Back(ILogger logger, string datacenter);
 }

@@ -51,7 +51,7 @@ internal static partial class DnsLog
     [LoggerMessage(5908, LogLevel.Warning, "Failed to parse TTL for prepared query , ignoring: ttl={Ttl} prepared_query={Query}")]
     public static partial void InvalidTtl(ILogger logger, string ttl, string query);
 
-    [LoggerMessage(5909, LogLevel.Warning, "no answer for a name of the domain: name={Name} error={Error}")]
+    [LoggerMessage(5909, LogLevel.Warning, "failed to resolve a name in the Consul domain: name={Name} error={Error}")]
     public static partial void ReadFailed(ILogger logger, string name, string error);
 
     [LoggerMessage(5910, LogLevel.Debug, "recursor enabled")]
@@ -70,9 +70,9 @@ internal static partial class DnsLog
     public static partial void AllRecursorsFailed(ILogger logger, string question);
 
     [LoggerMessage(5915, LogLevel.Warning,
-        "questions come faster than they can be answered, the oldest are dropped: address={Address} dropped={Dropped}")]
+        "DNS query queue is full, dropping oldest queries: address={Address} dropped={Dropped}")]
     public static partial void Shedding(ILogger logger, IPEndPoint address, long dropped);
 
-    [LoggerMessage(5916, LogLevel.Error, "DNS question failed: client={Client}")]
+    [LoggerMessage(5916, LogLevel.Error, "DNS query failed: client={Client}")]
     public static partial void Broken(ILogger logger, Exception fault, string client);
 }

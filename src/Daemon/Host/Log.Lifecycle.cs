@@ -86,7 +86,7 @@ internal static partial class LogLifecycle
     [LoggerMessage(5038, LogLevel.Information, "Try: {Command}")]
     public static partial void TryCommand(this ILogger logger, string command);
 
-    [LoggerMessage(5030, LogLevel.Information, "Memory for data is limited, by the container or DOTNET_GCHeapHardLimit: limit={MiB}MiB")]
+    [LoggerMessage(5030, LogLevel.Information, "Heap size is limited by the container or DOTNET_GCHeapHardLimit: limit={MiB}MiB")]
     public static partial void MemoryLimited(this ILogger logger, long miB);
 
     [LoggerMessage(5320, LogLevel.Information, "Configuration files have changed, reloading")]

@@ -50,6 +50,6 @@ internal static partial class HttpLog
     public static partial void OutOfMemory(ILogger logger, string method, string url, string from, long bodyBytes, string error);
 
     [LoggerMessage(5207, LogLevel.Warning,
-        "Failed to accept a connection, trying again until it succeeds: address={Address} error={Error}")]
+        "Failed to accept a connection, will retry: address={Address} error={Error}")]
     public static partial void AcceptFailed(ILogger logger, EndPoint address, string error);
 }

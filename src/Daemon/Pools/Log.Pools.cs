@@ -6,7 +6,7 @@ namespace Consul.Fast.Daemon.Pools;
 /// <summary>Log messages for the gossip pools. Event IDs start at 5700.</summary>
 internal static partial class PoolLog
 {
-    [LoggerMessage(5700, LogLevel.Error, "Handling a gossip event failed: kind={Kind}")]
+    [LoggerMessage(5700, LogLevel.Error, "Failed to handle a gossip event: kind={Kind}")]
     public static partial void EventFailed(ILogger logger, string kind, Exception fault);
 
     [LoggerMessage(5701, LogLevel.Information, "adding server: server={Server}")]
@@ -62,17 +62,17 @@ internal static partial class PoolLog
     public static partial void Joined(ILogger logger, string pool, int count);
 
     [LoggerMessage(5718, LogLevel.Error,
-        "server of another cluster in the pool, it is ignored: server={Server} cluster={Cluster} expected={Expected}")]
+        "ignoring a server from another cluster in the gossip pool: server={Server} cluster={Cluster} expected={Expected}")]
     public static partial void ForeignServer(ILogger logger, string server, string cluster, string expected);
 
     [LoggerMessage(5719, LogLevel.Error, "failed to announce the cluster: cluster={Cluster}")]
     public static partial void ClusterNotAnnounced(ILogger logger, string cluster);
 
-    [LoggerMessage(5720, LogLevel.Error, "failed to keep the id of the cluster: path={Path} error={Error}")]
+    [LoggerMessage(5720, LogLevel.Error, "failed to persist the cluster ID: path={Path} error={Error}")]
     public static partial void ClusterIdNotKept(ILogger logger, string path, string error);
 
     [LoggerMessage(5721, LogLevel.Warning,
-        "server of the WAN pool has the name of this datacenter but is not in its LAN pool; another cluster may use the same name: "
+        "WAN pool server has this datacenter's name but is not in its LAN pool; another cluster may use the same name: "
         + "server={Server} datacenter={Datacenter}")]
     public static partial void Namesake(ILogger logger, string server, string datacenter);
 

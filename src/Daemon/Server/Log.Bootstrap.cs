@@ -34,6 +34,6 @@ internal static partial class BootstrapLog
     [LoggerMessage(5458, LogLevel.Error, "Failed to bootstrap cluster: error={Error}")]
     public static partial void BootstrapFailed(ILogger logger, string error);
 
-    [LoggerMessage(5459, LogLevel.Information, "stored the id of the cluster: cluster={Cluster}")]
+    [LoggerMessage(5459, LogLevel.Information, "stored the cluster ID: cluster={Cluster}")]
     public static partial void Named(ILogger logger, string cluster);
 }

@@ -84,7 +84,7 @@ internal static partial class ServerLog
     [LoggerMessage(5444, LogLevel.Error, "failed to transfer leadership: error={Error}")]
     public static partial void NotHandedOver(ILogger logger, string error);
 
-    [LoggerMessage(5445, LogLevel.Error, "the work of the leader failed, will retry")]
+    [LoggerMessage(5445, LogLevel.Error, "leader routine failed, will retry")]
     public static partial void LeaderWorkFailed(ILogger logger, Exception fault);
 
     [LoggerMessage(5480, LogLevel.Warning, "Removed Raft server: address={Address}")]
@@ -108,6 +108,6 @@ internal static partial class ServerLog
     [LoggerMessage(5431, LogLevel.Information, "snapshot restored: id={Id} index={Index}")]
     public static partial void SnapshotRestored(ILogger logger, string id, ulong index);
 
-    [LoggerMessage(5484, LogLevel.Error, "a server of the cluster demands access control, this one serves everybody: server={Server}")]
+    [LoggerMessage(5484, LogLevel.Error, "another server enforces ACLs, but this server allows all requests: server={Server}")]
     public static partial void AccessNotControlled(ILogger logger, string server);
 }

@@ -4,12 +4,12 @@ namespace Consul.Fast.Daemon.Telemetry;
 
 internal static partial class TelemetryLog
 {
-    [LoggerMessage(5780, LogLevel.Warning, "Log lines do not get through, trying again: sink={Sink} error={Error}")]
+    [LoggerMessage(5780, LogLevel.Warning, "Failed to write log lines, will retry: sink={Sink} error={Error}")]
     public static partial void LogSinkFailed(ILogger logger, string sink, string error);
 
-    [LoggerMessage(5781, LogLevel.Warning, "Metrics do not get through, trying again: sink={Sink} address={Address} error={Error}")]
+    [LoggerMessage(5781, LogLevel.Warning, "Failed to send metrics, will retry: sink={Sink} address={Address} error={Error}")]
     public static partial void MetricSinkFailed(ILogger logger, string sink, string address, string error);
 
-    [LoggerMessage(5782, LogLevel.Warning, "Telemetry gets through again, some was dropped: sink={Sink} lines={Lines}")]
+    [LoggerMessage(5782, LogLevel.Warning, "Telemetry delivery resumed, some lines were dropped: sink={Sink} lines={Lines}")]
     public static partial void SinkRecovered(ILogger logger, string sink, long lines);
 }

@@ -52,7 +52,7 @@ public sealed class CertificateWatchTests : IDisposable
         Assert.Equal(next.Thumbprint, tls.Cluster.Certificate!.Thumbprint);
         await LookAsync(times: 3);
         Assert.Equal(1, _takenOver);
-        Assert.DoesNotContain(_log.Lines, static line => line.Contains("not usable", StringComparison.Ordinal));
+        Assert.DoesNotContain(_log.Lines, static line => line.Contains("are unusable", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class CertificateWatchTests : IDisposable
         await LookAsync(times: 10);
         Assert.Equal(_first.Thumbprint, tls.Cluster.Certificate!.Thumbprint);
         Assert.Single(_log.Lines, static line => line.Contains(
-            "Kept the TLS certificates in use, the new ones are not usable", StringComparison.Ordinal));
+            "New TLS certificates are unusable, keeping the current certificates", StringComparison.Ordinal));
         _files.Write("cert.pem", good + "\n");
         await LookAsync(times: 3);
         Assert.Equal(1, _takenOver);

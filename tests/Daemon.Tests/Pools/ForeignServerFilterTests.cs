@@ -72,8 +72,8 @@ public sealed class ForeignServerFilterTests
         Assert.Equal([], Tell(MemberEventKind.Join, Of("s9", Theirs)));
         Assert.Equal(
             [
-                $"Error: server of another cluster in the pool, it is ignored: server=s1 cluster={Theirs} expected={Ours}",
-                $"Error: server of another cluster in the pool, it is ignored: server=s9 cluster={Theirs} expected={Ours}",
+                $"Error: ignoring a server from another cluster in the gossip pool: server=s1 cluster={Theirs} expected={Ours}",
+                $"Error: ignoring a server from another cluster in the gossip pool: server=s9 cluster={Theirs} expected={Ours}",
             ],
             _log.Lines);
         // A wiped server counts as a new server. Client events pass through unchanged.

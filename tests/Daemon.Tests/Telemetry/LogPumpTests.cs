@@ -45,8 +45,8 @@ public sealed class LogPumpTests
         await Eventually.TrueAsync(() => sink.IsFlowing, "the lines leave");
         for (int i = 0; i < 3; i++) reports.Report();
         await Eventually.TrueAsync(
-            () => output.Text.EndsWith("some was dropped: sink=out lines=5\n", StringComparison.Ordinal), "the log tells of the loss");
-        Assert.Equal(1, Count(output.Text, "some was dropped"));
+            () => output.Text.EndsWith("some lines were dropped: sink=out lines=5\n", StringComparison.Ordinal), "the log tells of the loss");
+        Assert.Equal(1, Count(output.Text, "some lines were dropped"));
         Assert.Equal(LogPump.LinesMax, Count(output.Text, "a line"));
     }
 

@@ -11,7 +11,7 @@ public sealed class DescriptorTests
     public async Task Agent_raises_its_descriptor_limit_to_the_hard_limit()
     {
         using Agent agent = Agent.Launch(new AgentOptions { Wrapper = ["prlimit", "--nofile=256:4096"] });
-        await Until.True(() => agent.Output.Contains("Few files may be open for a server"), "the warning that these are few");
+        await Until.True(() => agent.Output.Contains("Open file limit is low for a server"), "the warning that these are few");
         string limits = await File.ReadAllTextAsync($"/proc/{agent.ProcessId}/limits");
         Assert.Matches(@"Max open files\s+4096\s+4096", limits);
     }
@@ -28,7 +28,7 @@ public sealed class DescriptorTests
         try
         {
             for (int n = 0; n < Limit + 100; n++) peers.Add(await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Multiplexed));
-            await Until.True(() => agent.Output.Contains("Nearly all files are open"), "the log says why agents are refused");
+            await Until.True(() => agent.Output.Contains("Open file limit almost reached"), "the log says why agents are refused");
             (await agent.Api.Put("/v1/kv/k", "v")).Expect(200);
         }
         finally

@@ -37,7 +37,7 @@ public sealed class OpenFilesTests
         int asked = _table.Asked;
         await Eventually.TrueAsync(() => _table.Asked > asked + 3, "the acceptor looks for room");
         Assert.Equal(0, port.Acceptor.Connections);
-        Assert.Single(port.Logger.Lines, static line => line.Contains("Nearly all files are open"));
+        Assert.Single(port.Logger.Lines, static line => line.Contains("Open file limit almost reached"));
         _table.Next = 10;
         await port.Handlers.NextAsync();
     }
@@ -57,7 +57,7 @@ public sealed class OpenFilesTests
         using Socket server = await port.ConnectAsync((byte)ProtocolMode.Raft);
         (ProtocolMode mode, _) = await port.Handlers.NextAsync();
         Assert.Equal(ProtocolMode.Raft, mode);
-        Assert.Single(port.Logger.Lines, static line => line.Contains("Nearly all files are open"));
+        Assert.Single(port.Logger.Lines, static line => line.Contains("Open file limit almost reached"));
     }
 
     [Fact]

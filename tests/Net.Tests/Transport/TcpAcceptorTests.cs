@@ -15,7 +15,7 @@ public sealed class TcpAcceptorTests
         await port.Handlers.NextAsync();
         await port.Handlers.NextAsync();
         using (Socket third = await port.ConnectAsync()) await TestPort.ClosedAsync(third);
-        Assert.Contains(port.Logger.Lines, static line => line.Contains("has too many"));
+        Assert.Contains(port.Logger.Lines, static line => line.Contains("too many connections from this source"));
 
         port.Limiter.Limit = 3;
         using Socket fourth = await port.ConnectAsync(0);

@@ -79,7 +79,7 @@ public sealed class LimitTests
         await test.Peer.SendAsync(RawPeer.Data(1, new byte[200_000]), RawPeer.Data(3, new byte[200_000]));
         await test.Peer.ExpectAsync(FrameType.WindowUpdate, FrameFlags.Rst, 3, 0);
         Assert.Equal("connection reset", slower.Failure);
-        Assert.Contains(test.Logged, line => line.Contains("too much is unread", StringComparison.Ordinal));
+        Assert.Contains(test.Logged, line => line.Contains("too much unread data", StringComparison.Ordinal));
         await test.Peer.SendAsync(RawPeer.Data(5, "ok"u8));
         Assert.Equal("ok"u8.ToArray(), await good.ReceiveAsync(2));
         Assert.Equal(200_000, (await slow.ReceiveAsync(200_000)).Length);

@@ -18,7 +18,7 @@ internal static partial class CertificateLog
     [LoggerMessage(6423, LogLevel.Error, "No servers successfully responded to the {Kind} request: retry_in={Pause}")]
     public static partial void WillRetry(ILogger logger, string kind, TimeSpan pause);
 
-    [LoggerMessage(6424, LogLevel.Error, "certificate of the servers cannot be used: error=\"{Error}\"")]
+    [LoggerMessage(6424, LogLevel.Error, "cannot use the certificate issued by the servers: error=\"{Error}\"")]
     public static partial void NotUsable(ILogger logger, string error);
 
     [LoggerMessage(6425, LogLevel.Warning, "cannot find a server for the first certificate: error=\"{Error}\"")]
@@ -27,7 +27,7 @@ internal static partial class CertificateLog
     [LoggerMessage(6426, LogLevel.Warning, "agent's client certificate has expired")]
     public static partial void Expired(ILogger logger);
 
-    [LoggerMessage(6427, LogLevel.Warning, "cannot follow the agent's client certificate: error=\"{Error}\"")]
+    [LoggerMessage(6427, LogLevel.Warning, "failed to watch the agent's client certificate: error=\"{Error}\"")]
     public static partial void NotRenewed(ILogger logger, string error);
 
     [LoggerMessage(6428, LogLevel.Information, "retrieving initial agent auto configuration remotely")]

@@ -44,6 +44,6 @@ internal static partial class ExecutionLog
     [LoggerMessage(5672, LogLevel.Warning, "failed to end remote exec: error={Error}")]
     public static partial void NotEnded(ILogger logger, string error);
 
-    [LoggerMessage(5673, LogLevel.Error, "remote exec failed in an unforeseen way: id={Id}")]
+    [LoggerMessage(5673, LogLevel.Error, "remote exec failed unexpectedly: id={Id}")]
     public static partial void Broken(ILogger logger, Exception fault, string id);
 }

@@ -16,6 +16,6 @@ internal static partial class ViewLog
 
     [LoggerMessage(
         Level = LogLevel.Warning,
-        Message = "Server ended an unused streaming connection; without streaming health is followed by blocking queries: server={Server}")]
+        Message = "Server closed an unused streaming connection; without streaming, health uses blocking queries: server={Server}")]
     public static partial void NotOffered(ILogger logger, string server);
 }

@@ -41,9 +41,9 @@ internal static partial class AclLog
     [LoggerMessage(5951, LogLevel.Error, "error reaping expired ACL tokens: locality={Locality} error={Error}")]
     public static partial void ReapFailed(ILogger logger, string locality, string error);
 
-    [LoggerMessage(5952, LogLevel.Warning, "ACL policy has rules without effect: policy={Policy} warning={Warning}")]
+    [LoggerMessage(5952, LogLevel.Warning, "ACL policy has rules that have no effect: policy={Policy} warning={Warning}")]
     public static partial void PolicyRulesIgnored(ILogger logger, string policy, string warning);
 
-    [LoggerMessage(5953, LogLevel.Warning, "legacy ACL token has rules without effect: name={Name} warning={Warning}")]
+    [LoggerMessage(5953, LogLevel.Warning, "legacy ACL token has rules that have no effect: name={Name} warning={Warning}")]
     public static partial void TokenRulesIgnored(ILogger logger, string name, string warning);
 }

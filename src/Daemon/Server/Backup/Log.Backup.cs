@@ -5,16 +5,16 @@ namespace Consul.Fast.Daemon.Server.Backup;
 /// <summary>Log messages about scheduled snapshots.</summary>
 internal static partial class BackupLog
 {
-    [LoggerMessage(5310, LogLevel.Information, "scheduled snapshot saved and proven: path={Path} index={Index}")]
+    [LoggerMessage(5310, LogLevel.Information, "scheduled snapshot saved and verified: path={Path} index={Index}")]
     public static partial void Saved(ILogger logger, string path, ulong index);
 
-    [LoggerMessage(5311, LogLevel.Error, "scheduled snapshot failed, it will be tried again: path={Path} error={Error}")]
+    [LoggerMessage(5311, LogLevel.Error, "scheduled snapshot failed, will retry: path={Path} error={Error}")]
     public static partial void Failed(ILogger logger, string path, string error);
 
     [LoggerMessage(5312, LogLevel.Warning,
-        "scheduled snapshot can be restored, but not everything would be as it is: path={Path} fault={Fault}")]
+        "scheduled snapshot can be restored, but the restored state would differ: path={Path} fault={Fault}")]
     public static partial void Doubtful(ILogger logger, string path, string fault);
 
-    [LoggerMessage(5313, LogLevel.Warning, "old scheduled snapshots cannot be removed: path={Path} error={Error}")]
+    [LoggerMessage(5313, LogLevel.Warning, "failed to remove old scheduled snapshots: path={Path} error={Error}")]
     public static partial void NotPruned(ILogger logger, string path, string error);
 }

@@ -62,7 +62,7 @@ internal static partial class AutopilotLog
     [LoggerMessage(5468, LogLevel.Debug, "will not remove server as removal of a majority or servers is not safe: id={Id}")]
     public static partial void KeptForMajority(ILogger logger, string id);
 
-    [LoggerMessage(5469, LogLevel.Error, "the work of autopilot failed, will retry")]
+    [LoggerMessage(5469, LogLevel.Error, "autopilot routine failed, will retry")]
     public static partial void WorkFailed(ILogger logger, Exception fault);
 
     [LoggerMessage(5470, LogLevel.Warning, "error getting server health from server: server={Server} error={Error}")]

@@ -6,9 +6,9 @@ namespace Consul.Fast.Daemon.Server.Recovery;
 internal static partial class RecoveryLog
 {
     [LoggerMessage(5300, LogLevel.Warning,
-        "an operator gives up the servers that are lost; the cluster goes on without them: lost=\"{Lost}\"")]
+        "operator started a recovery; the cluster continues without the lost servers: lost=\"{Lost}\"")]
     public static partial void Recovering(ILogger logger, string lost);
 
-    [LoggerMessage(5301, LogLevel.Warning, "the cluster goes on under another id: leader={Node}")]
+    [LoggerMessage(5301, LogLevel.Warning, "cluster recovered with a new cluster ID: leader={Node}")]
     public static partial void Recovered(ILogger logger, string node);
 }

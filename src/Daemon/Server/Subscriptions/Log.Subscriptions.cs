@@ -11,7 +11,7 @@ internal static partial class SubscriptionLog
     [LoggerMessage(5474, LogLevel.Warning, "closed a gRPC connection that does not speak HTTP/2: conn=from={Peer}")]
     public static partial void NoHttp2(ILogger logger, EndPoint peer);
 
-    [LoggerMessage(5476, LogLevel.Warning, "closed a gRPC connection that breaks the rules of HTTP/2: conn=from={Peer} error={Fault}")]
+    [LoggerMessage(5476, LogLevel.Warning, "closed a gRPC connection after an HTTP/2 protocol error: conn=from={Peer} error={Fault}")]
     public static partial void BadPeer(ILogger logger, EndPoint peer, string fault);
 
     [LoggerMessage(5475, LogLevel.Error, "a subscription failed")]

@@ -11,7 +11,7 @@ internal static partial class ProxyLog
     [LoggerMessage(6401, LogLevel.Information, "Parsed TLS identity: identity=\"{Identity}\"")]
     public static partial void Identity(ILogger logger, string identity);
 
-    [LoggerMessage(6402, LogLevel.Error, "cannot follow the agent, will retry: path={Path} error=\"{Error}\"")]
+    [LoggerMessage(6402, LogLevel.Error, "failed to watch the agent, will retry: path={Path} error=\"{Error}\"")]
     public static partial void NotFollowed(ILogger logger, string path, string error);
 
     [LoggerMessage(6403, LogLevel.Information, "Starting listener: listener=\"{Name}\" bind_addr={Address}")]
