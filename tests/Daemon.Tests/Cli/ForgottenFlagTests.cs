@@ -8,10 +8,10 @@ public sealed class ForgottenFlagTests
     [InlineData("kv put -session=s k v", "Error! Cannot specify -session without -acquire or -release!")]
     [InlineData("kv put -cas -acquire -session=s k v", "Error! Only one of -cas, -acquire and -release may be given")]
     [InlineData("services register -meta=a=b -tag=c web.json", "Service registration requires arguments or flags, not both: -meta, -tag")]
-    [InlineData("services register -port=80", "Service registration requires -name beside -port.")]
-    [InlineData("services register web.json -name=x", "Flags go before the arguments, but -name=x stands behind them")]
+    [InlineData("services register -port=80", "Service registration requires -name in addition to -port.")]
+    [InlineData("services register web.json -name=x", "Flags must come before the arguments, but -name=x comes after them")]
     [InlineData("services deregister -id=x web.json", "Service deregistration requires arguments or -id, not both.")]
-    [InlineData("kv get k -recurse", "Flags go before the arguments, but -recurse stands behind them")]
+    [InlineData("kv get k -recurse", "Flags must come before the arguments, but -recurse comes after them")]
     public async Task Flag_without_effect_is_rejected(string line, string expected)
     {
         using var agent = new StubAgent { Otherwise = (200, "true") };
@@ -34,7 +34,7 @@ public sealed class ForgottenFlagTests
         string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-services-").FullName, "a.json");
         await File.WriteAllTextAsync(file, """{"check":{"name":"c","ttl":"1m"}}""");
         using var agent = new StubAgent();
-        Assert.Equal(new CliRun(0, "", "No service is defined in what was given, so nothing was registered.\n"), await agent.Run("services", "register", file));
+        Assert.Equal(new CliRun(0, "", "No service is defined in the given files, so nothing was registered.\n"), await agent.Run("services", "register", file));
         Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);
     }
 }

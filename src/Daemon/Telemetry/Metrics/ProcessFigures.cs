@@ -20,27 +20,27 @@ internal static partial class ProcessFigures
     public static void Append(StringBuilder text)
     {
         GCMemoryInfo heap = GC.GetGCMemoryInfo();
-        Append(text, "go_gc_duration_seconds", "Time that garbage collections stopped the process", "summary");
+        Append(text, "go_gc_duration_seconds", "GC pause duration in seconds", "summary");
         AppendValue(text, "go_gc_duration_seconds_sum", GC.GetTotalPauseDuration().TotalSeconds);
         AppendValue(text, "go_gc_duration_seconds_count", GC.CollectionCount(0));
-        Gauge(text, "go_goroutines", "Threads of the pool, and work that waits for one", WorkCount());
-        Gauge(text, "go_memstats_alloc_bytes", "Bytes that objects take", GC.GetTotalMemory(false));
-        Counter(text, "go_memstats_alloc_bytes_total", "Bytes that all objects took since the start", GC.GetTotalAllocatedBytes());
-        Gauge(text, "go_memstats_heap_alloc_bytes", "Bytes that objects take", GC.GetTotalMemory(false));
-        Gauge(text, "go_memstats_heap_idle_bytes", "Bytes of the heap without objects", heap.TotalCommittedBytes - heap.HeapSizeBytes);
-        Gauge(text, "go_memstats_heap_inuse_bytes", "Bytes of the heap with objects, gaps included", heap.HeapSizeBytes);
-        Gauge(text, "go_memstats_heap_sys_bytes", "Bytes of the heap", heap.TotalCommittedBytes);
-        Gauge(text, "go_memstats_sys_bytes", "Bytes of memory that the process has of the system", Environment.WorkingSet);
-        Gauge(text, "go_threads", "Threads of the system", Count(Threads));
-        Counter(text, "process_cpu_seconds_total", "Processor time in seconds", Environment.CpuUsage.TotalTime.TotalSeconds);
-        Gauge(text, "process_max_fds", "File descriptors that the process may have", Limit("Max open files"));
+        Gauge(text, "go_goroutines", "Thread pool threads plus queued work items", WorkCount());
+        Gauge(text, "go_memstats_alloc_bytes", "Bytes allocated to heap objects", GC.GetTotalMemory(false));
+        Counter(text, "go_memstats_alloc_bytes_total", "Total bytes allocated since startup", GC.GetTotalAllocatedBytes());
+        Gauge(text, "go_memstats_heap_alloc_bytes", "Bytes allocated to heap objects", GC.GetTotalMemory(false));
+        Gauge(text, "go_memstats_heap_idle_bytes", "Committed heap bytes not in use", heap.TotalCommittedBytes - heap.HeapSizeBytes);
+        Gauge(text, "go_memstats_heap_inuse_bytes", "Heap bytes in use, including fragmentation", heap.HeapSizeBytes);
+        Gauge(text, "go_memstats_heap_sys_bytes", "Committed heap bytes", heap.TotalCommittedBytes);
+        Gauge(text, "go_memstats_sys_bytes", "Working set of the process in bytes", Environment.WorkingSet);
+        Gauge(text, "go_threads", "Number of OS threads", Count(Threads));
+        Counter(text, "process_cpu_seconds_total", "CPU time in seconds", Environment.CpuUsage.TotalTime.TotalSeconds);
+        Gauge(text, "process_max_fds", "Maximum number of open file descriptors", Limit("Max open files"));
         Gauge(text, "process_open_fds", "File descriptors in use", OpenDescriptors());
         Gauge(text, "process_resident_memory_bytes", "Bytes of memory in use", Environment.WorkingSet);
-        Gauge(text, "process_start_time_seconds", "Start of the process in seconds since 1970",
+        Gauge(text, "process_start_time_seconds", "Process start time in seconds since 1970",
             OfProcess(static process => (process.StartTime.ToUniversalTime() - DateTime.UnixEpoch).TotalSeconds));
-        Gauge(text, "process_virtual_memory_bytes", "Bytes of address space in use",
+        Gauge(text, "process_virtual_memory_bytes", "Virtual memory size in bytes",
             OfProcess(static process => process.VirtualMemorySize64));
-        Gauge(text, "process_virtual_memory_max_bytes", "Bytes of address space that the process may have; -1 without a limit",
+        Gauge(text, "process_virtual_memory_max_bytes", "Maximum virtual memory size in bytes; -1 if unlimited",
             Limit("Max address space"));
     }
 
