@@ -15,7 +15,7 @@ public sealed class RecoverTests
         await group.HaveAsync("before", "1");
         CommandResult needless = await group.Running[0].Run("operator", "raft", "recover", "-give-up=s2");
         Assert.Equal(1, needless.Exit);
-        Assert.StartsWith("Nothing is to be recovered: ", needless.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Nothing to recover: ", needless.Error, StringComparison.Ordinal);
 
         Agent left = group.Running[0];
         Agent[] lost = [.. group.Running.Skip(1)];
@@ -28,7 +28,7 @@ public sealed class RecoverTests
         Assert.Contains("consul-fast operator raft recover", sick.Out, StringComparison.Ordinal);
         CommandResult asked = await left.Run("operator", "raft", "recover");
         Assert.Equal((1, "Nothing was changed. The lost servers are: s2 s3\n"), (asked.Exit, asked.Error));
-        Assert.Contains("s1 goes on alone", asked.Out, StringComparison.Ordinal);
+        Assert.Contains("s1 continues as the only server", asked.Out, StringComparison.Ordinal);
         Assert.Equal(1, (await left.Run("operator", "raft", "recover", "-give-up=s2")).Exit);
         Assert.Equal("\"\"", (await left.Api.Get("/v1/status/leader")).Text);
 

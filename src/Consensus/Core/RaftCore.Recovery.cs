@@ -12,7 +12,7 @@ internal sealed partial class RaftCore
     {
         if (Role == RaftRole.Shutdown) return RaftErrors.Shutdown;
         if (Role == RaftRole.Leader || HearsLeader(now, "")) return RaftErrors.HasLeader;
-        if (LastIndex == 0) return "there is no data to go on with";
+        if (LastIndex == 0) return "there is no Raft data to recover from";
         if (_install is not null || _held) return "a snapshot is being restored";
         _estranged = false;
         // Use a new term, so that no other server can have a different entry with the same index and term.

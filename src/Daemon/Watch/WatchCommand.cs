@@ -25,18 +25,18 @@ internal sealed class WatchCommand : ClientCommand
     public WatchCommand()
         : base(ClientFlagSets.Server)
     {
-        _type = Flags.String("type", "What to watch: key, keyprefix, services, nodes, service, checks or event.");
-        _key = Flags.String("key", "The key to watch. Only for the type key.");
-        _prefix = Flags.String("prefix", "The beginning of the keys to watch. Only for the type keyprefix.");
+        _type = Flags.String("type", "Watch type: key, keyprefix, services, nodes, service, checks or event.");
+        _key = Flags.String("key", "The key to watch. Only for -type=key.");
+        _prefix = Flags.String("prefix", "The key prefix to watch. Only for -type=keyprefix.");
         _service = Flags.String("service", "The service to watch. Required for the type service, optional for checks.");
-        _tags = Flags.Strings("tag", "A tag that instances of the service must have. Only for the type service. "
-            + "May be given several times.");
+        _tags = Flags.Strings("tag", "A tag that service instances must have. Only for -type=service. "
+            + "May be repeated.");
         _passingOnly = Flags.String("passingonly", "Whether only instances that pass all checks are shown: `true|false`. "
-            + "Only for the type service. The default is false.");
-        _state = Flags.String("state", "The state of the checks to watch. Only for the type checks.");
-        _name = Flags.String("name", "The name of the events to watch. Only for the type event.");
-        _filter = Flags.String("filter", "An expression that rows must match. Only for the types services, nodes, service and checks.");
-        _shell = Flags.Bool("shell", "Run the command by a shell; the variable SHELL can name another one.", value: true);
+            + "Only for -type=service. The default is false.");
+        _state = Flags.String("state", "The state of the checks to watch. Only for -type=checks.");
+        _name = Flags.String("name", "The name of the events to watch. Only for -type=event.");
+        _filter = Flags.String("filter", "Filter expression for the results. Only for the types services, nodes, service and checks.");
+        _shell = Flags.Bool("shell", "Run the command in a shell. Set SHELL to use a different shell.", value: true);
     }
 
     public override string Name => "watch";
@@ -48,11 +48,11 @@ internal sealed class WatchCommand : ClientCommand
     protected override string Usage => """
         Usage: consul watch [options] [child...]
 
-          Watches some of Consul's data. With a command, it is run with the data on
-          its standard input, now and after each change. Without one, the data is
-          printed and the watch ends.
+          Watches Consul data for changes. If a command is given, it runs with the
+          data on its standard input, initially and after each change. Otherwise,
+          the data is printed and the watch exits.
 
-          A type is required. Which other parameters there are depends on it.
+          A watch type is required. The other parameters depend on the type.
         """;
 
     /// <summary>All remaining arguments belong to the child command.</summary>

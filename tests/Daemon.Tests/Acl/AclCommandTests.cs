@@ -83,7 +83,7 @@ public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
     [InlineData("Error! Missing TOKEN argument", "set-agent-token", "default")]
     [InlineData("Error translating rules: Failed to parse rules: At 1:11: object expected closing RBRACE got: EOF", "translate-rules", "key \"a\" {")]
     [InlineData("Invalid access level for service resource: list", "explain", "service:list", "web")]
-    [InlineData("Missing NAME argument: key rules are for names", "explain", "key:read")]
+    [InlineData("Missing NAME argument: key rules require a name", "explain", "key:read")]
     public async Task Usage_errors_are_reported(string error, params string[] arguments) =>
         Assert.Equal(new CliRun(1, "", error + "\n"), await RunAsync(arguments));
 
@@ -100,7 +100,7 @@ public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
                key_prefix "app/" {"{"} policy = "read" {"}"}
                   in policy p1 ({AclFixture.PolicyId})
 
-            This rule in any policy of the token would allow it:
+            To allow access, add this rule to any of the token's policies:
                key "app/x" {"{"} policy = "write" {"}"}
 
             """,

@@ -99,7 +99,7 @@ public sealed class BenchCommandTests
         await client.GetStream().WriteAsync(s_answer);
 
         CliRun run = await running;
-        Assert.Equal((1, $"Error: a process ended during the run: there is no process {server.Id} on this machine\n"), (run.Exit, run.Error));
+        Assert.Equal((1, $"Error: a process exited during the run: there is no process {server.Id} on this machine\n"), (run.Exit, run.Error));
         Assert.Contains("answered  ", run.Out, StringComparison.Ordinal);
     }
 
@@ -131,7 +131,7 @@ public sealed class BenchCommandTests
         using TcpClient client = await AskedAsync(listener);
         await end.CancelAsync();
 
-        Assert.Equal([new("still no answer after the end", 1)], (await running).Failures);
+        Assert.Equal([new("no response by the end of the run", 1)], (await running).Failures);
     }
 
     [Fact]
@@ -176,15 +176,15 @@ public sealed class BenchCommandTests
         CliRun run = await agent.Run(
             "bench", $"-http-addr={silent.LocalEndpoint}", "-duration=100ms", "-connections=1", "-work=path", "-path=/v1/kv/a");
 
-        Assert.Equal((1, "Error: no request was answered before the time was over\n"), (run.Exit, run.Error));
+        Assert.Equal((1, "Error: no request completed within the benchmark duration\n"), (run.Exit, run.Error));
     }
 
     [Theory]
-    [InlineData("-work=dance", "Unknown work: dance (get, put or path)")]
-    [InlineData("-work=path", "-path names what to read, from /v1/ on, and goes with -work=path")]
+    [InlineData("-work=dance", "Unknown workload: dance (get, put or path)")]
+    [InlineData("-work=path", "-path and -work=path must be used together, and the path must start with /v1/")]
     [InlineData("-connections=0", "-connections must be from 1 to 10000, not 0")]
-    [InlineData("-pid=one", "-pid takes numbers of processes with commas between them, not \"one\"")]
-    [InlineData("-duration=0s", "-duration must be above zero")]
+    [InlineData("-pid=one", "-pid must be a comma-separated list of process IDs, not \"one\"")]
+    [InlineData("-duration=0s", "-duration must be positive")]
     public async Task Invalid_flags_are_rejected_before_any_request(string flag, string error)
     {
         using var agent = new StubAgent();

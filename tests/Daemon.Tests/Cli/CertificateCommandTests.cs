@@ -109,7 +109,7 @@ public sealed class CertificateCommandTests : IDisposable
             File.WriteAllText(AuthorityKey, form);
             CliRun run = await CliRun.Of("tls", "cert", "create", "-client", $"-ca={Authority}", $"-key={AuthorityKey}", $"-dc={_datacenter}");
             Assert.Equal(0, run.Exit);
-            Assert.StartsWith("==> WARNING: the authority ends before the certificate, at ", run.Error, StringComparison.Ordinal);
+            Assert.StartsWith("==> WARNING: the CA expires before the certificate, at ", run.Error, StringComparison.Ordinal);
         }
     }
 
@@ -132,7 +132,7 @@ public sealed class CertificateCommandTests : IDisposable
             ("-client -key=/none", "Error reading CA key: open /none: no such file or directory"),
             ($"-client -key={Authority}", "unknown PEM block type for signing key: CERTIFICATE"),
             ($"-client -key={otherKey}", "failed to create certificate: x509: provided PrivateKey doesn't match parent's PublicKey"),
-            ("-client -additional-ipaddress=zz", "-additional-ipaddress: \"zz\" is no IP address"),
+            ("-client -additional-ipaddress=zz", "-additional-ipaddress: \"zz\" is not an IP address"),
             ("-client -domain=corp.test -days=0", "-days must be between 1 and "),
             ("-client -domain=corp.test -additional-dnsname=evil.test", "x509: a root or intermediate certificate is not authorized to sign "
                 + "for this name: DNS name \"evil.test\" is not permitted by any constraint"),
@@ -148,7 +148,7 @@ public sealed class CertificateCommandTests : IDisposable
         }
 
         CliRun renewed = await CliRun.Of("tls", "cert", "renew", $"-ca={Authority}", $"-key={AuthorityKey}", Authority);
-        Assert.Equal((1, $"{Authority} is an authority; only the certificates that it signs can be renewed\n"), (renewed.Exit, renewed.Error));
+        Assert.Equal((1, $"{Authority} is a CA certificate; only the certificates that it signs can be renewed\n"), (renewed.Exit, renewed.Error));
         Assert.Equal(files, _folder.GetFiles().Length);
     }
 

@@ -33,9 +33,9 @@ public sealed class ClientSettingsTests
         string file = Path.Combine(Directory.CreateTempSubdirectory("consul-fast-token-").FullName, "token");
         await File.WriteAllTextAsync(file, token);
         Assert.Equal(
-            new CliRun(1, "", $"Error connecting to Consul agent: the ACL token has {expected}, which no token can have\n"), await agent.Run("info", $"-token={token}"));
+            new CliRun(1, "", $"Error connecting to Consul agent: the ACL token has {expected}, which is not valid in a token\n"), await agent.Run("info", $"-token={token}"));
         Assert.Equal(
-            new CliRun(1, "", $"Error connecting to Consul agent: the token in {file} has {expected}, which no token can have\n"),
+            new CliRun(1, "", $"Error connecting to Consul agent: the token in {file} has {expected}, which is not valid in a token\n"),
             await agent.Run("info", $"-token-file={file}"));
         Assert.Empty(agent.Requests);
         Directory.Delete(Path.GetDirectoryName(file)!, recursive: true);

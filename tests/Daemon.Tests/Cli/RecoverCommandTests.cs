@@ -9,7 +9,7 @@ public sealed class RecoverCommandTests
         [{"ID":"a","Node":"s1","Address":"10.0.0.1:8300","InRaft":true,"Voter":true,"Answers":true,
         "Report":{"LastIndex":70,"LastTerm":3,"LastContact":"1m2s"}},
         {"ID":"b","Node":"s2","Address":"10.0.0.2:8300","InRaft":true,"Voter":true,"Error":"dial tcp 10.0.0.2:8300: connect: no route to host"},
-        {"ID":"c","Node":"s3","Address":"10.0.0.3:8300","InRaft":true,"Voter":true,"Error":"no answer within 3 seconds"}]
+        {"ID":"c","Node":"s3","Address":"10.0.0.3:8300","InRaft":true,"Voter":true,"Error":"no reply within 3 seconds"}]
         """;
 
     [Theory]

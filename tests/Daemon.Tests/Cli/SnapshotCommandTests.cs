@@ -87,7 +87,7 @@ public sealed class SnapshotCommandTests
              keys       3
              index      1
 
-            The snapshot is whole and can be restored
+            The snapshot is intact and can be restored
 
             """, ""), await CliRun.Of("snapshot", "verify", await Archive()));
         CliRun run = await CliRun.Of("snapshot", "verify", await Archive([.. State(), 32, 0x80]));

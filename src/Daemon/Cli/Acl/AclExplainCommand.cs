@@ -76,14 +76,14 @@ internal sealed class AclExplainCommand : ClientCommand
         if (arguments.Length == 0) return $"Missing RESOURCE:LEVEL argument, {Example}";
         if (TooMany(arguments, 2) is { } tooMany) return tooMany;
         string[] words = arguments[0].Split(':');
-        if (words.Length != 2) return $"Invalid question {GoText.Quote(arguments[0])}: give a resource and a level, {Example}";
+        if (words.Length != 2) return $"Invalid argument {GoText.Quote(arguments[0])}: specify a resource and an access level, {Example}";
         if (AclQuestions.ResourceOf(words[0]) is not { } found) return $"Invalid ACL resource requested: {GoText.Quote(words[0])}";
         (resource, level) = (found, AccessLevels.Parse(words[1]));
         if (level is AccessLevel.None or AccessLevel.Deny || (level == AccessLevel.List && found != AccessResource.Key))
             return $"Invalid access level for {words[0]} resource: {words[1]}";
         bool hasName = found is not (AccessResource.Acl or AccessResource.Keyring or AccessResource.Operator);
-        if (hasName && arguments.Length == 1) return $"Missing NAME argument: {words[0]} rules are for names";
-        if (!hasName && arguments.Length == 2) return $"Too many arguments: {words[0]} rules have no names";
+        if (hasName && arguments.Length == 1) return $"Missing NAME argument: {words[0]} rules require a name";
+        if (!hasName && arguments.Length == 2) return $"Too many arguments: {words[0]} rules do not take a name";
         question = new AclQuestion(words[0], arguments.ElementAtOrDefault(1) ?? "", words[1]);
         return null;
     }
@@ -106,6 +106,6 @@ internal sealed class AclExplainCommand : ClientCommand
         if (names is [var only]) return (only, null);
         Reply self = await client.GetAsync("/v1/agent/self");
         return self.TryRead(static root => root.Field("Config").Text("Datacenter"), out string? own, out _)
-            ? (own, null) : (null, $"There are several datacenters: name one with -datacenter ({string.Join(", ", names)})");
+            ? (own, null) : (null, $"There are multiple datacenters: specify one with -datacenter ({string.Join(", ", names)})");
     }
 }

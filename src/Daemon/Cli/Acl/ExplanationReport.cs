@@ -22,15 +22,15 @@ internal sealed record ExplanationReport(
         text.Append($"Token:       {Token.AccessorId}{description}\n");
         text.Append($"Question:    {Question.Resource}:{Question.Access}{name} in {Datacenter}\n");
         text.Append($"Answer:      {(Explained.IsAllowed ? "allowed" : "denied")}\n\n");
-        if (Explained.Rules.Count == 0) text.Append($"No rule of the token matches, so the default policy decides: {DefaultPolicy}\n");
+        if (Explained.Rules.Count == 0) text.Append($"No token rule matches, so the default policy applies: {DefaultPolicy}\n");
         else text.Append("Decided by:\n");
         foreach (DecidingRule rule in Explained.Rules) text.Append($"   {rule.Text}\n      in {rule.Origin}\n");
-        if (Ignored.Count > 0) text.Append("\nWithout a say:\n");
+        if (Ignored.Count > 0) text.Append("\nNot applicable in this datacenter:\n");
         foreach (string ignored in Ignored) text.Append($"   {ignored}\n");
         if (Explained.IsAllowed) return text.ToString().TrimEnd('\n');
         text.Append(Explained.Remedy is { } remedy
-            ? $"\nThis rule in any policy of the token would allow it:\n   {remedy}"
-            : "\nNo further rule can allow it: a denial counts more than any other rule for the same name, so it has to be changed.");
+            ? $"\nTo allow access, add this rule to any of the token's policies:\n   {remedy}"
+            : "\nAdding a rule cannot allow access: deny takes precedence over other rules for the same name. Change the deny rule.");
         return text.ToString();
     }
 

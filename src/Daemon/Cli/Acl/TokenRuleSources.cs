@@ -50,7 +50,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
             return $"Error reading policy \"{link.Id}\": {error}";
         string origin = $"policy {policy.Name} ({policy.Id}){by}";
         if (IdentityRules.IsGoodIn(policy.Datacenters, datacenter)) return Add(origin, policy.Rules);
-        Ignored.Add($"{origin}: good in {string.Join(", ", policy.Datacenters!)} only");
+        Ignored.Add($"{origin}: valid in {string.Join(", ", policy.Datacenters!)} only");
         return null;
     }
 
@@ -62,7 +62,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
             if (!_seen.Add(origin)) continue;
             if (IdentityRules.IsGoodIn(service.Datacenters, datacenter))
                 _found.Add(new RuleSource(origin, IdentityRules.OfService(service.ServiceName)));
-            else Ignored.Add($"{origin}: good in {string.Join(", ", service.Datacenters!)} only");
+            else Ignored.Add($"{origin}: valid in {string.Join(", ", service.Datacenters!)} only");
         }
 
         foreach (AclNodeIdentity node in nodes ?? [])
@@ -70,7 +70,7 @@ internal sealed class TokenRuleSources(ConsulClient client, string datacenter)
             string origin = $"node identity {node.NodeName}{by}";
             if (!_seen.Add(origin)) continue;
             if (node.Datacenter == datacenter) _found.Add(new RuleSource(origin, IdentityRules.OfNode(node.NodeName)));
-            else Ignored.Add($"{origin}: good in {node.Datacenter} only");
+            else Ignored.Add($"{origin}: valid in {node.Datacenter} only");
         }
     }
 

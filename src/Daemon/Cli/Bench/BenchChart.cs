@@ -31,7 +31,7 @@ internal static class BenchChart
         Add($" font-family=\"sans-serif\" font-size=\"12\">\n");
         Add($"<rect width=\"{Width}\" height=\"{Height}\" fill=\"white\"/>\n");
         double rate = latencies.Count / result.Elapsed.TotalSeconds;
-        Add($"<text x=\"{Left}\" y=\"28\" font-size=\"15\">{WebUtility.HtmlEncode(result.Plan.Title)}: {rate:N0} a second</text>\n");
+        Add($"<text x=\"{Left}\" y=\"28\" font-size=\"15\">{WebUtility.HtmlEncode(result.Plan.Title)}: {rate:N0} per second</text>\n");
         for (double power = low; power <= high; power++)
         {
             Add($"<path d=\"M{Left} {Y(power):F1}H{Width - Right}\" stroke=\"#ddd\"/>\n");

@@ -76,8 +76,8 @@ internal sealed class BenchCommand : ClientCommand
             (BenchResult result, string? lost) = await MeasureAsync(new BenchRun(plan), context, interrupts.Token);
             context.Out.WriteLine(_format.Value == "json" ? result.ToJson() : result.ToText());
             if (_chart.Value.Length > 0) await File.WriteAllTextAsync(_chart.Value, BenchChart.Draw(result), CancellationToken.None);
-            if (lost is not null) return context.Fail($"Error: a process ended during the run: {lost}");
-            if (result.Latencies.Count == 0) return context.Fail("Error: no request was answered before the time was over");
+            if (lost is not null) return context.Fail($"Error: a process exited during the run: {lost}");
+            if (result.Latencies.Count == 0) return context.Fail("Error: no request completed within the benchmark duration");
             return result.Failures.Count > 0 ? ExitCode.Error : ExitCode.Success;
         }
         catch (Exception away) when (away is IOException or SocketException or UnauthorizedAccessException)
@@ -86,7 +86,7 @@ internal sealed class BenchCommand : ClientCommand
         }
         catch (OperationCanceledException)
         {
-            return context.Fail("Error: interrupted before it began");
+            return context.Fail("Error: interrupted before the benchmark started");
         }
         finally
         {
@@ -98,7 +98,7 @@ internal sealed class BenchCommand : ClientCommand
     {
         Reply reply = await client.DeleteAsync($"/v1/kv/{folder}/", new QueryText().Add("recurse"));
         if (!reply.TryRead(static root => root.ToString(), out _, out string error))
-            context.Error.WriteLine($"The keys below {folder}/ are still there: {error}");
+            context.Error.WriteLine($"Failed to delete the keys under {folder}/: {error}");
     }
 
     private static string? OutOfRange(string name, long value, long min, long max) => value >= min && value <= max ? null
@@ -107,14 +107,14 @@ internal sealed class BenchCommand : ClientCommand
     private string? Fault(string[] arguments)
     {
         if (TooMany(arguments, 0) is { } many) return many;
-        if (_work.Value is not ("get" or "put" or "path")) return $"Unknown work: {_work.Value} (get, put or path)";
+        if (_work.Value is not ("get" or "put" or "path")) return $"Unknown workload: {_work.Value} (get, put or path)";
         if (_work.Value == "path" != _path.Value.StartsWith("/v1/", StringComparison.Ordinal))
-            return "-path names what to read, from /v1/ on, and goes with -work=path";
-        if (_path.Value.AsSpan().ContainsAnyExceptInRange('!', '~')) return "-path must be escaped as in a URL";
+            return "-path and -work=path must be used together, and the path must start with /v1/";
+        if (_path.Value.AsSpan().ContainsAnyExceptInRange('!', '~')) return "-path must be URL-encoded";
         if (_format.Value is not ("pretty" or "json")) return $"Unknown format: {_format.Value}";
-        if (_duration.Value <= 0) return "-duration must be above zero";
+        if (_duration.Value <= 0) return "-duration must be positive";
         if (ProcessIds().Contains(-1))
-            return $"-pid takes numbers of processes with commas between them, not {GoText.Quote(Processes)}";
+            return $"-pid must be a comma-separated list of process IDs, not {GoText.Quote(Processes)}";
         return OutOfRange("connections", _connections.Value, 1, ConnectionsMax) ?? OutOfRange("rate", _rate.Value, 0, 10_000_000)
             ?? OutOfRange("value-size", _valueSize.Value, 0, 512 * 1024);
     }

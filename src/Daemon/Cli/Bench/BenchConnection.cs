@@ -50,7 +50,7 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
     }
 
     private static ulong Number(ReadOnlySpan<byte> text) =>
-        Utf8Parser.TryParse(text, out ulong number, out _) ? number : throw new IOException("the server sent a number that is none");
+        Utf8Parser.TryParse(text, out ulong number, out _) ? number : throw new IOException("the server sent an invalid number");
 
     private static bool Is(ReadOnlySpan<byte> line, ReadOnlySpan<byte> name) =>
         line.Length > name.Length && Ascii.EqualsIgnoreCase(line[..name.Length], name);
@@ -62,7 +62,7 @@ internal sealed class BenchConnection(Stream stream) : IDisposable
             int end;
             while ((end = _buffer.AsSpan(_start, _end - _start).IndexOf("\r\n"u8)) < 0) await FillAsync(cancellation);
             if (!Utf8Parser.TryParse(_buffer.AsSpan(_start, end), out long length, out _, 'x'))
-                throw new IOException("the server sent a body in pieces without their lengths");
+                throw new IOException("the server sent a chunked body without chunk sizes");
             _start += end + 2;
             await SkipAsync(length + 2, cancellation);
             if (length == 0) return;

@@ -23,17 +23,17 @@ internal sealed record BenchResult(
     public string ToText()
     {
         var text = new StringBuilder();
-        string pace = Plan.Rate == 0 ? "as fast as possible" : Number($"at {Plan.Rate} a second");
+        string pace = Plan.Rate == 0 ? "as fast as possible" : Number($"at {Plan.Rate} per second");
         Line(Number($"{Plan.Title}, {Plan.Connections} connections, {pace}, {Elapsed.TotalSeconds:F1} s"));
         Line("");
-        Line(Number($"answered  {Latencies.Count} requests, {PerSecond:F0} a second"));
+        Line(Number($"answered  {Latencies.Count} requests, {PerSecond:F0} per second"));
         foreach ((string reason, long count) in Failures) Line(Number($"failed    {count} times: {reason}"));
         if (Latencies.Count == 0) return text.ToString().TrimEnd();
         foreach (double share in Shares) Line(Number($"p{share * 100,-8:0.##} {Milliseconds(Latencies.At(share))}"));
         Line($"longest   {Milliseconds(Latencies.Max)}");
-        if (ServerCpu is { } cpu) Line(Number($"server    {cpu.TotalMicroseconds / Latencies.Count:F1} us of CPU a request"));
+        if (ServerCpu is { } cpu) Line(Number($"server    {cpu.TotalMicroseconds / Latencies.Count:F1} us of CPU per request"));
         if (ServerMemory is { } bytes) Line(Number($"          {bytes / 1e6:F0} MB of memory"));
-        Line(Number($"client    {OwnCpu.TotalMicroseconds / Latencies.Count:F1} us of CPU a request"));
+        Line(Number($"client    {OwnCpu.TotalMicroseconds / Latencies.Count:F1} us of CPU per request"));
         return text.ToString().TrimEnd();
 
         void Line(string line) => text.Append(line).Append('\n');

@@ -9,7 +9,7 @@ namespace Consul.Fast.Daemon.Cli.Bench;
 /// </summary>
 internal sealed class BenchRun
 {
-    private const string Unanswered = "still no answer after the end";
+    private const string Unanswered = "no response by the end of the run";
 
     /// <summary>The delay before reconnecting after a connection fails.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromMilliseconds(100);

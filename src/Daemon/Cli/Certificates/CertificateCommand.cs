@@ -54,6 +54,6 @@ internal abstract class CertificateCommand : FlagCommand
     protected static void WarnOfEnd(SigningAuthority authority, long days, CommandContext context)
     {
         if (authority.NotAfter >= DateTime.UtcNow.AddDays(days)) return;
-        context.Error.WriteLine($"==> WARNING: the authority ends before the certificate, at {authority.NotAfter:u}");
+        context.Error.WriteLine($"==> WARNING: the CA expires before the certificate, at {authority.NotAfter:u}");
     }
 }

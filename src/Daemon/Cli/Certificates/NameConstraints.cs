@@ -61,7 +61,7 @@ internal static class NameConstraints
         }
         catch (AsnContentException fault)
         {
-            throw new CertificateException($"the name constraints of the authority cannot be read: {fault.Message}");
+            throw new CertificateException($"failed to read the CA's name constraints: {fault.Message}");
         }
     }
 }

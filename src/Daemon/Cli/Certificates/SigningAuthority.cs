@@ -87,7 +87,7 @@ internal sealed class SigningAuthority : IDisposable
     {
         if (NotAfter <= DateTime.UtcNow)
         {
-            throw new CertificateException($"x509: certificate has expired or is not yet valid: the authority ended at {NotAfter:u}");
+            throw new CertificateException($"x509: certificate has expired or is not yet valid: the CA expired at {NotAfter:u}");
         }
 
         if (NameConstraints.Refused(_certificate, naming.DnsNames) is { } refused)

@@ -54,7 +54,7 @@ internal sealed class TlsCaCreateCommand : CertificateCommand
         string identity = _clusterId.Value.Length == 0 ? "" : $"spiffe://{_clusterId.Value}.{_domain.Value}".ToLowerInvariant();
         if (identity.Length > 0 && !Uri.TryCreate(identity, UriKind.Absolute, out _))
         {
-            throw new CertificateException($"-cluster-id: {identity} cannot be an identity");
+            throw new CertificateException($"-cluster-id: {identity} is not valid in a SPIFFE ID");
         }
 
         files.Save(SigningAuthority.Create(_commonName.Value, _days.Value == 0 ? DefaultDays : _days.Value, permitted, identity), context);

@@ -83,7 +83,7 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
         IPAddress[] own = _cli.Value ? [] : [IPAddress.Loopback];
         IEnumerable<IPAddress> addresses = _addresses.Value.Where(static text => text.Length > 0).Select(static text =>
             IPAddress.TryParse(text.Trim(), out IPAddress? address) ? address
-                : throw new CertificateException($"-additional-ipaddress: \"{text}\" is no IP address"));
+                : throw new CertificateException($"-additional-ipaddress: \"{text}\" is not an IP address"));
         string[] uses = kind switch
         {
             "server" => [CertificateNaming.ServerUse, CertificateNaming.ClientUse],

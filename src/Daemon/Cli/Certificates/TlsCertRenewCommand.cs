@@ -50,13 +50,13 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
 
     protected override void Make(string[] arguments, CommandContext context)
     {
-        if (arguments.Length != 1) throw new CertificateException("Please provide the file of one certificate to renew");
+        if (arguments.Length != 1) throw new CertificateException("Please provide exactly one certificate file to renew");
         string path = arguments[0];
         using X509Certificate2 old = SigningAuthority.ReadCertificate(
             CertificatePair.Read(path, "certificate"), $"failed to parse {path}: ");
         if (old.Extensions.OfType<X509BasicConstraintsExtension>().Any(static one => one.CertificateAuthority))
         {
-            throw new CertificateException($"{path} is an authority; only the certificates that it signs can be renewed");
+            throw new CertificateException($"{path} is a CA certificate; only the certificates that it signs can be renewed");
         }
 
         string name = path.EndsWith(Extension, StringComparison.Ordinal) ? path[..^Extension.Length] : path;
@@ -71,7 +71,7 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
     {
         string path = _oldKey.Value.Length > 0 ? _oldKey.Value : $"{name}-key{Extension}";
         SigningKey key = SigningKey.Read(CertificatePair.Read(path, "key"));
-        return key.BelongsTo(certificate) ? key : throw new CertificateException($"{path} is not the key of the certificate");
+        return key.BelongsTo(certificate) ? key : throw new CertificateException($"{path} does not match the certificate");
     }
 
     private static string WithoutNumber(string name)

@@ -39,21 +39,21 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
         Reply reply = await client.GetAsync("/v1/operator/servers");
-        if (!reply.TryRead(Read, out Server[]? servers, out string error)) return context.Fail($"Error looking at the servers: {error}");
+        if (!reply.TryRead(Read, out Server[]? servers, out string error)) return context.Fail($"Error querying the servers: {error}");
         Server[] lost = [.. servers.Where(static server => !server.Answers)];
         if (servers.FirstOrDefault(static server => server.Leader.Length > 0) is { } following)
         {
-            return context.Fail($"Nothing is to be recovered: {following.Name} knows a leader at {following.Leader}. "
-                + "If that one was lost just now, try again in ten seconds");
+            return context.Fail($"Nothing to recover: {following.Name} reports a leader at {following.Leader}. "
+                + "If that leader has just failed, try again in ten seconds");
         }
 
-        if (lost.Length == 0) return context.Fail("All servers answer: they elect a leader by themselves");
+        if (lost.Length == 0) return context.Fail("All servers are reachable and will elect a leader without recovery");
         context.Out.WriteLine(Describe(servers, lost));
         if (DescribePartitionRisk(lost) is { } warning) context.Out.WriteLine(warning);
         string given = _giveUp.Value;
         if (given.Length == 0)
         {
-            context.Out.WriteLine("To go on, type the names of the servers that are given up, with blanks between them:");
+            context.Out.WriteLine("To continue, type the names of the lost servers, separated by spaces:");
             given = await ReadLineAsync(context);
         }
 
@@ -63,7 +63,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         Reply done = await context.ShowAsync(client.PutAsync("/v1/operator/raft/recover", query), static () => "Waiting for a leader");
         if (!done.TryRead(static root => root.Text(), out string? leader, out string refused))
             return context.Fail($"Error recovering the cluster: {refused}");
-        context.Out.WriteLine($"{leader} leads, and the cluster takes writes again. Add servers until there are as many as before.");
+        context.Out.WriteLine($"{leader} is the leader, and the cluster accepts writes again. Add servers to restore its original size.");
         return ExitCode.Success;
     }
 
@@ -93,17 +93,17 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
         if (here.Length == 0) return TextTable.Columns(rows);
         Server first = here.OrderByDescending(static each => each.LastTerm).ThenByDescending(static each => each.LastIndex)
             .ThenBy(static each => each.Id, StringComparer.Ordinal).First();
-        string others = here.Length == 1 ? "" : $"\n  {Names([.. here.Where(each => each != first)], ", ")} join it again within seconds.";
+        string others = here.Length == 1 ? "" : $"\n  {Names([.. here.Where(each => each != first)], ", ")} will rejoin it within seconds.";
         return $"""
             {TextTable.Columns(rows)}
 
             What will happen:
-              {first.Name} goes on alone, with everything in its log.{others}
-              {Names(lost, ", ")}: given up for good. Make sure that none of them still runs anywhere.
+              {first.Name} continues as the only server, with its entire log.{others}
+              {Names(lost, ", ")}: permanently removed. Make sure that none of them is still running.
               Empty their data directories before they start again.
 
             What may be lost:
-              Writes that {first.Name} had not received, though they were acknowledged.
+              Acknowledged writes that {first.Name} had not received.
               Its last contact with a leader was {first.LastContact} ago.
 
             """.Replace("never ago", "before its last start", StringComparison.Ordinal);

@@ -53,7 +53,7 @@ internal sealed class SnapshotStatistics(SnapshotMeta meta, KvBreakdown? kv)
                 if (!reader.Failed) return prefix + reader.Consumed;
             }
 
-            if (!await FillAsync(state, cancellation)) throw new InvalidDataException($"the snapshot is cut or damaged at byte {_taken}");
+            if (!await FillAsync(state, cancellation)) throw new InvalidDataException($"snapshot truncated or damaged at byte {_taken}");
         }
     }
 

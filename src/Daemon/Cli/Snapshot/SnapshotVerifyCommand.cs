@@ -62,11 +62,11 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
 
         IReadOnlyList<string> faults = state.FindFaults(meta.Index);
         foreach (string warning in state.Warnings.Concat(faults.Take(ShownFaults))) output.WriteLine($"Warning: {warning}");
-        if (faults.Count > ShownFaults) output.WriteLine($"Warning: {faults.Count - ShownFaults} more of the kind");
+        if (faults.Count > ShownFaults) output.WriteLine($"Warning: {faults.Count - ShownFaults} more warnings are not shown");
         bool isClean = state.Warnings.Count + faults.Count == 0;
         output.WriteLine(isClean
-            ? "The snapshot is whole and can be restored"
-            : "The snapshot can be restored, but not everything will be as it was");
+            ? "The snapshot is intact and can be restored"
+            : "The snapshot can be restored, but the restored state will differ from the original");
         return isClean ? ExitCode.Success : ExitCode.Findings;
     }
 

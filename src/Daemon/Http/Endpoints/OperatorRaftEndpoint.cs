@@ -54,7 +54,7 @@ internal sealed class OperatorRaftEndpoint(RpcServices services)
     {
         if (!exchange.Query.Has("give-up"))
         {
-            exchange.BadRequest("Must specify ?give-up with the id of each server that is lost");
+            exchange.BadRequest("Must specify ?give-up with the ID of each lost server");
             return;
         }
 

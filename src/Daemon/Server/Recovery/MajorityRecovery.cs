@@ -34,22 +34,22 @@ internal sealed class MajorityRecovery(
     internal static string? Refusal(IReadOnlyList<ServerCondition> members, IReadOnlyList<string> givenUp)
     {
         if (members.FirstOrDefault(static each => each.Report.Leader.Length > 0) is { } following)
-            return $"nothing is to be recovered: {NameOf(following)} knows a leader at {following.Report.Leader}";
+            return $"nothing to recover: {NameOf(following)} reports a leader at {following.Report.Leader}";
         // A server with a superseded cluster ID is fenced and does not vote. An interrupted recovery can leave survivors in that state.
         int voters = members.Count(static each => each.Voter);
         int present = members.Count(static each => each is { Voter: true, Answers: true, Report.GivenUp: false });
-        if (present > voters / 2) return $"{present} of {voters} servers answer: they elect a leader by themselves";
+        if (present > voters / 2) return $"{present} of {voters} servers are reachable and will elect a leader without recovery";
         if (members.FirstOrDefault(static each => each.Answers && each.Error.Length > 0) is { } strange)
-            return $"{NameOf(strange)} answers but cannot take part: {strange.Error}";
+            return $"{NameOf(strange)} is reachable but cannot take part in the recovery: {strange.Error}";
         if (members.FirstOrDefault(static each => !each.Answers && each.Status == "alive") is { } silent)
         {
-            return $"{NameOf(silent)} is alive in the gossip pool but does not answer ({silent.Error}): "
-                + "stop it, and wait until it counts as failed";
+            return $"{NameOf(silent)} is alive in the gossip pool but does not respond ({silent.Error}): "
+                + "stop it, and wait until it is marked as failed";
         }
 
         string[] lost = [.. members.Where(static each => !each.Answers).Select(static each => each.Id)];
         return lost.ToHashSet(StringComparer.Ordinal).SetEquals(givenUp) ? null
-            : "those that are given up have to be the servers that do not answer, all of them and no other: "
+            : "the servers to give up must be exactly the unreachable servers: "
                 + string.Join(", ", members.Where(static each => !each.Answers).Select(static each => $"{NameOf(each)} ({each.Id})"));
     }
 
@@ -71,11 +71,11 @@ internal sealed class MajorityRecovery(
         var goOn = new RaftGoOnRequest { Cluster = cluster.CreateSuccessorId(), Token = request.Token };
         foreach (ServerCondition other in all.Where(each => each.Answers && each.Error.Length == 0 && each.Id != first.Id))
         {
-            if (await TellAsync(other, goOn) is { } fault) return RpcResult<string>.Fail($"{NameOf(other)} cannot go on: {fault}");
+            if (await TellAsync(other, goOn) is { } fault) return RpcResult<string>.Fail($"{NameOf(other)} failed to recover: {fault}");
         }
 
         return await TellAsync(first, goOn with { Lead = true }) is { } error
-            ? RpcResult<string>.Fail($"{NameOf(first)} cannot go on: {error}") : RpcResult<string>.Ok(NameOf(first));
+            ? RpcResult<string>.Fail($"{NameOf(first)} failed to recover: {error}") : RpcResult<string>.Ok(NameOf(first));
     }
 
     /// <summary>Finds a live server that joined after an earlier recovery, and that this recovery would silently abandon.</summary>
@@ -91,14 +91,14 @@ internal sealed class MajorityRecovery(
 
     private async ValueTask<RpcResult<bool>> GoOnAsync(RaftGoOnRequest request)
     {
-        if (!ClusterId.IsValid(request.Cluster)) return RpcResult<bool>.Fail("the id of the cluster is no UUID");
+        if (!ClusterId.IsValid(request.Cluster)) return RpcResult<bool>.Fail("the cluster ID is not a UUID");
         if (request.Lead) await UntilAsync(() => HasLeader || !SeesOtherServers());
         if (HasLeader) return RpcResult<bool>.Fail(RaftErrors.HasLeader);
         // The new ID cannot be rolled back, because other agents persist it as soon as they see it.
         if (await cluster.ReplaceAsync(request.Cluster) is { } writeError) return RpcResult<bool>.Fail(writeError);
         if (!request.Lead) return RpcResult<bool>.Ok(true);
         if (await goOnAlone() is { } error) return RpcResult<bool>.Fail($"{error}; run the recovery again");
-        if (!await UntilAsync(() => server.ConsistentReadReady)) return RpcResult<bool>.Fail("it does not lead yet, its log says why");
+        if (!await UntilAsync(() => server.ConsistentReadReady)) return RpcResult<bool>.Fail("not the leader yet; check its log");
         RecoveryLog.Recovered(logger, server.NodeName);
         return RpcResult<bool>.Ok(true);
     }

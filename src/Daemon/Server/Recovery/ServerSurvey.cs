@@ -63,7 +63,7 @@ internal sealed class ServerSurvey(
     public async Task<string?> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, ServerCondition target, TRequest request, CancellationToken cancellation)
     {
-        if (AddressOf(target.Node, target.Address) is not { } address) return $"{target.Address} is no address";
+        if (AddressOf(target.Node, target.Address) is not { } address) return $"{target.Address} is not a valid address";
         RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(address, method.Call, request, cancellation);
         return response.Error ?? response.Value.Error;
     }
@@ -119,14 +119,14 @@ internal sealed class ServerSurvey(
         ServerCondition known, RpcServerAddress? address, string token, CancellationToken deadline)
     {
         if (known.Id == config.Node.Id) return known with { Answers = true, Report = await ReportAsync() };
-        if (address is null) return known with { Error = $"{known.Address} is no address" };
+        if (address is null) return known with { Error = $"{known.Address} is not a valid address" };
         var request = new DcSpecificRequest { Datacenter = config.Node.Datacenter, Token = token };
         DateTimeOffset asked = server.Time.GetUtcNow();
         RpcResponse<RpcResult<ServerReport>> response =
             await pool.CallAsync(address, OperatorMethods.ServerReport.Call, request, deadline);
         if (response.Error is { } error)
         {
-            string reason = deadline.IsCancellationRequested ? "no answer within 3 seconds" : ReasonOf(error);
+            string reason = deadline.IsCancellationRequested ? "no reply within 3 seconds" : ReasonOf(error);
             return known with { Answers = response.Outcome == RpcOutcome.Refused, Error = reason };
         }
 

@@ -12,20 +12,20 @@ public sealed class MajorityRecoveryTests
         ServerCondition[] members = [Present("a"), Lost("b"), Lost("c")];
         Assert.Null(MajorityRecovery.Refusal(members, ["c", "b"]));
         foreach (string[] wrong in (string[][])[["b"], ["a", "b", "c"], [], ["b", "c", "d"]])
-            Assert.StartsWith("those that are given up have to be", MajorityRecovery.Refusal(members, wrong), StringComparison.Ordinal);
+            Assert.StartsWith("the servers to give up must be", MajorityRecovery.Refusal(members, wrong), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Server_that_could_still_vote_is_not_abandoned()
     {
         ServerCondition led = Present("a") with { Report = new ServerReport { Leader = "10.0.0.2:8300" } };
-        Assert.Equal("nothing is to be recovered: a knows a leader at 10.0.0.2:8300", MajorityRecovery.Refusal([led, Lost("b"), Lost("c")], ["b", "c"]));
-        Assert.Equal("2 of 3 servers answer: they elect a leader by themselves", MajorityRecovery.Refusal([Present("a"), Present("b"), Lost("c")], ["c"]));
+        Assert.Equal("nothing to recover: a reports a leader at 10.0.0.2:8300", MajorityRecovery.Refusal([led, Lost("b"), Lost("c")], ["b", "c"]));
+        Assert.Equal("2 of 3 servers are reachable and will elect a leader without recovery", MajorityRecovery.Refusal([Present("a"), Present("b"), Lost("c")], ["c"]));
         ServerCondition hung = Lost("b") with { Status = "alive" };
         Assert.StartsWith("b is alive in the gossip pool", MajorityRecovery.Refusal([Present("a"), hung, Lost("c")], ["b", "c"]), StringComparison.Ordinal);
         ServerCondition foreign = Present("b") with { Error = "rpc: can't find method" };
         ServerCondition[] five = [Present("a"), foreign, Lost("c"), Lost("d"), Lost("e")];
-        Assert.StartsWith("b answers but cannot take part", MajorityRecovery.Refusal(five, ["c", "d", "e"]), StringComparison.Ordinal);
+        Assert.StartsWith("b is reachable but cannot take part in the recovery", MajorityRecovery.Refusal(five, ["c", "d", "e"]), StringComparison.Ordinal);
     }
 
     [Fact]
