@@ -71,7 +71,7 @@ public sealed class LaterVersionTests(SharedAgent shared) : IClassFixture<Shared
         Assert.Equal(
             """
             peering.enabled has no effect: cluster peering is not supported
-            cloud has no effect: this program does not connect to HCP
+            cloud has no effect: this binary does not connect to HCP
             these keys have no effect here: raft_logstore, xds
 
             """,

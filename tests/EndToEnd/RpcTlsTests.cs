@@ -52,7 +52,7 @@ public sealed class RpcTlsTests : IDisposable
             await clear.ExpectSilentEndAsync();
         }
 
-        await Until.True(() => agent.Output.Contains("in the clear while incoming connections are verified"), "the log line");
+        await Until.True(() => agent.Output.Contains("plaintext connection, but incoming connections require TLS"), "the log line");
         foreach (bool multiplexed in (bool[])[true, false])
         {
             await using RpcPeer peer = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Tls);
@@ -205,7 +205,7 @@ public sealed class RpcTlsTests : IDisposable
             {
                 await using RpcPeer late = await RpcPeer.ConnectAsync(agent.ServerPort, RpcBytes.Gossip);
                 await late.EndsAsync();
-                return agent.Output.Contains("in the clear while incoming connections are verified");
+                return agent.Output.Contains("plaintext connection, but incoming connections require TLS");
             },
             "a refusal in the clear");
         await clear.PingAsync();

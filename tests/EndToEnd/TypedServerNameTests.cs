@@ -58,7 +58,7 @@ public sealed class TypedServerNameTests : IDisposable
     {
         using Agent agent = await Agent.StartAsync();
         CommandResult result = await CommandResult.Of(["catalog", "datacenters", $"-http-addr=https://{agent.HttpAddress}"]);
-        Assert.EndsWith(": tls: handshake failed; the port speaks no TLS, or the client certificate is not accepted\n", result.Error);
+        Assert.EndsWith(": tls: handshake failed; the port does not use TLS, or the client certificate is not accepted\n", result.Error);
     }
 
     private Task<CommandResult> Run(params string[] flags) =>

@@ -122,7 +122,7 @@ internal static class PeersRecovery
         }
         catch (InvalidOperationException)
         {
-            throw Damage(peers, $"an array of servers is expected as {ExplanationFile} shows it");
+            throw Damage(peers, $"expected an array of servers, as described in {ExplanationFile}");
         }
     }
 

@@ -87,7 +87,7 @@ internal sealed partial class RaftLoop
     private void Transfer(TransferItem item)
     {
         string? error = _restoring
-            ? "cannot transfer leadership while a snapshot is restored"
+            ? "cannot transfer leadership while a snapshot is being restored"
             : _core.TransferLeadership(_clock(), item.ServerId);
         if (error is not null) item.Complete(error);
         else _transfer = item;

@@ -77,7 +77,7 @@ internal sealed class Recovery(ILogStore log, ISnapshotStore snapshots, IStateMa
     {
         if (log.FirstIndex > state.SnapshotIndex + 1)
         {
-            string found = state.SnapshotIndex == 0 ? "holds no snapshot" : $"holds no snapshot behind entry {state.SnapshotIndex}";
+            string found = state.SnapshotIndex == 0 ? "holds no snapshot" : $"holds no snapshot after entry {state.SnapshotIndex}";
             throw new InvalidDataException($"the raft log starts at entry {log.FirstIndex}, but {snapshots.Location} {found}");
         }
 

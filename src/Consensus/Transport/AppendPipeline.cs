@@ -251,7 +251,7 @@ internal sealed class AppendPipeline(
                 {
                     CloseReason reason = answer.Kind == AnswerKind.NoByte
                         ? CloseReason.PeerClosed
-                        : new CloseReason(CloseKind.Protocol, answer.Kind == AnswerKind.Answered ? "answer to nothing" : answer.Error);
+                        : new CloseReason(CloseKind.Protocol, answer.Kind == AnswerKind.Answered ? "unexpected reply" : answer.Error);
                     connection.Abort(reason);
                     break;
                 }

@@ -149,5 +149,5 @@ internal enum AnswerKind
 internal readonly record struct PeerAnswer(AnswerKind Kind, RaftResponse? Response, string Error)
 {
     public static readonly PeerAnswer NoByte = new(AnswerKind.NoByte, null, "EOF");
-    public static readonly PeerAnswer Undecodable = new(AnswerKind.Undecodable, null, "answer cannot be decoded");
+    public static readonly PeerAnswer Undecodable = new(AnswerKind.Undecodable, null, "reply cannot be decoded");
 }

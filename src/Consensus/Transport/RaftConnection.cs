@@ -92,14 +92,14 @@ internal sealed class RaftConnection
             int bytes = message.Length;
             bool decoded = RequestDecoder.TryRead(rpc, message.Span, out WireRequest request);
             _reader.Release();
-            if (!decoded) return $"{rpc} has other fields";
-            if (HasClusterChanged()) return "the cluster went on without some of its servers since this connection began";
+            if (!decoded) return $"{rpc} has unexpected fields";
+            if (HasClusterChanged()) return "the cluster was recovered after this connection was opened";
             string? rejection = request.IsSupported ? CheckPeer(request.Request) : Greet(request.Cluster);
             if (await _answers.ReserveAsync(bytes).ConfigureAwait(false) is not { } slot) return null;
             if (rpc == RaftRpc.InstallSnapshot)
             {
                 if (!await ReceiveSnapshotAsync(request, slot, rejection).ConfigureAwait(false))
-                    return "configuration of the snapshot is none";
+                    return "snapshot configuration is invalid";
             }
             else if (rejection is null)
             {

@@ -79,8 +79,8 @@ internal sealed class SnapshotSender(RaftTransportSettings settings, PeerDialer 
 
             if (count == 0)
             {
-                connection.Abort(new CloseReason(CloseKind.Local, "snapshot is shorter than it says"));
-                throw new IOException("snapshot is shorter than it says");
+                connection.Abort(new CloseReason(CloseKind.Local, "snapshot is shorter than its declared size"));
+                throw new IOException("snapshot is shorter than its declared size");
             }
 
             output.Advance(count);

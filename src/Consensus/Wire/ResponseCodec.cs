@@ -54,7 +54,7 @@ internal static class ResponseCodec
                 WriteVersion(writer, NoVersion);
                 break;
             default:
-                throw new ArgumentException($"{response.GetType().Name} has no form on the wire", nameof(response));
+                throw new ArgumentException($"{response.GetType().Name} has no wire format", nameof(response));
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed partial class LocalAgent
                 beforeRollback();
                 if (before is null) return fault;
                 Unload();
-                return LoadInTurn(before) is { } lost ? $"{fault}; going back to the former configuration failed: {lost}" : fault;
+                return LoadInTurn(before) is { } lost ? $"{fault}; rolling back to the previous configuration failed: {lost}" : fault;
             }
             finally
             {

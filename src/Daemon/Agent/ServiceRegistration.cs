@@ -80,7 +80,7 @@ internal static class ServiceRegistration
     public static string SharedIdFault(string checkId, string serviceId, string ownerId)
     {
         return $"CheckID {GoText.Quote(checkId)} of {Name(serviceId)} belongs to {Name(ownerId)} already; "
-            + "the IDs of checks are unique on an agent";
+            + "check IDs must be unique per agent";
 
         static string Name(string id) => id.Length > 0 ? $"service {GoText.Quote(id)}" : "the node";
     }

@@ -196,5 +196,5 @@ internal sealed class AgentCache(
         where TRequest : QueryRequest => entry.Value is not null
             ? new CacheResult<TReply>(entry.Reply, IsHit: false, default)
             : new CacheResult<TReply>(
-                RpcResult<TReply>.Fail($"no answer from the servers within {GoDuration.Format(limit)}"), IsHit: false, default);
+                RpcResult<TReply>.Fail($"no reply from the servers within {GoDuration.Format(limit)}"), IsHit: false, default);
 }

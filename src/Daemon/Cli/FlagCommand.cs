@@ -29,7 +29,7 @@ internal abstract class FlagCommand : ICommand
         }
 
         return Flags.Misplaced(FreeArguments) is { } flag
-            ? context.Fail($"Flags go before the arguments, but {flag} stands behind them")
+            ? context.Fail($"Flags must come before the arguments, but {flag} comes after them")
             : await ExecuteAsync(Flags.Arguments, context);
     }
 

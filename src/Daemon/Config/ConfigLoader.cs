@@ -57,7 +57,7 @@ internal static class ConfigLoader
         // Unlike unknown keys in a file, unknown variables only warn: the environment is shared and must not keep the agent from starting.
         warnings.AddRange(variables.Remarks());
         if (environment.Variables.Keys.Any(static name => name.StartsWith("HCP_", StringComparison.Ordinal)))
-            warnings.Add("HCP_* variables have no effect: this program does not connect to HCP");
+            warnings.Add("HCP_* variables have no effect: this binary does not connect to HCP");
         bool devMode = input.Dev ?? variables.Dev() ?? false;
         string format = input.Format ?? variables.Format() ?? "";
 
@@ -77,7 +77,7 @@ internal static class ConfigLoader
         AgentConfig config = builder.Build(input.DefinitionsOnly);
         warnings.AddRange(builder.Warnings);
         warnings.AddRange(EssentialKeys.Where(key => merged[key] is null && sources.Exists(source => source[key] is ""))
-            .Select(static key => $"{key} is empty and counts as not set"));
+            .Select(static key => $"{key} is empty and is treated as unset"));
         IReadOnlyList<string> enterprise = KeysByEffect.Find(merged, KeyEffect.Enterprise);
         warnings.AddRange(enterprise.Select(Enterprise));
         IReadOnlyList<string> notYet = builder.NotYetEffective;

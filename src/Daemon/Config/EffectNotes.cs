@@ -10,7 +10,7 @@ internal static class EffectNotes
     {
         IReadOnlyList<string> keys = loaded.NotYetEffective;
         if (keys.Contains("peering")) yield return $"peering.enabled has no effect: {Unsupported.Peering}";
-        if (keys.Contains("cloud")) yield return "cloud has no effect: this program does not connect to HCP";
+        if (keys.Contains("cloud")) yield return "cloud has no effect: this binary does not connect to HCP";
         string[] others = [.. keys.Where(static key => key is not ("peering" or "cloud"))];
         if (others.Length > 0) yield return $"these keys have no effect here: {string.Join(", ", others)}";
     }

@@ -92,5 +92,5 @@ internal sealed class DnsSettings
         new(code, AnswerSection.Empty, new AnswerSection([new AnswerPart(Authority)]));
 
     private static byte[] NameOf(string domain) =>
-        DnsName.Parse(domain.ToLowerInvariant()) ?? throw new ConfigException($"\"{domain}\" is no domain name");
+        DnsName.Parse(domain.ToLowerInvariant()) ?? throw new ConfigException($"\"{domain}\" is not a valid domain name");
 }

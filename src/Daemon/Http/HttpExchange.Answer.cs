@@ -188,7 +188,7 @@ internal sealed partial class HttpExchange
             Task started = StartHead(length);
             // Starting the response sends nothing, so it completes synchronously unless it fails.
             if (started.IsCompletedSuccessfully) output = _responseBody.Writer;
-            else throw new InvalidOperationException("the head of an answer could not be written", started.Exception);
+            else throw new InvalidOperationException("failed to write the response headers", started.Exception);
         }
 
         return output.GetSpan(length)[..length];
@@ -313,7 +313,7 @@ internal sealed partial class HttpExchange
 
     private void SetAnswer(int status, string? contentType)
     {
-        if (_started) throw new InvalidOperationException("the answer has already started");
+        if (_started) throw new InvalidOperationException("the response has already started");
         _status = status;
         _contentType = contentType;
         ErrorText = null;

@@ -87,7 +87,7 @@ internal static class Tunnel
             if (one[0] == '\n' && answer.Length >= 4 && answer[^2] == '\r' && answer[^3] == '\n') return answer.ToString();
         }
 
-        throw new DialException("the proxy's answer has no end");
+        throw new DialException("the proxy's response headers are not terminated");
     }
 
     /// <summary>Encodes a length-prefixed string of at most 255 bytes.</summary>

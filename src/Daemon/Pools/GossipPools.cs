@@ -143,7 +143,7 @@ internal sealed class GossipPools : IAsyncDisposable
     public async Task<string?> ForceLeaveAsync(string node, bool prune, bool wan)
     {
         PoolLog.ForceLeaving(_logger, node);
-        if ((wan ? _wan : _lan) is not { } pool) return "agent: This agent is in no WAN pool: ask a server";
+        if ((wan ? _wan : _lan) is not { } pool) return "agent: This agent is not in the WAN pool: query a server";
         if (!pool.Members.Any(member => member.Name == node)) return $"agent: No node found with name '{node}'";
         string? fault = await ForceLeave.AnnounceAsync(pool, wan ? null : _wan, _config.Node.Datacenter, node, prune);
         if (fault is not null) PoolLog.NotRemoved(_logger, node, fault);

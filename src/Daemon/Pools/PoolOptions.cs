@@ -65,7 +65,7 @@ internal static class PoolOptions
     private static AddressRange Range(IPNetwork network) =>
         GossipAddress.TryFrom(network.BaseAddress.GetAddressBytes(), 0, out GossipAddress address)
             ? new AddressRange(address, network.PrefixLength)
-            : throw new ArgumentException($"{network} is no network");
+            : throw new ArgumentException($"{network} is not a valid network");
 
     /// <summary>Returns the path of a gossip state file, or null in dev mode, where nothing is persisted.</summary>
     public static string? FilePath(AgentConfig config, string name) =>

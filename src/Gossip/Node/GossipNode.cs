@@ -264,7 +264,7 @@ public sealed class GossipNode : IGossipPool, IAsyncDisposable
         IPEndPoint advertised = options.Advertise ?? bound;
         if (advertised.Address.Equals(IPAddress.Any) || advertised.Address.Equals(IPAddress.IPv6Any))
         {
-            throw new ArgumentException("an address to advertise is needed when all interfaces are listened on");
+            throw new ArgumentException("an advertise address is required when listening on all interfaces");
         }
 
         return advertised.Port == 0 ? new IPEndPoint(advertised.Address, bound.Port) : advertised;

@@ -46,7 +46,7 @@ internal sealed class LoopInbox(Action wake)
     /// <exception cref="IOException">The queue is full.</exception>
     public void Call(ILoopWork work)
     {
-        if (_queue.Count >= CallsMax) throw new IOException($"{CallsMax} requests wait for the gossip pool already");
+        if (_queue.Count >= CallsMax) throw new IOException($"{CallsMax} requests are already queued for the gossip pool");
         Add(work);
     }
 

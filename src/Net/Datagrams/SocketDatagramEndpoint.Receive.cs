@@ -29,7 +29,7 @@ internal abstract partial class SocketDatagramEndpoint : IValueTaskSource<int>, 
     public ValueTask<int> ReceiveAsync(DatagramBatch batch)
     {
         ArgumentNullException.ThrowIfNull(batch);
-        if (Interlocked.Exchange(ref _receiving, 1) != 0) throw new InvalidOperationException("A receive is under way.");
+        if (Interlocked.Exchange(ref _receiving, 1) != 0) throw new InvalidOperationException("A receive is already in progress.");
         try
         {
             batch.Enter();

@@ -19,13 +19,13 @@ public static class JsonFault
         char found = Rune.DecodeFromUtf8(text[position..], out Rune rune, out _) == OperationStatus.Done && rune.IsBmp
             ? (char)rune.Value : '\ufffd';
         ReadOnlySpan<byte> before = text[..position].TrimEnd(" \t\r\n"u8);
-        if (found is '}' or ']' && before.EndsWith(","u8)) return $"a comma before \"{found}\", where nothing follows it";
+        if (found is '}' or ']' && before.EndsWith(","u8)) return $"trailing comma before \"{found}\"";
         bool behindItem = error.EndsWith("after object key:value pair", StringComparison.Ordinal)
             || error.EndsWith("after array element", StringComparison.Ordinal);
         if (behindItem && found is '"' or '{' or '[') return $"a comma is missing before {found}";
-        if (found is '/' or '#') return "JSON has no comments, HCL has";
+        if (found is '/' or '#') return "JSON does not allow comments; use HCL";
         bool behindKey = error.EndsWith("after object key", StringComparison.Ordinal);
-        if (behindKey && found == '=') return "a colon belongs between key and value, not =";
-        return found == '\'' ? "texts stand in double quotes (\"), not in '" : TypedMarks.Explain(found);
+        if (behindKey && found == '=') return "expected a colon between key and value, not =";
+        return found == '\'' ? "strings must use double quotes (\"), not '" : TypedMarks.Explain(found);
     }
 }

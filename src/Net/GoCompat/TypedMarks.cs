@@ -10,8 +10,8 @@ public static class TypedMarks
     /// <summary>Returns a hint on what to type instead, or null for any other character.</summary>
     public static string? Explain(char found)
     {
-        if (Quotes.Contains(found, StringComparison.Ordinal)) return $"texts stand in straight double quotes (\"), not in {found}";
+        if (Quotes.Contains(found, StringComparison.Ordinal)) return $"strings must use straight double quotes (\"), not {found}";
         if (!char.IsWhiteSpace(found) || found <= ' ') return null;
-        return string.Create(CultureInfo.InvariantCulture, $"a special blank (U+{(int)found:X4}) where an ordinary one belongs");
+        return string.Create(CultureInfo.InvariantCulture, $"special whitespace (U+{(int)found:X4}); use a regular space");
     }
 }

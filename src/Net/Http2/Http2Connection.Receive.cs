@@ -57,8 +57,8 @@ public sealed partial class Http2Connection
     private Http2Fault? Take(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (_block is not null && (header.Type != Http2FrameType.Continuation || header.Stream != _blockBegin.Stream))
-            return Wrong("a frame in the middle of headers");
-        if (!_hasSettings && header.Type != Http2FrameType.Settings) return Wrong("no settings at the beginning");
+            return Wrong("unexpected frame inside a header block");
+        if (!_hasSettings && header.Type != Http2FrameType.Settings) return Wrong("first frame is not SETTINGS");
         return header.Type switch
         {
             Http2FrameType.Data => TakeData(header, payload),
@@ -67,7 +67,7 @@ public sealed partial class Http2Connection
             Http2FrameType.Priority => payload.Length == PrioritySize ? null : WrongSize(header),
             Http2FrameType.Reset => TakeReset(header),
             Http2FrameType.Settings => TakeSettings(header, payload),
-            Http2FrameType.PushPromise => Wrong("a push from a client"),
+            Http2FrameType.PushPromise => Wrong("PUSH_PROMISE from a client"),
             Http2FrameType.Ping => TakePing(header, payload),
             Http2FrameType.WindowUpdate => TakeWindowUpdate(header, payload),
             // Ignore GOAWAY, which only means that no more requests will come, and unknown frame types.
@@ -92,7 +92,7 @@ public sealed partial class Http2Connection
     private Http2Fault? TakeHeaders(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (header.Stream % 2 == 0) return Wrong($"a request on stream {header.Stream}");
-        if (!TryUnpad(header, ref payload)) return Wrong("more padding than bytes");
+        if (!TryUnpad(header, ref payload)) return Wrong("padding exceeds the frame length");
         if (header.Has(Http2Flags.Priority))
         {
             if (payload.Length < PrioritySize) return WrongSize(header);
@@ -107,9 +107,9 @@ public sealed partial class Http2Connection
 
     private Http2Fault? TakeContinuation(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
-        if (_block is null) return Wrong("the end of headers that have not begun");
+        if (_block is null) return Wrong("CONTINUATION without HEADERS");
         if (_block.Length + payload.Length > BlockMax || payload.IsEmpty)
-            return new Http2Fault(Http2Error.EnhanceYourCalm, "headers in too many pieces");
+            return new Http2Fault(Http2Error.EnhanceYourCalm, "too many CONTINUATION frames");
         _block = [.. _block, .. payload];
         if (!header.Has(Http2Flags.EndHeaders)) return null;
         byte[] whole = _block;
@@ -120,7 +120,7 @@ public sealed partial class Http2Connection
     private Http2Fault? TakeBlock(ReadOnlySpan<byte> block)
     {
         var fields = new List<HeaderField>(8);
-        if (!_headers.TryDecode(block, fields)) return new Http2Fault(Http2Error.Compression, "headers that cannot be read");
+        if (!_headers.TryDecode(block, fields)) return new Http2Fault(Http2Error.Compression, "header block cannot be decoded");
         bool isOver = _blockBegin.Has(Http2Flags.EndStream);
         int id = _blockBegin.Stream;
         if (id <= _lastId)
@@ -140,10 +140,10 @@ public sealed partial class Http2Connection
 
     private Http2Fault? TakeData(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
-        if (header.Stream == 0 || header.Stream > _lastId) return Wrong($"data on stream {header.Stream}, which has not begun");
-        if (!TryUnpad(header, ref payload)) return Wrong("more padding than bytes");
+        if (header.Stream == 0 || header.Stream > _lastId) return Wrong($"DATA on idle stream {header.Stream}");
+        if (!TryUnpad(header, ref payload)) return Wrong("padding exceeds the frame length");
         _receiveWindow -= header.Length;
-        if (_receiveWindow < 0) return new Http2Fault(Http2Error.FlowControl, "more data than there is room for");
+        if (_receiveWindow < 0) return new Http2Fault(Http2Error.FlowControl, "DATA exceeds the flow-control window");
         Http2Stream? stream = Find(header.Stream);
         if (stream is null || stream.IsAnswered)
         {
@@ -177,7 +177,7 @@ public sealed partial class Http2Connection
     private Http2Fault? TakeReset(in Http2FrameHeader header)
     {
         if (header.Length != sizeof(int)) return WrongSize(header);
-        if (header.Stream == 0 || header.Stream > _lastId) return Wrong($"the end of stream {header.Stream}, which has not begun");
+        if (header.Stream == 0 || header.Stream > _lastId) return Wrong($"RST_STREAM on idle stream {header.Stream}");
         if (Find(header.Stream) is not { } stream) return null;
         if (!stream.IsAnswered) Credit(stream.Body.Length);
         lock (_gate) Remove(stream);
@@ -194,7 +194,7 @@ public sealed partial class Http2Connection
 
     private Http2Fault? TakeSettings(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
-        if (header.Stream != 0) return Wrong("settings of a stream");
+        if (header.Stream != 0) return Wrong("SETTINGS on a non-zero stream");
         if (payload.Length % SettingSize != 0 || (header.Has(Http2Flags.Ack) && !payload.IsEmpty)) return WrongSize(header);
         _hasSettings = true;
         if (header.Has(Http2Flags.Ack)) return null;
@@ -214,12 +214,12 @@ public sealed partial class Http2Connection
     private Http2Fault? TakeWindowUpdate(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (payload.Length != sizeof(int)) return WrongSize(header);
-        if (header.Stream > _lastId) return Wrong($"room for stream {header.Stream}, which has not begun");
+        if (header.Stream > _lastId) return Wrong($"WINDOW_UPDATE on idle stream {header.Stream}");
         int more = BinaryPrimitives.ReadInt32BigEndian(payload) & Http2FrameHeader.StreamMask;
         if (header.Stream == 0)
         {
-            if (more == 0) return Wrong("no more room");
-            return TryGrow(more) ? null : new Http2Fault(Http2Error.FlowControl, "more room than there can be");
+            if (more == 0) return Wrong("WINDOW_UPDATE with a zero increment");
+            return TryGrow(more) ? null : new Http2Fault(Http2Error.FlowControl, "flow-control window overflow");
         }
 
         if (Find(header.Stream) is not { } stream || (more > 0 && TryGrow(stream, more))) return null;

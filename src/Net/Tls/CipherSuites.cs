@@ -63,7 +63,7 @@ internal static class CipherSuites
         if (error is not null) return false;
         if (OperatingSystem.IsWindows())
         {
-            error = "tls_cipher_suites: the system's own settings decide here";
+            error = "tls_cipher_suites: cipher suites are controlled by the operating system on this platform";
             return false;
         }
 

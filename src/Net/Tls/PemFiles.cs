@@ -85,7 +85,7 @@ internal sealed class PemFiles(TlsSettings settings)
             if (!PemEncoding.TryFind(keyText, out _)) return $"tls: failed to find any PEM data in key input{Correct("key_file")}";
             if (Unsupported.TryGetValue(others[0].GetKeyAlgorithm(), out string? algorithm))
             {
-                return $"tls: certificates with {algorithm} keys cannot be shown on this platform (set {Key("cert_file")} and "
+                return $"tls: certificates with {algorithm} keys are not supported on this platform (set {Key("cert_file")} and "
                     + $"{Key("key_file")} to one with an ECDSA or RSA key, as \"tls cert create\" makes it)";
             }
 

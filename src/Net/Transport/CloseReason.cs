@@ -37,7 +37,7 @@ public sealed record CloseReason(CloseKind Kind, string Text)
     public static readonly CloseReason LocalClose = new(CloseKind.Local, "closed");
     public static readonly CloseReason PeerClosed = new(CloseKind.PeerClosed, "EOF");
     public static readonly CloseReason HandshakeTimeout = new(CloseKind.Timeout, "handshake timeout");
-    public static readonly CloseReason CloseTimeout = new(CloseKind.Timeout, "peer takes no data while closing");
+    public static readonly CloseReason CloseTimeout = new(CloseKind.Timeout, "peer stopped reading during close");
     public static readonly CloseReason Shutdown = new(CloseKind.Shutdown, "shutdown");
 
     /// <summary>

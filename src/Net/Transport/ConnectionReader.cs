@@ -83,7 +83,7 @@ internal sealed class ConnectionReader : PipeReader, IValueTaskSource<ReadResult
         lock (_gate)
         {
             ThrowIfCompleted();
-            if (_waiting) throw new InvalidOperationException("Somebody reads this connection already.");
+            if (_waiting) throw new InvalidOperationException("This connection already has a reader.");
             started = _pending == Pending.Nothing;
             try
             {

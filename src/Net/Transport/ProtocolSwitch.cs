@@ -91,14 +91,14 @@ public sealed class ProtocolSwitch(
         var mode = (ProtocolMode)first;
         if (mode == ProtocolMode.Tls) return await StartInsideAsync(arrival);
         if (mode == ProtocolMode.TlsInsecure) return await StartInsecureAsync(arrival);
-        if (tls is { VerifiesIncoming: true }) return Refuse(arrival, "in the clear while incoming connections are verified", mode);
+        if (tls is { VerifiesIncoming: true }) return Refuse(arrival, "plaintext connection, but incoming connections require TLS", mode);
         return await StartAsync(arrival, mode, Attach(arrival, new NetworkStream(arrival.Socket, ownsSocket: true), facts: null));
     }
 
     /// <summary>Handles mode byte 3. The deadline covers the TLS handshake and the inner mode byte.</summary>
     private async ValueTask<Task?> StartInsideAsync(Arrival arrival)
     {
-        if (tls is not { HasCertificate: true }) return Refuse(arrival, "no certificate to answer with", ProtocolMode.Tls);
+        if (tls is not { HasCertificate: true }) return Refuse(arrival, "no TLS certificate is configured", ProtocolMode.Tls);
         arrival.StartDeadline(HandshakeTimeout);
         if (await HandshakeAsync(arrival, tls.ForUpgrade()) is not { } connection) return null;
         int inner = await arrival.ReadAsync(connection.Stream);
@@ -109,7 +109,7 @@ public sealed class ProtocolSwitch(
     /// <summary>Handles mode byte 7, for callers that have no certificate yet. There is no inner mode byte.</summary>
     private async ValueTask<Task?> StartInsecureAsync(Arrival arrival)
     {
-        if (tls is not { HasCertificate: true }) return Refuse(arrival, "no certificate to answer with", ProtocolMode.TlsInsecure);
+        if (tls is not { HasCertificate: true }) return Refuse(arrival, "no TLS certificate is configured", ProtocolMode.TlsInsecure);
         arrival.StartDeadline(HandshakeTimeout);
         TcpConnection? connection = await HandshakeAsync(arrival, tls.ForInsecure());
         arrival.EndDeadline();
@@ -156,7 +156,7 @@ public sealed class ProtocolSwitch(
             case ProtocolMode.Rpc:
                 return handlers.OnRpcAsync(connection);
             case ProtocolMode.Raft when !MayRaft(connection):
-                return Refuse(arrival, "the certificate is not that of a server of this datacenter", mode);
+                return Refuse(arrival, "the certificate does not belong to a server in this datacenter", mode);
             case ProtocolMode.Raft:
                 return handlers.OnRaftAsync(connection);
             case ProtocolMode.Multiplexed:

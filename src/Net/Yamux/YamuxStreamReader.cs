@@ -128,7 +128,7 @@ internal sealed class YamuxStreamReader(YamuxStream stream, MemoryPool<byte> poo
         lock (_gate)
         {
             ThrowIfCompleted();
-            if (_waiting) throw new InvalidOperationException("Somebody reads this stream already.");
+            if (_waiting) throw new InvalidOperationException("This stream already has a reader.");
             if (IsReady) return new ValueTask<ReadResult>(Hand());
             _wait.Reset();
             _waiting = true;

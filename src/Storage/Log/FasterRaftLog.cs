@@ -91,7 +91,7 @@ public sealed class FasterRaftLog : ILogStore
         try
         {
             if (files.Numbers.Count == 0 && FileSnapshotStore.HasAny(directory))
-                throw new LogDamagedException("snapshots are there, but no file of the log", files.Locate(0).Path, 0, 0);
+                throw new LogDamagedException("snapshots exist, but there are no log files", files.Locate(0).Path, 0, 0);
             var geometry = new LogGeometry(options.PageSize);
             var scanned = LogScanner.Scan(files, geometry, salt, mark);
             WarnOfLosses(files, scanned, logger);

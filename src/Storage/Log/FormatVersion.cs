@@ -48,7 +48,7 @@ public static class FormatVersion
         if (format == Unsalted && parts.Length == 1) return 0;
         if (format == Unsalted || parts.Length != 2
             || !uint.TryParse(parts[1], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var salt))
-            throw new DataFormatException($"{path} does not name the salt of format {format}: \"{text}\"");
+            throw new DataFormatException($"{path} does not contain the salt for format {format}: \"{text}\"");
         return salt;
     }
 

@@ -72,7 +72,7 @@ internal sealed class LogScanner
     private string WhyUnreadable(long address) => _files.LengthOf((int)(address / _files.Size)) switch
     {
         < 0 => "the file is missing",
-        var length when length <= address % _files.Size => $"the file was cut to {length} bytes, acknowledged batches are missing",
+        var length when length <= address % _files.Size => $"the file was truncated to {length} bytes, acknowledged batches are missing",
         _ => "a batch cannot be read",
     };
 

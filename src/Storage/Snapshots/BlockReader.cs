@@ -91,7 +91,7 @@ internal sealed class BlockReader : ForwardStream
 
     private void ReadFully(long at, Span<byte> target)
     {
-        if (_file.ReadAtLeast(target, target.Length, throwOnEndOfStream: false) < target.Length) throw Damage(at, "it ends there");
+        if (_file.ReadAtLeast(target, target.Length, throwOnEndOfStream: false) < target.Length) throw Damage(at, "unexpected end of file");
     }
 
     private InvalidDataException Damage(long at, string what) => new($"snapshot file {_file.Name} is damaged at byte {at}: {what}");

@@ -25,7 +25,7 @@ public sealed class LostCheckTests : IDisposable
     {
         await using AgentHarness agent = Create();
         Assert.Null(agent.AddService(Service("a", Alive)));
-        string fault = $"CheckID \"{id}\" of service \"b\" belongs to service \"a\" already; the IDs of checks are unique on an agent";
+        string fault = $"CheckID \"{id}\" of service \"b\" belongs to service \"a\" already; check IDs must be unique per agent";
         Assert.Equal(fault, agent.AddService(Service("b", Alive with { CheckId = id })));
         Assert.Null(agent.Agent.State.Service("b"));
         Assert.Null(agent.AddService(Service("b")));
@@ -90,9 +90,9 @@ public sealed class LostCheckTests : IDisposable
         Assert.Equal(
             [
                 "service \"c\": Invalid service address: 0.0.0.0",
-                "CheckID \"alive\" of service \"b\" belongs to service \"a\" already; the IDs of checks are unique on an agent",
-                "CheckID \"alive\" of service \"b\" belongs to service \"a\" already; the IDs of checks are unique on an agent",
-                "CheckID \"alive\" of the node belongs to service \"a\" already; the IDs of checks are unique on an agent",
+                "CheckID \"alive\" of service \"b\" belongs to service \"a\" already; check IDs must be unique per agent",
+                "CheckID \"alive\" of service \"b\" belongs to service \"a\" already; check IDs must be unique per agent",
+                "CheckID \"alive\" of the node belongs to service \"a\" already; check IDs must be unique per agent",
             ],
             ServiceRegistration.FindWarnings(services, [Alive]));
         Assert.Empty(ServiceRegistration.FindErrors(services, [Alive]));

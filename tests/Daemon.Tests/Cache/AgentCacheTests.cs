@@ -101,7 +101,7 @@ public sealed class AgentCacheTests : IDisposable
         await _catalog.NextAsync();
         await UntilAsync(() => _time.Waiting > 0);
         _time.Advance(TimeSpan.FromSeconds(2));
-        Assert.Equal("no answer from the servers within 2s", (await waiting.WaitAsync(Patience)).Result.Error);
+        Assert.Equal("no reply from the servers within 2s", (await waiting.WaitAsync(Patience)).Result.Error);
     }
 
     [Fact]

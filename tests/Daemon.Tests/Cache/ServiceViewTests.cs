@@ -153,7 +153,7 @@ public sealed class ServiceViewTests : IDisposable
         Task<RpcResult<ServiceState>> unknown = AskAsync(wait: TimeSpan.FromSeconds(2));
         Subscription subscription = await _feed.NextAsync();
         await AdvanceUntilAsync(() => unknown.IsCompleted);
-        Assert.Equal("no answer from the servers within 2s", (await unknown).Error);
+        Assert.Equal("no reply from the servers within 2s", (await unknown).Error);
         subscription.View.Replace(5, []);
         Task<RpcResult<ServiceState>> known = AskAsync(index: 5, wait: TimeSpan.FromSeconds(2));
         await AdvanceUntilAsync(() => known.IsCompleted);

@@ -62,7 +62,7 @@ public sealed class CommandDispatcherTests
     [InlineData("agent -data_dir=/x", "==> error parsing flags: flag provided but not defined: -data_dir (did you mean -data-dir?)")]
     [InlineData("agent -datadir=/x", "==> error parsing flags: flag provided but not defined: -datadir (did you mean -data-dir?)")]
     [InlineData("members -status", "flag needs an argument: -status")]
-    [InlineData("join 10.0.0.1 -wan", "Flags go before the arguments, but -wan stands behind them")]
+    [InlineData("join 10.0.0.1 -wan", "Flags must come before the arguments, but -wan comes after them")]
     public async Task Typo_is_reported_last_with_a_suggestion(string line, string last)
     {
         CliRun run = await CliRun.Of(Words(line));

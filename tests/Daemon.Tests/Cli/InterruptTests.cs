@@ -3,7 +3,7 @@ namespace Consul.Fast.Daemon.Tests.Cli;
 /// <summary>Checks that commands that handle signals still exit when the agent hangs.</summary>
 public sealed class InterruptTests
 {
-    private const string Reason = "interrupted, and the agent does not answer";
+    private const string Reason = "interrupted, and the agent is not responding";
 
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(1);
 

@@ -53,7 +53,7 @@ public sealed class EmptyValueTests : IDisposable
     public void Empty_essential_value_produces_a_warning(string key)
     {
         string[] flags = ["-server", "-data-dir=/tmp/consul-fast-none", $"-hcl={key} = \"\""];
-        Assert.Equal([$"{key} is empty and counts as not set"], new ConfigSetup().Load(flags).Warnings);
+        Assert.Equal([$"{key} is empty and is treated as unset"], new ConfigSetup().Load(flags).Warnings);
     }
 
     [Fact]

@@ -37,19 +37,19 @@ public sealed class SavedFileTests
     }
 
     [Theory]
-    [InlineData("{\"a\":\"é\", 'b':1}", "line 1, column 11: texts stand in double quotes (\"), not in '")]
-    [InlineData("{\n  “a”:1}", "line 2, column 3: texts stand in straight double quotes (\"), not in “")]
+    [InlineData("{\"a\":\"é\", 'b':1}", "line 1, column 11: strings must use double quotes (\"), not '")]
+    [InlineData("{\n  “a”:1}", "line 2, column 3: strings must use straight double quotes (\"), not “")]
     [InlineData("{\"a\":1\n \"b\":2}", "line 2, column 2: a comma is missing before \"")]
-    [InlineData("{\"a\"=1}", "line 1, column 5: a colon belongs between key and value, not =")]
-    [InlineData("{\"a\":\u00a01}", "line 1, column 6: a special blank (U+00A0) where an ordinary one belongs")]
-    [InlineData("{\"a\":\"\\ud800\"}", "a text has half a character: \\ud800 to \\udfff go in pairs")]
+    [InlineData("{\"a\"=1}", "line 1, column 5: expected a colon between key and value, not =")]
+    [InlineData("{\"a\":\u00a01}", "line 1, column 6: special whitespace (U+00A0); use a regular space")]
+    [InlineData("{\"a\":\"\\ud800\"}", "a string has an unpaired surrogate: \\ud800 to \\udfff must come in pairs")]
     [InlineData("{\"a\":True}", "line 1, column 6: invalid character 'T' looking for beginning of value")]
     public void Json_typo_is_reported_with_its_position(string text, string expected) =>
         Assert.Equal($"failed to parse source: {expected}", ConfigSetup.ParseRefusal(text, json: true));
 
     [Theory]
-    [InlineData("a = “x”", "At 1:5: texts stand in straight double quotes (\"), not in “")]
-    [InlineData("a =\u00a01", "At 1:4: a special blank (U+00A0) where an ordinary one belongs")]
+    [InlineData("a = “x”", "At 1:5: strings must use straight double quotes (\"), not “")]
+    [InlineData("a =\u00a01", "At 1:4: special whitespace (U+00A0); use a regular space")]
     [InlineData("data_dir = \"x\",,", "At 1:16: object expected: IDENT | STRING got: COMMA")]
     public void Hcl_typo_is_reported_with_its_position(string text, string expected) =>
         Assert.Equal($"failed to parse source: {expected}", ConfigSetup.ParseRefusal(text));

@@ -128,7 +128,7 @@ public sealed class ValidationTests
     [InlineData("ui = true", "The 'ui' field is deprecated. Use the 'ui_config.enabled' field instead.")]
     [InlineData("ui_dir = \"/x\"", "The 'ui_dir' field is deprecated. Use the 'ui_config.dir' field instead.")]
     [InlineData("read_replica = true", "\"read_replica (or the deprecated non_voting_server)\" is a Consul Enterprise configuration and will have no effect")]
-    [InlineData("server_rejoin_age_max = \"1h\"", "server_rejoin_age_max: \"1h\" is no duration of at least 6h0m0s")]
+    [InlineData("server_rejoin_age_max = \"1h\"", "server_rejoin_age_max: \"1h\" is not a duration of at least 6h0m0s")]
     [InlineData("audit { enabled = true }", "\"audit\" is a Consul Enterprise configuration and will have no effect")]
     [InlineData("autopilot { upgrade_version_tag = \"x\" }", "\"autopilot.upgrade_version_tag\" is a Consul Enterprise configuration and will have no effect")]
     [InlineData("telemetry { prefix_filter = [\"x\"] }", "Filter rule must begin with either '+' or '-': \"x\"")]

@@ -110,7 +110,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
     public async Task Start_fails_if_the_id_cannot_be_stored()
     {
         _raft.Role = RaftRole.Follower;
-        Assert.Equal($"failed to store the id of the cluster: {RaftErrors.NotLeader}", await _naming.StartAsync(default));
+        Assert.Equal($"failed to store the cluster ID: {RaftErrors.NotLeader}", await _naming.StartAsync(default));
         Assert.Equal("", _identity.Id);
     }
 

@@ -41,7 +41,7 @@ public sealed class PackingStreamTests
         await using var state = new State(_bytes);
         await using PackingStream archive = Pack(state, Size + 1);
         IOException fault = await Assert.ThrowsAsync<IOException>(() => archive.CopyToAsync(Stream.Null));
-        Assert.Equal($"failed to write snapshot file: the state has fewer bytes than the {Size + 1} of its description", fault.Message);
+        Assert.Equal($"failed to write snapshot file: the state has fewer bytes than the {Size + 1} declared in its metadata", fault.Message);
     }
 
     private static PackingStream Pack(Stream state, long size) =>

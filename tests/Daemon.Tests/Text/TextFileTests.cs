@@ -116,7 +116,7 @@ public sealed class TextFileTests : IDisposable
     {
         using var agent = new StubAgent();
         CliRun run = await RunAsync(agent, command, "{\r\"a\": 1,\r}\r"u8.ToArray());
-        Assert.Contains("line 3, column 1: a comma before", run.Error, StringComparison.Ordinal);
+        Assert.Contains("line 3, column 1: trailing comma before", run.Error, StringComparison.Ordinal);
     }
 
     [Theory]

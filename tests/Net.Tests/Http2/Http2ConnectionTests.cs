@@ -112,7 +112,7 @@ public sealed class Http2ConnectionTests : IDisposable
     {
         _server.Send(Frame(Http2FrameType.Ping, 0, 0, new byte[8]));
         Assert.EndsWith("GoAway 0 Protocol", await _server.ReadAsync("GoAway"), StringComparison.Ordinal);
-        Assert.Equal("no settings at the beginning", await _server.Ended);
+        Assert.Equal("first frame is not SETTINGS", await _server.Ended);
     }
 
     [Fact]

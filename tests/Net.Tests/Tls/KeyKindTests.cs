@@ -115,7 +115,7 @@ public sealed class KeyKindTests : IDisposable
         _files.Write("key.pem", EdwardsKey);
         Assert.Null(TlsContext.TryLoad(_files.Settings(), NullLogger.Instance, out string? error));
         Assert.Equal(
-            "Failed to load cert/key pair: tls: certificates with Ed25519 keys cannot be shown on this platform (set cert_file and key_file "
+            "Failed to load cert/key pair: tls: certificates with Ed25519 keys are not supported on this platform (set cert_file and key_file "
             + "to one with an ECDSA or RSA key, as \"tls cert create\" makes it)",
             error);
     }

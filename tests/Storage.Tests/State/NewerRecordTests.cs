@@ -56,7 +56,7 @@ public sealed class NewerRecordTests : IDisposable
         Assert.Equal(
             [
                 "skipped config entry api-gateway/x{0}: kind not supported",
-                "token 11111111-0000-0000-0000-000000000001: templated policy builtin/dns not supported, its rights are missing",
+                "token 11111111-0000-0000-0000-000000000001: templated policy builtin/dns not supported, its permissions are missing",
                 "tokens: dropped unsupported fields: TemplatedPolicies",
             ],
             warnings);

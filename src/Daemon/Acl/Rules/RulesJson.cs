@@ -16,7 +16,7 @@ internal static class RulesJson
         byte[] utf8 = Encoding.UTF8.GetBytes(text);
         var scanner = new JsonScanner(utf8, finalCommas: true, RulesText.MaxDepth);
         if (scanner.Scan() is { } fault) throw RulesException.Of(JsonFault.Describe(utf8, scanner, fault));
-        if (scanner.NeedsRepair) throw RulesException.Of("a text has half a character: \\ud800 to \\udfff go in pairs");
+        if (scanner.NeedsRepair) throw RulesException.Of("a string has an unpaired surrogate: \\ud800 to \\udfff must come in pairs");
         hasTrailingText = utf8.AsSpan(scanner.Position).ContainsAnyExcept(" \t\r\n"u8);
         var options = new JsonReaderOptions { MaxDepth = RulesText.MaxDepth + 2, AllowTrailingCommas = true };
         var reader = new Utf8JsonReader(utf8.AsSpan(0, scanner.Position), options);

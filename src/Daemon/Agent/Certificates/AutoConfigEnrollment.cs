@@ -83,7 +83,7 @@ internal sealed class AutoConfigEnrollment(AgentConfig config, Func<ConfigObject
         var request = new AutoConfigRequest { Datacenter = Config.Node.Datacenter, Node = Config.Node.Name, Jwt = intro, Csr = csr };
         if (await CallAsync(pool, server, InsecureMethods.Configure, request, cancellation) is not { } given) return null;
         if (given is not { Config: not null, CaRoots: not null, Certificate: { } certificate })
-            throw new ConfigException($"auto_config: the server {server} gave no certificate; set connect.enabled on the servers");
+            throw new ConfigException($"auto_config: the server {server} issued no certificate; set connect.enabled on the servers");
         string old = Token;
         await KeepAsync(given with { Certificate = certificate with { PrivateKeyPem = key } });
         if (TokenReplaced is { } replace) await replace(old, Token);

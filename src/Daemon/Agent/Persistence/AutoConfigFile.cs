@@ -24,7 +24,7 @@ internal sealed class AutoConfigFile(string dataDirectory)
                 throw Damaged("Config, CARoots or Certificate is missing");
             using X509Certificate2 certificate = CertificateText.Read(issued.CertPem);
             using SigningKey key = SigningKey.Read(issued.PrivateKeyPem);
-            return key.BelongsTo(certificate) ? kept : throw Damaged("the key is not that of the certificate");
+            return key.BelongsTo(certificate) ? kept : throw Damaged("the private key does not match the certificate");
         }
         catch (CertificateException fault)
         {

@@ -38,12 +38,12 @@ internal static class AutoConfigJson
         catch (JsonException fault)
         {
             // Don't use the exception's message, which may quote secrets near the error.
-            error = $"no valid JSON in line {fault.LineNumber + 1}";
+            error = $"invalid JSON on line {fault.LineNumber + 1}";
             return null;
         }
         catch (InvalidOperationException)
         {
-            error = "a text is no valid Unicode";
+            error = "a string is not valid Unicode";
             return null;
         }
     }

@@ -98,7 +98,7 @@ internal static class PersistedJson
         string token = fields.String("Token");
         DefinitionSource? source = ReadSource(fields);
         error = fields.Finish() ?? (source is null ? InvalidSource : "");
-        if (error.Length == 0 && (service is null || service.Id.Length == 0)) error = "no service in it";
+        if (error.Length == 0 && (service is null || service.Id.Length == 0)) error = "the file contains no service";
         return error.Length > 0 ? null : new PersistedService(service! with { LocallyRegisteredAsSidecar = sidecar }, token, source!.Value);
     }
 
@@ -112,7 +112,7 @@ internal static class PersistedJson
         string token = fields.String("Token");
         DefinitionSource? source = ReadSource(fields);
         error = fields.Finish() ?? (source is null ? InvalidSource : "");
-        if (error.Length == 0 && (check is null || check.CheckId.Length == 0)) error = "no check in it";
+        if (error.Length == 0 && (check is null || check.CheckId.Length == 0)) error = "the file contains no check";
         return error.Length > 0 ? null : new PersistedCheck(check!, type, token, source!.Value);
     }
 

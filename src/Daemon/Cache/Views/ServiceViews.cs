@@ -109,7 +109,7 @@ internal sealed class ServiceViews : IDisposable
         _stop.Dispose();
     }
 
-    internal static string NoAnswer(TimeSpan limit) => $"no answer from the servers within {GoDuration.Format(limit)}";
+    internal static string NoAnswer(TimeSpan limit) => $"no reply from the servers within {GoDuration.Format(limit)}";
 
     /// <summary>Removes and stops a view. Later requests create a new view.</summary>
     internal void Drop(ServiceView view)

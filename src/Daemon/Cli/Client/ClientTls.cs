@@ -157,7 +157,7 @@ internal sealed class ClientTls
         {
             error = key.Contains("ENCRYPTED", StringComparison.Ordinal)
                 ? $"tls: the private key in {path} is encrypted; write it without a passphrase"
-                : $"tls: {settings.ClientCert} and {path} are no certificate and its private key";
+                : $"tls: {settings.ClientCert} and {path} are not a matching certificate and private key";
         }
 
         return error.Length == 0;

@@ -116,7 +116,7 @@ internal sealed class ConsulClient : IDisposable
         }
         catch (OperationCanceledException) when (!cancellation.CanBeCanceled)
         {
-            return Reply.Unreachable(Describe(request, "interrupted, and the agent does not answer"));
+            return Reply.Unreachable(Describe(request, "interrupted, and the agent is not responding"));
         }
     }
 
@@ -227,7 +227,7 @@ internal sealed class ConsulClient : IDisposable
         (_, DialException dial, _) => dial.Message,
         (_, SocketException socket, _) when _address.SocketPath is { } path => GoErrors.Dial("unix", path, socket),
         _ when _tls.Refusal is { } refusal => refusal,
-        (_, AuthenticationException, _) => "tls: handshake failed; the port speaks no TLS, or the client certificate is not accepted",
+        (_, AuthenticationException, _) => "tls: handshake failed; the port does not use TLS, or the client certificate is not accepted",
         (_, _, SocketException socket) => GoErrors.Socket(socket),
         (_, _, { } cause) => cause.Message,
     };
@@ -253,7 +253,7 @@ internal sealed class ConsulClient : IDisposable
 
         // Such a character is not valid in an HTTP header or in a token.
         int wrong = token.AsSpan().IndexOfAnyExceptInRange(' ', '~');
-        if (wrong >= 0) error = $"{source} has {GoText.QuoteRune(token[wrong])} at position {wrong + 1}, which no token can have";
+        if (wrong >= 0) error = $"{source} has {GoText.QuoteRune(token[wrong])} at position {wrong + 1}, which is not valid in a token";
         return wrong < 0;
     }
 

@@ -94,7 +94,7 @@ internal sealed class DebugCollector(ConsulClient client, string folder, Action<
         catch (OperationCanceledException)
         {
             if (end.IsCancellationRequested) return false;
-            fault = $"{source.Prefix}the agent did not answer {source.Path} in time";
+            fault = $"{source.Prefix}the agent did not respond to {source.Path} in time";
         }
 
         if (fault is not null) _faults.Enqueue(fault);

@@ -103,7 +103,7 @@ internal sealed class DebugCommand : ClientCommand
         }
         catch (OperationCanceledException)
         {
-            return ("", "interrupted before the agent answered");
+            return ("", "interrupted before the agent responded");
         }
 
         if (!self.TryRead(static agent => agent.Field("Config").Text("Version"), out string? version, out string error))

@@ -37,7 +37,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
             IReadOnlyList<ServiceDefinition> services = one
                 ? [new ServiceDefinition { Id = _id.Value }]
                 : ServiceFiles.Load(arguments, context);
-            if (services.Count == 0) context.Error.WriteLine("No service is defined in what was given, so nothing was deregistered.");
+            if (services.Count == 0) context.Error.WriteLine("No service is defined in the given files, so nothing was deregistered.");
             using ConsulClient? client = Connect(context);
             return client is null ? ExitCode.Error : await DeregisterAsync(services, client, context);
         }

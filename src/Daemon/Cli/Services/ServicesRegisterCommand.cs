@@ -60,7 +60,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         if (arguments.Length == 0 && !flags)
         {
             return context.Fail(given.Length == 0 ? "Service registration requires at least one argument or flags."
-                : $"Service registration requires -name beside {string.Join(", ", given)}.");
+                : $"Service registration requires -name in addition to {string.Join(", ", given)}.");
         }
 
         if (arguments.Length > 0 && flags) return context.Fail("Service registration requires arguments or -id, not both.");
@@ -72,7 +72,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
         try
         {
             IReadOnlyList<ServiceDefinition> services = flags ? [FromFlags(addresses)] : ServiceFiles.Load(arguments, context);
-            if (services.Count == 0) context.Error.WriteLine("No service is defined in what was given, so nothing was registered.");
+            if (services.Count == 0) context.Error.WriteLine("No service is defined in the given files, so nothing was registered.");
             using ConsulClient? client = Connect(context);
             return client is null ? ExitCode.Error : await RegisterAsync(services, client, context);
         }

@@ -44,7 +44,7 @@ internal static class LaterSettings
         foreach ((string key, TimeSpan least) in s_durations.Where(each => reader.Has(each.Key)))
         {
             if (!GoDuration.TryParse(reader.Text(key), out long nanoseconds, out _) || GoDuration.ToTimeSpan(nanoseconds) < least)
-                reader.Warnings.Add($"{key}: {GoText.Quote(reader.Text(key))} is no duration of at least {GoDuration.Format(least)}");
+                reader.Warnings.Add($"{key}: {GoText.Quote(reader.Text(key))} is not a duration of at least {GoDuration.Format(least)}");
         }
     }
 
@@ -61,7 +61,7 @@ internal static class LaterSettings
         if (wanted == "deny" && !denies)
         {
             throw new ConfigException(
-                $"{Key} = \"deny\" needs acl.enabled and acl.default_policy = \"deny\"; else deny \"*\" to \"*\" by an intention");
+                $"{Key} = \"deny\" needs acl.enabled and acl.default_policy = \"deny\"; otherwise deny \"*\" to \"*\" by intention");
         }
 
         if (wanted == "allow" && denies) reader.Warnings.Add($"{Key} = \"allow\" has no effect: acl.default_policy denies");

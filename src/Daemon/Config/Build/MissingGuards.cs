@@ -12,7 +12,7 @@ internal static class MissingGuards
     private static readonly Dictionary<string, string> Remedies = new(StringComparer.Ordinal)
     {
         ["connect.enable_mesh_gateway_wan_federation"] = "mesh gateways are not available yet. Remove it only if traffic between "
-            + "datacenters may go without them.",
+            + "datacenters may bypass them.",
     };
 
     /// <exception cref="ConfigException">The configuration requests a protection that is not implemented.</exception>

@@ -98,7 +98,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             RetainTime = reader.Duration("snapshot_schedule.retain_time"),
         };
         if (reader.Has("snapshot_schedule") && schedule.Path.Length == 0)
-            throw new ConfigException("snapshot_schedule.path cannot be empty: it is the directory that snapshots go to");
+            throw new ConfigException("snapshot_schedule.path cannot be empty: set it to the snapshot directory");
         if (schedule.Interval < TimeSpan.FromSeconds(1)) throw new ConfigException("snapshot_schedule.interval must be at least 1s");
         if (schedule.Retain < 0) throw new ConfigException("snapshot_schedule.retain cannot be negative: 0 keeps all");
         return schedule;
@@ -164,7 +164,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             VerifyServerHostname = hostname,
         };
         if (shared is { MinVersion: "tls13", CipherSuites.Count: > 0 })
-            reader.Warnings.Add("tls_cipher_suites: nobody can choose the suites of TLS 1.3, and tls_min_version allows no other version");
+            reader.Warnings.Add("tls_cipher_suites: TLS 1.3 suites are not configurable, and tls_min_version allows no other version");
         return shared with { OwnHttps = OwnHttps(shared) };
     }
 

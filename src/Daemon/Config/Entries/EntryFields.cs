@@ -108,7 +108,7 @@ internal sealed class EntryFields
             case null: return null;
             case string text when Storage.Records.GoTime.TryParse(text, out GoTime time): return time;
             case string text:
-                _faults.Add($"error decoding '{PathOf(name)}': {GoText.Quote(text)} is no time such as 2006-01-02T15:04:05Z");
+                _faults.Add($"error decoding '{PathOf(name)}': {GoText.Quote(text)} is not a timestamp such as 2006-01-02T15:04:05Z");
                 return null;
             case var other:
                 Mismatch(other, PathOf(name), "time.Time");

@@ -25,7 +25,7 @@ internal static class JsonText
         var reader = new Utf8JsonReader(text, options);
         reader.Read();
         if (reader.TokenType != JsonTokenType.StartObject) error = "the configuration must be one JSON object";
-        else if (scanner.NeedsRepair) error = "a text has half a character: \\ud800 to \\udfff go in pairs";
+        else if (scanner.NeedsRepair) error = "a string has an unpaired surrogate: \\ud800 to \\udfff must come in pairs";
         else root = ReadObject(ref reader);
         return error.Length == 0;
     }

@@ -52,7 +52,7 @@ internal static class RecursorExchange
         await ReadAsync(socket, framed.AsMemory(0, LengthBytes), limit.Token);
         byte[] answer = new byte[BinaryPrimitives.ReadUInt16BigEndian(framed)];
         await ReadAsync(socket, answer, limit.Token);
-        return IsAnswer(answer, message.Span) ? answer : throw new IOException("the answer belongs to another question");
+        return IsAnswer(answer, message.Span) ? answer : throw new IOException("the response does not match the query");
     }
 
     private static async ValueTask ReadAsync(Socket socket, Memory<byte> target, CancellationToken cancellation)

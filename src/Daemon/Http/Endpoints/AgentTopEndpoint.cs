@@ -30,7 +30,7 @@ internal sealed class AgentTopEndpoint(RequestWatch watch, AgentAuthorization ri
 
         if (await watch.LookAsync(TimeSpan.FromSeconds(seconds), exchange.Aborted) is not { } look)
         {
-            exchange.Text(StatusCodes.Status429TooManyRequests, "Too many look at the requests already");
+            exchange.Text(StatusCodes.Status429TooManyRequests, "Too many clients are already sampling requests");
             return;
         }
 

@@ -150,7 +150,7 @@ internal sealed class InternalUiEndpoint(RpcServices services, AgentHistory? his
 
     private ValueTask History(HttpExchange exchange)
     {
-        if (history is null) exchange.NotFound("The web interface is not enabled");
+        if (history is null) exchange.NotFound("The web UI is not enabled");
         else exchange.Json(history.Samples, s_writeHistory);
         return default;
     }

@@ -52,7 +52,7 @@ internal sealed class ClusterIdAssigner(
                 Op = SystemMetadataRequest.Upsert,
                 Entry = new SystemMetadataEntry(SystemMetadataEntry.ClusterId, id),
             });
-            if (ProposalError.Of(result) is { } error) return $"failed to store the id of the cluster: {error}";
+            if (ProposalError.Of(result) is { } error) return $"failed to store the cluster ID: {error}";
             BootstrapLog.Named(logger, id);
         }
 

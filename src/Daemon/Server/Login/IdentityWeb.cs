@@ -29,7 +29,7 @@ internal sealed class IdentityWeb(ProbeClient client, X509Certificate2Collection
             ProbeResponse response = exchange.Response;
             byte[]? body = await ReadAsync(response.Body, end.Token);
             return body is null
-                ? new WebAnswer { Error = $"the answer of {url} is longer than {BodyBytesMax} bytes" }
+                ? new WebAnswer { Error = $"the response from {url} is longer than {BodyBytesMax} bytes" }
                 : new WebAnswer { Code = response.Code, Status = response.Status, Body = body, GoodFor = AgeOf(response.CacheControl) };
         }
         catch (ProbeException unreachable)

@@ -63,7 +63,7 @@ internal sealed partial class OperatorService(IServerContext server, CommandProp
     private async ValueTask<RpcResult<bool>> RaftTransferLeaderAsync(RaftTransferLeaderRequest request)
     {
         if (request.Id.Length > 0 && Find(member => member.Id == request.Id && member.Suffrage == Suffrage.Voter) is null)
-            return RpcResult<bool>.Fail($"id {GoText.Quote(request.Id)} is no voting server of the Raft configuration");
+            return RpcResult<bool>.Fail($"id {GoText.Quote(request.Id)} is not a voter in the Raft configuration");
         string? error = await server.Consensus.TransferLeadershipAsync(request.Id.Length > 0 ? request.Id : null);
         return error is null ? RpcResult<bool>.Ok(true) : RpcResult<bool>.Fail(error);
     }

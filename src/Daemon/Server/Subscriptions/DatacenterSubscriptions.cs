@@ -50,7 +50,7 @@ internal sealed class DatacenterSubscriptions : IDisposable
         }
         catch (OperationCanceledException) when (gone.IsCancellationRequested)
         {
-            return new GrpcStatus(GrpcCode.Canceled, "the subscriber has gone");
+            return new GrpcStatus(GrpcCode.Canceled, "the subscriber disconnected");
         }
     }
 
@@ -71,7 +71,7 @@ internal sealed class DatacenterSubscriptions : IDisposable
     private async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
         if (!context.InitialRequestMessage.Options.TryGetValue(s_datacenter, out string? datacenter))
-            throw new InvalidOperationException("a subscription for no datacenter");
+            throw new InvalidOperationException("the subscription specifies no datacenter");
         for (int tried = 1; ; tried++)
         {
             RouteChoice choice = _routes.Next(datacenter);

@@ -26,7 +26,7 @@ internal static class ProcessProfiles
 
         Add(GC.GetTotalMemory(forceFullCollection: false) - heap.HeapSizeBytes, "heap", "since the last collection");
         Add(Environment.WorkingSet - heap.TotalCommittedBytes, "native");
-        return new Profile("inuse_space", "bytes", "Memory of a native .NET process by kind; its objects are not told apart.", samples)
+        return new Profile("inuse_space", "bytes", "Memory of a native .NET process by kind; individual objects are not listed.", samples)
         {
             Start = DateTimeOffset.UtcNow,
         };
@@ -46,7 +46,7 @@ internal static class ProcessProfiles
                 .Select(static group => new ProfileSample(group.Value, "threads", group.Key)),
         ];
         long waiting = ThreadPool.PendingWorkItemCount;
-        if (waiting > 0) samples.Add(new ProfileSample(waiting, "work that waits for a thread"));
+        if (waiting > 0) samples.Add(new ProfileSample(waiting, "queued work items"));
         return new Profile("goroutine", "count", "Threads of a native .NET process by name; it has no goroutines.", samples)
         {
             Start = DateTimeOffset.UtcNow,
@@ -64,7 +64,7 @@ internal static class ProcessProfiles
             .Select(thread => (thread.Value.Name, Time: thread.Value.Time - before.GetValueOrDefault(thread.Key).Time))
             .GroupBy(static thread => thread.Name, static thread => thread.Time)
             .Select(static group => new ProfileSample(group.Sum(), "threads", group.Key));
-        const string Remark = "Processor time of a native .NET process by thread; perf and the file of symbols tell its methods.";
+        const string Remark = "Processor time of a native .NET process by thread; use perf with the symbol file to see methods.";
         return new Profile("cpu", "nanoseconds", Remark, [.. samples])
         {
             Start = start,

@@ -57,7 +57,7 @@ internal static class AclCommands
                     AclLoginWriter.DeleteMethod(edit, index, name);
                 return null;
             default:
-                throw new ArgumentOutOfRangeException(nameof(type), type, "no command of access control");
+                throw new ArgumentOutOfRangeException(nameof(type), type, "not an ACL command");
         }
     }
 

@@ -85,7 +85,7 @@ internal sealed class NewerRecords
         for (int left = policies.ReadArrayHeader(); left > 0 && !policies.Failed; left--)
         {
             string template = TextOf(ref policies, "TemplateName"u8);
-            Skip($"{(isToken ? "token" : "role")} {owner}: templated policy {template} not supported, its rights are missing");
+            Skip($"{(isToken ? "token" : "role")} {owner}: templated policy {template} not supported, its permissions are missing");
         }
     }
 

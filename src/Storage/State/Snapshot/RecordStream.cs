@@ -35,7 +35,7 @@ internal sealed class RecordStream(Stream input)
         var measure = default(MsgPackMeasure);
         while (!measure.Advance(_buffer.AsSpan(_start, _end - _start)))
         {
-            if (measure.Malformed) throw new InvalidDataException($"the state stream is no msgpack at byte {Position + measure.Length}");
+            if (measure.Malformed) throw new InvalidDataException($"state stream is not valid msgpack at byte {Position + measure.Length}");
             if (!Fill()) throw new InvalidDataException($"the state stream ends inside the record at byte {Position}");
         }
 

@@ -101,7 +101,7 @@ public sealed class InternalUiTests : IAsyncLifetime
 
     [Fact]
     public async Task History_requires_the_ui_to_be_enabled() =>
-        Assert.Equal((404, "The web interface is not enabled"), Of(await _server.GetAsync("/v1/internal/ui/history")));
+        Assert.Equal((404, "The web UI is not enabled"), Of(await _server.GetAsync("/v1/internal/ui/history")));
 
     private static (int Status, string Body) Of(Reply reply) => (reply.Status, reply.Body);
 

@@ -81,7 +81,7 @@ internal sealed record TokenClaims
     {
         if (!claims.TryGetProperty(name, out JsonElement value) || value.ValueKind == JsonValueKind.Null) return "";
         if (value.ValueKind == JsonValueKind.String) return value.GetString()!;
-        error = $"claim {name} is no text";
+        error = $"claim {name} is not a string";
         return "";
     }
 
