@@ -77,6 +77,8 @@ internal sealed class Cluster : IDisposable
         Agent agent = await ClientAsync(name);
         Answer answer = await agent.Api.Put($"/v1/agent/join/{other.LanAddress}");
         Assert.Equal((200, ""), (answer.Status, answer.Text));
+        // As in Consul, the join can return before the agent has added the servers that it discovered.
+        await Until.True(async () => (await agent.Api.Get("/v1/status/peers")).Text != "No known Consul servers", $"{name} knows a server");
         return agent;
     }
 
