@@ -26,7 +26,7 @@ public sealed class TextFileTests
         ["src/Daemon/Files/LineFile.cs"] = Stored,
         ["src/Daemon/Pools/ClusterIdentity.cs"] = Stored,
 
-        ["src/Daemon/Checks/ServicePorts.cs"] = SystemFiles,
+        ["src/Daemon/Outbound/ServicePorts.cs"] = SystemFiles,
         ["src/Daemon/Cli/Bench/ServerUse.cs"] = SystemFiles,
         ["src/Daemon/Config/Build/OpenFileLimit.cs"] = SystemFiles,
         ["src/Daemon/Config/Templates/INetworkInterfaces.cs"] = SystemFiles,

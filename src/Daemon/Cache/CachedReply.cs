@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Rpc;
 

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Cli.Client;
 
 namespace Consul.Fast.Daemon.Cli.Doctor;

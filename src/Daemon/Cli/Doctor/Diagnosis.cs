@@ -1,5 +1,4 @@
 using System.Text;
-using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Text;

@@ -1,5 +1,3 @@
-using Consul.Fast.Daemon.Acl;
-
 namespace Consul.Fast.Daemon.Server.Replication;
 
 /// <summary>Why a replication round failed.</summary>

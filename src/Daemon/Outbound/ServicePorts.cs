@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Consul.Fast.Daemon.Checks;
+namespace Consul.Fast.Daemon.Outbound;
 
 /// <summary>Named TCP ports: the well-known ones, plus those in <c>/etc/services</c>.</summary>
 internal static class ServicePorts
