@@ -61,24 +61,16 @@ public class InstallTests
         (_, string behind) = await LeaveBehindAsync(cluster);
         List<string> before = [.. cluster[behind].Machine.Applied];
         ulong applied = cluster[behind].Status.AppliedIndex;
-        int attempts = 0;
+        cluster[behind].Snapshots.CommitFault = "no space left on device";
+        // Each fault lasts until the follower has reported it, because an attempt can also fail for another reason, such as an election.
         cluster.Network.WrapSnapshot = state =>
         {
-            switch (Interlocked.Increment(ref attempts))
-            {
-                case 1:
-                    return new MemoryStream(Encoding.ASCII.GetBytes("!damaged"));
-                case 2:
-                    cluster[behind].Snapshots.CommitFault = "no space left on device";
-                    break;
-                default:
-                    Assert.Equal(before, cluster[behind].Machine.Applied);
-                    Assert.Equal(applied, cluster[behind].Status.AppliedIndex);
-                    Assert.Empty(cluster[behind].Snapshots.List());
-                    cluster[behind].Snapshots.CommitFault = null;
-                    break;
-            }
-
+            if (!cluster.Network.Errors.Contains("!damaged")) return new MemoryStream(Encoding.ASCII.GetBytes("!damaged"));
+            if (cluster[behind].Snapshots.CommitFault is not { } fault || !cluster.Network.Errors.Contains(fault)) return state;
+            Assert.Equal(before, cluster[behind].Machine.Applied);
+            Assert.Equal(applied, cluster[behind].Status.AppliedIndex);
+            Assert.Empty(cluster[behind].Snapshots.List());
+            cluster[behind].Snapshots.CommitFault = null;
             return state;
         };
         cluster.Network.Rejoin(behind);

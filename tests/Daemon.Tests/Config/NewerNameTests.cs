@@ -52,7 +52,7 @@ public sealed class NewerNameTests
     [InlineData("tls { https { tls_min_version = \"TLSv1_3\", tls_cipher_suites = \"TLS_RSA_WITH_AES_128_CBC_SHA\" } }", "tls.https")]
     [InlineData("tls { defaults { tls_min_version = \"TLSv1_3\" } internal_rpc { tls_cipher_suites = \"x\" } }", "tls.internal_rpc")]
     public void Cipher_suites_are_not_configurable_for_tls_1_3(string hcl, string block) => Assert.Contains(
-        $"{block}.tls_cipher_suites: TLS 1.3 suites are not configurable", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
+        $"{block}.tls_cipher_suites: TLS 1.3 cipher suites are not configurable", ConfigSetup.ParseRefusal(hcl), StringComparison.Ordinal);
 
     /// <summary>Consul 1.10 config files are allowed to set both.</summary>
     [Fact]

@@ -48,7 +48,7 @@ public sealed class ProtocolSwitchTests
         using Socket socket = await port.ConnectAsync(first);
         await TestPort.ClosedAsync(socket);
         Assert.Equal(0, port.Handlers.Count);
-        Assert.Contains(port.Logger.Lines, line => line.StartsWith("Warning: Refused", StringComparison.Ordinal) && line.Contains($"byte={first}"));
+        Assert.Contains(port.Logger.Lines, line => line.StartsWith("Warning: Rejected", StringComparison.Ordinal) && line.Contains($"byte={first}"));
     }
 
     [Fact]
