@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
@@ -92,23 +93,39 @@ internal sealed class MajorityRecovery(
     private async ValueTask<RpcResult<bool>> GoOnAsync(RaftGoOnRequest request)
     {
         if (!ClusterId.IsValid(request.Cluster)) return RpcResult<bool>.Fail("the cluster ID is not a UUID");
-        if (request.Lead) await UntilAsync(() => HasLeader || !SeesOtherServers());
+        if (request.Lead)
+        {
+            await SyncWithOtherServersAsync();
+            await UntilAsync(() => HasLeader || !OtherServers().Any());
+        }
+
         if (HasLeader) return RpcResult<bool>.Fail(RaftErrors.HasLeader);
         // The new ID cannot be rolled back, because other agents persist it as soon as they see it.
         if (await cluster.ReplaceAsync(request.Cluster) is { } writeError) return RpcResult<bool>.Fail(writeError);
         if (!request.Lead) return RpcResult<bool>.Ok(true);
         if (await goOnAlone() is { } error) return RpcResult<bool>.Fail($"{error}; run the recovery again");
         if (!await UntilAsync(() => server.ConsistentReadReady)) return RpcResult<bool>.Fail("not the leader yet; check its log");
+        await SyncWithOtherServersAsync();
         RecoveryLog.Recovered(logger, server.NodeName);
         return RpcResult<bool>.Ok(true);
     }
 
     /// <summary>
-    /// Returns whether any other server still appears to be in the old cluster. The other survivors change their cluster ID first. If this
+    /// Returns the other live servers that appear to have this server's cluster ID. The other survivors change their ID first. If this
     /// server became the leader before seeing that change, it would treat them as foreign and deregister them.
     /// </summary>
-    private bool SeesOtherServers() => lan.Members.Any(member =>
+    private IEnumerable<Member> OtherServers() => lan.Members.Where(member =>
         member.Status == MemberStatus.Alive && member.Name != server.NodeName && member.Tag(ServerTags.ClusterTag).Length > 0);
+
+    /// <summary>
+    /// Exchanges the full gossip state with the other survivors. Most gossip goes to the lost servers, so the broadcast of a new cluster
+    /// ID often misses a survivor. If this fails, the periodic exchange delivers the ID later.
+    /// </summary>
+    private async Task SyncWithOtherServersAsync()
+    {
+        JoinAddress[] others = [.. OtherServers().Select(static member => new JoinAddress(new IPEndPoint(member.Address, member.Port)))];
+        if (others.Length > 0) await lan.JoinAsync(others);
+    }
 
     private async Task<bool> UntilAsync(Func<bool> condition)
     {
