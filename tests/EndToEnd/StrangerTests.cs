@@ -14,6 +14,7 @@ public sealed class StrangerTests
         (Agent a, Agent b) = (ours.Running[0], theirs.Running[0]);
         await ServerGroup.PutAsync(a, "whose", "ours");
         await ServerGroup.PutAsync(b, "whose", "theirs");
+        await HaveClusterIdsAsync(a, b);
         string refusal = $"part of wrong cluster '{await ClusterAsync(b)}' (expected '{await ClusterAsync(a)}')";
         Answer join = await a.Api.Put($"/v1/agent/join/{b.LanAddress}");
         Assert.Equal(500, join.Status);
@@ -66,6 +67,7 @@ public sealed class StrangerTests
         byte[] archive = (await theirs.Running[0].Api.Get("/v1/snapshot")).Expect(200).Body;
         using ServerGroup ours = await ServerGroup.FoundAsync(3);
         Agent leader = await ours.AgreesAsync(3);
+        await HaveClusterIdsAsync([.. ours.Running]);
         string cluster = await ClusterAsync(leader);
         Agent absent = ours.Follower(leader);
         await ours.KillAsync(absent);
@@ -74,10 +76,16 @@ public sealed class StrangerTests
         Agent late = ours.Launch("s4");
         await ours.HaveAsync("whose", "theirs");
         await Until.True(async () => await ClusterAsync(late) == cluster, "the new server belongs to the cluster", TimeSpan.FromSeconds(70));
-        await Until.True(async () => await ClusterAsync(absent) == cluster, "the one that missed it belongs to it as well");
+        await Until.True(async () => await ClusterAsync(absent) == cluster, "the restarted server belongs to the cluster");
         await Until.True(async () => (await ServerGroup.ConfigurationAsync(leader)).Values.Count(IsVoter) == 4, "all have a vote");
 
         static bool IsVoter(System.Text.Json.JsonElement server) => server.GetProperty("Voter").GetBoolean();
+    }
+
+    /// <summary>A server publishes its cluster ID only after it has written the ID to disk.</summary>
+    private static async Task HaveClusterIdsAsync(params Agent[] servers)
+    {
+        foreach (Agent server in servers) await Until.True(async () => await ClusterAsync(server) != "", $"{server.Name} has a cluster ID");
     }
 
     /// <summary>Returns the server's cluster ID, or an empty string if it has none.</summary>
