@@ -28,7 +28,7 @@ public sealed class BlockingCallTests
         [("src/Daemon/Http/SharedBytes.cs::Ready", Waits)] = "checked to be complete",
         [("src/Daemon/Http/BodyAwaitable.cs::GetResult", Waits)] = "an awaiter; called only after completion",
         [("src/Daemon/Http/Routing/ParkedQuery.cs", Waits)] = "checked to be complete",
-        [("src/Daemon/Http/Endpoints/KvEndpoint.cs::Get", Waits)] = "checked to be complete",
+        [("src/Daemon/Http/Routing/BlockingRead.cs::RespondAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Http/HttpApplication.cs::ProcessRequestAsync", Waits)] = "checked to be complete",
         [("src/Daemon/Dns/Responder.cs::Look", Waits)] = "checked to be complete",
         [("src/Daemon/Rpc/Methods/KeyReadMethod.cs::InvokeAsync", Waits)] = "checked to be complete",

@@ -61,7 +61,7 @@ public sealed class CodecTests
         ["src/Daemon/Http/Endpoints/HostPlatform.cs"] = "figures of the kernel",
         ["src/Daemon/Http/Endpoints/HostProcessors.cs"] = "figures of the kernel",
         ["src/Daemon/Http/Endpoints/PreparedQueryEndpoint.cs"] = "a reply and the metadata of the read in one object",
-        ["src/Daemon/Http/ReadAnswers.cs"] = "the metadata of a read, in the body",
+        ["src/Daemon/Http/Endpoints/QueryMetaJson.cs"] = "the metadata of a read, in the body",
         ["src/Daemon/Telemetry/Logging/LogFormat.cs"] = "lines of the log",
         ["src/Daemon/Telemetry/Metrics/MetricsSnapshot.cs"] = "figures of the process",
     };

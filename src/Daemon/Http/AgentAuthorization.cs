@@ -45,8 +45,8 @@ internal sealed class AgentAuthorization(ITokenResolver tokens, DeliveryAuthoriz
     /// <summary>Returns the permissions that apply to a result delivered after blocking.</summary>
     /// <param name="earlier">The permissions that the request started with.</param>
     /// <returns>The error if the token has become invalid (otherwise null), and the current permissions.</returns>
-    public async ValueTask<(string? Error, Authorizer Current)> ReauthorizeAsync(HttpExchange exchange, Authorizer earlier) =>
-        await delivery.ResolveAsync(exchange.Token()) is { } caller ? (caller.Error, caller.Authorizer) : (null, earlier);
+    public async ValueTask<(string? Error, Authorizer Current)> ReauthorizeAsync(string token, Authorizer earlier) =>
+        await delivery.ResolveAsync(token) is { } caller ? (caller.Error, caller.Authorizer) : (null, earlier);
 
     private HttpHandler Needs(HttpHandler handler, Func<Authorizer, bool> isAllowed) => !AreAsked ? handler : Asks((exchange, rights) =>
         isAllowed(rights) ? handler(exchange) : RefuseAsync(exchange, isAllowed));

@@ -47,7 +47,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             ValueTask handled = PayloadWork.IsLongTarget(context.RawTarget) ? HandleLongTargetAsync(context) : Handle(context);
             if (!handled.IsCompletedSuccessfully) return FinishAsync(context, handled, start);
             handled.GetAwaiter().GetResult();
-            if (FellAsleep(context, start)) return Task.CompletedTask;
+            if (WasParked(context, start)) return Task.CompletedTask;
             ValueTask completed = context.CompleteAsync();
             if (!completed.IsCompletedSuccessfully) return FinishAsync(context, completed, start);
             completed.GetAwaiter().GetResult();
@@ -84,7 +84,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
                 exchange.Error(denial.Message);
             }
 
-            if (FellAsleep(exchange, start)) return;
+            if (WasParked(exchange, start)) return;
             await exchange.CompleteAsync();
             Report(exchange, start);
         }
@@ -98,10 +98,10 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         }
     }
 
-    private static bool FellAsleep(HttpExchange exchange, long start)
+    private static bool WasParked(HttpExchange exchange, long start)
     {
-        exchange.Sleeping?.Start = start;
-        return exchange.Sleeping is not null;
+        exchange.Parked?.Start = start;
+        return exchange.Parked is not null;
     }
 
     /// <summary>A long target is expensive to decode, and may hold a filter that is expensive to compile.</summary>
@@ -130,6 +130,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             return default;
         }
 
+        if (exchange.Woken is { } woken) return woken.RespondAsync(exchange);
         return IsAdmitted(exchange, route) ? route.Handler(exchange) : default;
     }
 

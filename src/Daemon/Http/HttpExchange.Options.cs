@@ -7,22 +7,15 @@ using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http;
 
-/// <content>Parses the query parameters and sets the headers that are common to all reads.</content>
+/// <content>Parses the query parameters that are common to all reads.</content>
 internal sealed partial class HttpExchange
 {
     /// <summary>The suffix of every error that rejects a namespace.</summary>
     internal const string EnterpriseSuffix = " - Namespaces are a Consul Enterprise feature";
 
-    /// <summary>The name of the default consistency mode.</summary>
-    private const string LeaderMode = "leader";
-
     private static readonly string[] s_peerParameters = ["peer", "sg", "sameness-group"];
 
-    private string? _mode;
     private KeyRequest? _keyRequest;
-
-    /// <summary>The consistency mode that the read used.</summary>
-    public string ConsistencyLevel => _mode ?? LeaderMode;
 
     private bool AcceptsGzip
     {
@@ -48,7 +41,7 @@ internal sealed partial class HttpExchange
     /// <returns>False if a 400 response has been set.</returns>
     public bool TryParseQueryOptions(QueryRequest request)
     {
-        if (RefusesOthers()) return false;
+        if (RejectsPartitionOrPeer()) return false;
         if (_query.Count == 0 && _options.DiscoveryMaxStale == TimeSpan.Zero && RequestHeaders.CacheControl.Count == 0)
         {
             request.Token = Token();
@@ -92,7 +85,8 @@ internal sealed partial class HttpExchange
             return false;
         }
 
-        _mode = request.AllowStale ? "stale" : request.RequireConsistent ? "consistent" : LeaderMode;
+        // A cache miss waits for the servers, so it must end when the client disconnects.
+        if (request.UseCache) request.Cancellation = Aborted;
         return true;
     }
 
@@ -123,9 +117,9 @@ internal sealed partial class HttpExchange
     /// Rejects a request that specifies a namespace, partition or peer, none of which are supported. Ignoring them would silently return
     /// the local object with the same name. Returns true if the error response has been set.
     /// </summary>
-    public bool RefusesNamespace()
+    public bool RejectsNamespace()
     {
-        if (RefusesOthers()) return true;
+        if (RejectsPartitionOrPeer()) return true;
         if (_query.Count > 0 && _query.Get("ns") is { Length: > 0 })
         {
             BadRequest("Invalid query parameter: \"ns\"" + EnterpriseSuffix);
@@ -137,7 +131,7 @@ internal sealed partial class HttpExchange
         return true;
     }
 
-    private bool RefusesOthers()
+    private bool RejectsPartitionOrPeer()
     {
         if (RequestHeaders["X-Consul-Partition"] is [{ Length: > 0 } header] && header != "default")
         {
@@ -161,47 +155,6 @@ internal sealed partial class HttpExchange
 
         return false;
     }
-
-    /// <summary>Sets the query metadata headers. Pass the default value for a failed read.</summary>
-    public void SetMeta(QueryMeta meta, bool effectiveConsistency)
-    {
-        SetMeta(meta, Math.Max(meta.Index, 1).ToString(CultureInfo.InvariantCulture));
-        if (effectiveConsistency) Headers["X-Consul-Effective-Consistency"] = ConsistencyLevel;
-    }
-
-    /// <summary>Sets the query metadata headers, with a preformatted index.</summary>
-    public void SetMeta(in QueryMeta meta, string index)
-    {
-        IHeaderDictionary headers = Headers;
-        headers["X-Consul-Index"] = index;
-        headers["X-Consul-Knownleader"] = meta.KnownLeader ? "true" : "false";
-        headers["X-Consul-Lastcontact"] = LastContact(meta);
-        headers["X-Consul-Query-Backend"] = "blocking-query";
-        if (meta.FilteredByAcls) headers["X-Consul-Results-Filtered-By-ACLs"] = "true";
-    }
-
-    /// <summary>
-    /// Sets the query metadata headers for a response from a materialized view. A view cannot tell whether its server knows a leader.
-    /// </summary>
-    public void SetViewMeta(string index)
-    {
-        IHeaderDictionary headers = Headers;
-        headers["X-Consul-Index"] = index;
-        headers["X-Consul-Knownleader"] = "false";
-        headers["X-Consul-Lastcontact"] = "0";
-        headers["X-Consul-Query-Backend"] = "streaming";
-        headers["X-Consul-Effective-Consistency"] = _mode ?? LeaderMode;
-    }
-
-    /// <summary>Sets only the known-leader and last-contact headers, for reads that report no index.</summary>
-    public void SetContact(in QueryMeta meta)
-    {
-        Headers["X-Consul-Knownleader"] = meta.KnownLeader ? "true" : "false";
-        Headers["X-Consul-Lastcontact"] = LastContact(meta);
-    }
-
-    private static string LastContact(in QueryMeta meta) =>
-        meta.LastContactNs == 0 ? "0" : ((long)meta.LastContact.TotalMilliseconds).ToString(CultureInfo.InvariantCulture);
 
     /// <summary>Parses <c>Cache-Control</c>, which limits the age of a cached result.</summary>
     /// <returns>False if a 400 response has been set.</returns>
@@ -256,7 +209,7 @@ internal sealed partial class HttpExchange
             }
 
             request.MinQueryIndex = value;
-            // The connection's cancellation token is allocated on demand, so only blocking queries request it.
+            // The connection's cancellation token is allocated on demand, so only queries that may wait request it.
             if (value > 0) request.Cancellation = Aborted;
         }
 

@@ -116,6 +116,22 @@ internal sealed partial class HttpExchange
 
     private ReadOnlySpan<char> PathChars => _decodedLatin1 ?? _target.AsSpan(_pathStart, _pathEnd - _pathStart);
 
+    /// <summary>Responds 400 with the message if the path after the route's prefix is empty. Returns false in that case.</summary>
+    public bool RequireArgument(string message)
+    {
+        if (!ArgumentIsEmpty) return true;
+        Text(StatusCodes.Status400BadRequest, message);
+        return false;
+    }
+
+    /// <summary>Like <see cref="RequireArgument"/>, for routes whose message is a <see cref="BadRequest"/> reason.</summary>
+    public bool RequireArgumentOrBadRequest(string reason)
+    {
+        if (!ArgumentIsEmpty) return true;
+        BadRequest(reason);
+        return false;
+    }
+
     /// <summary>Begins the connection's next request.</summary>
     internal void Begin(IFeatureCollection features, HttpOptions options)
     {
@@ -146,8 +162,8 @@ internal sealed partial class HttpExchange
         _route = null;
         _target = "";
         if (_refusals is not null) _refusals.IsAnswering = false;
-        ResetAnswer();
-        ResetSleep();
+        ResetResponse();
+        ResetParking();
     }
 
     private void FindPath()

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Http;
@@ -14,7 +14,7 @@ internal sealed class JsonListCache<T>
     /// <summary>The fixed overhead of an entry, in addition to its JSON and one reference per row.</summary>
     private const int EntryBytes = 512;
 
-    private readonly ConcurrentDictionary<string, Answer> _answers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly ResponseCacheBudget _memory;
     private readonly Action<Utf8JsonWriter, IReadOnlyList<T>> _write;
     private readonly Func<T, T, bool> _same;
@@ -27,69 +27,68 @@ internal sealed class JsonListCache<T>
         _memory = memory;
         _write = write;
         _same = same;
-        memory.Join(_answers.Clear);
+        memory.Join(_entries.Clear);
     }
 
     /// <summary>Responds 200 with the list.</summary>
-    /// <param name="exchange">The request.</param>
-    /// <param name="read">The query that produced the list.</param>
-    /// <param name="key">Identifies the query; each distinct query has its own entry.</param>
+    /// <param name="key">Identifies the query; each distinct query has its own entry. Null bypasses the cache.</param>
     /// <param name="items">The list. It is retained and must never change.</param>
-    public async ValueTask SendAsync(HttpExchange exchange, QueryRequest read, string key, IReadOnlyList<T> items)
+    public async ValueTask SendAsync(ReadResponse response, string? key, IReadOnlyList<T> items)
     {
         // Rows from a remote server are new objects each time, so no later request could reuse the entry.
-        if (items.Count == 0 || exchange.IsPretty || !read.IsAnsweredHere)
+        if (key is null || items.Count == 0 || response.IsPretty || response.Meta.Origin == ResultOrigin.Remote)
         {
-            await exchange.JsonListAsync(items, _write);
+            await response.JsonListAsync(items, _write);
             return;
         }
 
-        Answer answer = Find(key, items);
-        byte[] text = answer.Text.Ready ?? await MakeAsync(key, answer, answer.Text, RenderAsync);
-        if (!exchange.Compresses(text.Length)) exchange.SharedJson(text, isGzip: false);
-        else exchange.SharedJson(answer.Gzip.Ready ?? await MakeAsync(key, answer, answer.Gzip, CompressAsync), isGzip: true);
+        Entry entry = Find(key, items);
+        byte[] body = entry.Text.Ready ?? await MakeAsync(key, entry, entry.Text, RenderAsync);
+        bool isGzip = response.Compresses(body.Length);
+        if (isGzip) body = entry.Gzip.Ready ?? await MakeAsync(key, entry, entry.Gzip, CompressAsync);
+        await response.SharedJsonAsync(body, isGzip);
     }
 
     /// <summary>Returns the entry for these rows, creating it if necessary. Its JSON may not be encoded yet.</summary>
-    private Answer Find(string key, IReadOnlyList<T> items)
+    private Entry Find(string key, IReadOnlyList<T> items)
     {
-        Answer? made = null;
+        Entry? made = null;
         while (true)
         {
-            bool exists = _answers.TryGetValue(key, out Answer? answer);
-            if (exists && answer!.IsOf(items, _same)) return answer;
-            made ??= new Answer(items);
-            if (exists ? _answers.TryUpdate(key, made, answer!) : _answers.TryAdd(key, made)) return made;
+            bool exists = _entries.TryGetValue(key, out Entry? entry);
+            if (exists && entry!.IsOf(items, _same)) return entry;
+            made ??= new Entry(items);
+            if (exists ? _entries.TryUpdate(key, made, entry!) : _entries.TryAdd(key, made)) return made;
         }
     }
 
     /// <summary>Produces the plain or gzip form of an entry, or waits for another request that is producing it.</summary>
-    private async ValueTask<byte[]> MakeAsync(string key, Answer answer, SharedBytes form, Func<Answer, ValueTask<byte[]>> make)
+    private async ValueTask<byte[]> MakeAsync(string key, Entry entry, SharedBytes form, Func<Entry, ValueTask<byte[]>> make)
     {
         if (!form.TryClaim()) return await form.WaitAsync();
         try
         {
-            byte[] bytes = await make(answer);
+            byte[] bytes = await make(entry);
             form.Complete(bytes);
-            _memory.Note(bytes.Length + EntryBytes + (answer.Items.Count * IntPtr.Size));
+            _memory.Note(bytes.Length + EntryBytes + (entry.Items.Count * IntPtr.Size));
             return bytes;
         }
         catch (Exception exception)
         {
-            _answers.TryRemove(KeyValuePair.Create(key, answer));
+            _entries.TryRemove(KeyValuePair.Create(key, entry));
             form.Fail(exception);
             throw;
         }
     }
 
-    private async ValueTask<byte[]> RenderAsync(Answer answer)
+    private async ValueTask<byte[]> RenderAsync(Entry entry)
     {
-        if (answer.Items.Count >= PayloadWork.LargeListRows) await HeavyWorkQueue.Payloads.EnterAsync();
-        else if (answer.Items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
+        if (entry.Items.Count >= PayloadWork.LargeListRows) await HeavyWorkQueue.Payloads.EnterAsync();
+        else if (entry.Items.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
         var buffer = new PooledBuffer();
         try
         {
-            while (!PayloadWork.TryWriteJson(buffer, pretty: false, answer.Items, _write)) await HeavyWorkQueue.Payloads.EnterAsync();
+            while (!PayloadWork.TryWriteJson(buffer, pretty: false, entry.Items, _write)) await HeavyWorkQueue.Payloads.EnterAsync();
             return buffer.WrittenSpan.ToArray();
         }
         finally
@@ -98,9 +97,9 @@ internal sealed class JsonListCache<T>
         }
     }
 
-    private static ValueTask<byte[]> CompressAsync(Answer answer) => GzipBody.CompressAsync(answer.Text.Ready);
+    private static ValueTask<byte[]> CompressAsync(Entry entry) => GzipBody.CompressAsync(entry.Text.Ready);
 
-    private sealed class Answer(IReadOnlyList<T> items)
+    private sealed class Entry(IReadOnlyList<T> items)
     {
         public IReadOnlyList<T> Items => items;
 

@@ -58,13 +58,9 @@ public abstract class QueryRequest : IDatacenterRequest
     /// <summary>How far past <see cref="MaxAge"/> a cached result may be used while the servers return errors.</summary>
     public TimeSpan StaleIfError { get; set; }
 
-    /// <summary>Cancels a blocking query when its caller disconnects.</summary>
+    /// <summary>Cancels a blocking or cached query when its caller disconnects.</summary>
     [Field(Internal = true)]
     public CancellationToken Cancellation { get; set; }
-
-    /// <summary>Set if the result came from this process's state store, whose rows keep their object identity until they change.</summary>
-    [Field(Internal = true)]
-    public bool IsAnsweredHere { get; set; }
 
     /// <summary>Runs the read on the caller's thread, even if it is expensive.</summary>
     [Field(Internal = true)]
@@ -72,6 +68,9 @@ public abstract class QueryRequest : IDatacenterRequest
 
     /// <summary>Returns whether a result with this index may be omitted because the caller already has it.</summary>
     public bool IsUnmodified(ulong index) => AllowNotModified && MinQueryIndex > 0 && MinQueryIndex == index;
+
+    /// <summary>Returns the name of the consistency mode.</summary>
+    public string ConsistencyLevel() => AllowStale ? "stale" : RequireConsistent ? "consistent" : "leader";
 
     IDatacenterRequest IDatacenterRequest.WithoutToken()
     {
@@ -109,7 +108,6 @@ public abstract class QueryRequest : IDatacenterRequest
         MustRevalidate = false;
         StaleIfError = default;
         Cancellation = default;
-        IsAnsweredHere = false;
         StaysOnThread = false;
     }
 }

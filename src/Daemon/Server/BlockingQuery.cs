@@ -36,7 +36,6 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
         Func<ClusterState, TArgument, bool>? isShort = null)
     {
         _queries.Record(1);
-        request.IsAnsweredHere = true;
         ClusterState state = server.Store.Current;
         return request.MinQueryIndex > 0 || request.RequireConsistent || request.Filter.Length > 0
             || !MayRunHere(request, state, argument, isShort)
@@ -131,8 +130,12 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 
     private RpcResult<T> Result<T>(in QueryOutcome<T> outcome) => outcome.Error is { } error
         ? RpcResult<T>.Fail(error, gate.Meta(outcome.Index))
-        : RpcResult<T>.Ok(
-            outcome.Value, gate.Meta(outcome.Index) with { NotModified = outcome.NotModified, FilteredByAcls = outcome.FilteredByAcls });
+        : RpcResult<T>.Ok(outcome.Value, gate.Meta(outcome.Index) with
+        {
+            NotModified = outcome.NotModified,
+            FilteredByAcls = outcome.FilteredByAcls,
+            Origin = ResultOrigin.Local,
+        });
 
     private TimeSpan WaitLimit(QueryRequest request)
     {

@@ -15,5 +15,33 @@ public readonly record struct QueryMeta(ulong Index, long LastContactNs, bool Kn
     /// <summary>True if results that the caller's token may not read were filtered out.</summary>
     public bool FilteredByAcls { get; init; }
 
+    /// <summary>Where this process got the result. Never sent over the wire.</summary>
+    public ResultOrigin Origin { get; init; }
+
+    /// <summary>How stale a cache hit may be, in whole seconds. Never sent over the wire.</summary>
+    public int CacheAgeSeconds { get; init; }
+
+    public bool IsCached => Origin is ResultOrigin.CacheHit or ResultOrigin.CacheMiss;
+
     public TimeSpan LastContact => new(LastContactNs / TimeSpan.NanosecondsPerTick);
+
+    /// <summary>Returns this metadata with the status of a cache lookup.</summary>
+    public QueryMeta FromCache(bool isHit, TimeSpan age) =>
+        this with { Origin = isHit ? ResultOrigin.CacheHit : ResultOrigin.CacheMiss, CacheAgeSeconds = (int)Math.Max(age.TotalSeconds, 0) };
+}
+
+/// <summary>Where a process got a result. Except in remote results, rows keep their object identity until they change.</summary>
+public enum ResultOrigin : byte
+{
+    /// <summary>Decoded from another server's reply.</summary>
+    Remote,
+
+    /// <summary>Read from this process's state store.</summary>
+    Local,
+
+    /// <summary>Served by the agent's cache or a materialized view, after waiting for a fetch.</summary>
+    CacheMiss,
+
+    /// <summary>Served by the agent's cache or a materialized view without waiting.</summary>
+    CacheHit,
 }

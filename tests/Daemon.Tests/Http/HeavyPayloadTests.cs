@@ -1,6 +1,7 @@
 using System.IO.Compression;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Transport;
 
@@ -20,8 +21,9 @@ public sealed class HeavyPayloadTests
         string[] rows = [.. Enumerable.Range(0, 10).Select(i => new string((char)('a' + i), length))];
         bool? wasQueued = null;
         var cache = new JsonListCache<string>(new ResponseCacheBudget(), Write, ReferenceEquals);
+        var meta = new QueryMeta { Origin = isCached ? ResultOrigin.Local : ResultOrigin.Remote };
         await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add(
-            "/v1/list", "GET", exchange => cache.SendAsync(exchange, new DcSpecificRequest { IsAnsweredHere = isCached }, "key", rows)));
+            "/v1/list", "GET", exchange => cache.SendAsync(new ReadResponse(exchange, meta), "key", rows)));
         server.Client.DefaultRequestHeaders.Add("Accept-Encoding", "gzip");
 
         Stream body = await server.Client.GetStreamAsync("/v1/list" + query);
@@ -32,7 +34,7 @@ public sealed class HeavyPayloadTests
 
         void Write(Utf8JsonWriter writer, IReadOnlyList<string> list)
         {
-            ReadAnswers.ListWriter<string>(static (output, row) => output.WriteStringValue(row))(writer, list);
+            JsonLists.Writer<string>(static (output, row) => output.WriteStringValue(row))(writer, list);
             wasQueued = HeavyWorkQueue.Payloads.IsCurrent;
         }
     }

@@ -97,7 +97,7 @@ internal sealed class ServiceViews : IDisposable
             ResolvedToken? caller = await ResolveAsync(request);
             if (caller?.Error is not null) return await ReadFromLeaderAsync(view.Key, request.Cancellation);
             if (!view.IsValidFor(caller)) request = (ServiceSpecificRequest)request.CopyWithoutBlocking();
-            else if (!wasDropped) return found;
+            else if (!wasDropped) return RpcResult<ServiceState>.Ok(found.Value, new QueryMeta { Origin = ResultOrigin.CacheMiss });
             view = Open(request, caller, out _);
         }
     }

@@ -32,7 +32,7 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         Prepare(request, inquiry);
         RpcResult<T> result = await services.CallAsync(method, request);
         if (request.AllowStale && IsTooOld(result, inquiry)) result = await AskLeaderAsync(method, request);
-        if (!request.IsAnsweredHere || request.Datacenter != inquiry.Settings.Datacenter) inquiry.IsStorable = false;
+        if (result.Meta.Origin != ResultOrigin.Local || request.Datacenter != inquiry.Settings.Datacenter) inquiry.IsStorable = false;
         return result;
     }
 
@@ -52,7 +52,6 @@ internal sealed class CatalogReader(RpcServices services, AgentCache? cache, Fun
         where TRequest : QueryRequest
     {
         request.AllowStale = false;
-        request.IsAnsweredHere = false;
         return services.CallAsync(method, request);
     }
 

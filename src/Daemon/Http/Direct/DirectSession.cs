@@ -52,7 +52,7 @@ internal sealed class DirectSession
     /// <summary>Whether another request may follow the current one.</summary>
     public bool GoesOn => Head.KeepsAlive && !_isStopping;
 
-    /// <summary>Whether a request may be sent a shared response without running its handler.</summary>
+    /// <summary>Whether a request may be sent a shared response without rendering its own.</summary>
     public bool MayShare => !_isStopping && !_application.ReportsEachRequest;
 
     private DirectExchange Exchange => _exchange ??= Interlocked.Exchange(ref _spare, null) ?? new DirectExchange();
@@ -63,22 +63,22 @@ internal sealed class DirectSession
     /// <exception cref="SocketException">The client reset the connection.</exception>
     public async Task<bool> AnswerAllAsync()
     {
-        ParkedQuery? slept = null;
+        ParkedQuery? parked = null;
         for (int turns = 0; !_isAborted;)
         {
             HeadKind kind = ReadHead();
             if (kind == HeadKind.Plain && _input.Count >= Head.WholeLength)
             {
-                HttpExchange context = Begin(slept);
+                HttpExchange context = Begin(parked);
                 Task answered = _application.ProcessRequestAsync(context);
                 if (!answered.IsCompletedSuccessfully) await answered;
                 bool goesOn = GoesOn;
-                slept = End(context, slept);
-                if (slept is not null)
+                parked = End(context, parked);
+                if (parked is not null)
                 {
                     // Don't delay the responses to earlier requests while this one is parked.
                     await FlushAsync();
-                    slept = await new DirectWatch(this, slept);
+                    parked = await new DirectWatch(this, parked);
                     continue;
                 }
 
@@ -167,26 +167,26 @@ internal sealed class DirectSession
         _isIdle = false;
         Exchange.Begin(this, _input.Body(Head));
         HttpExchange context = _application.CreateContext(Exchange);
-        context.AllowSleep(woken);
+        context.EnableParking(woken);
         return context;
     }
 
     /// <returns>The parked query, in which case the request stays unread; null if the response has been written.</returns>
     private ParkedQuery? End(HttpExchange context, ParkedQuery? woken)
     {
-        ParkedQuery? sleeping = context.Sleeping;
-        if (sleeping is null)
+        ParkedQuery? parked = context.Parked;
+        if (parked is null)
         {
             _output.End();
-            if (woken is not null && GoesOn && !_isAborted && context is { ErrorText: null, Woken: null, Route: { } route })
+            if (woken is not null && GoesOn && !_isAborted && context is { ErrorText: null, Route: { } route })
                 WakeBatch.Answer?.Keep(woken, route, _input.Unread.Span[..Head.WholeLength], _output.LastAnswer);
         }
 
         _application.DisposeContext(context, null);
         Exchange.End();
-        if (sleeping is null) Consume(Head.WholeLength);
-        if ((sleeping ?? woken) is not null) (_spare, _exchange) = (_exchange, null);
-        return sleeping;
+        if (parked is null) Consume(Head.WholeLength);
+        if ((parked ?? woken) is not null) (_spare, _exchange) = (_exchange, null);
+        return parked;
     }
 
     private void Consume(int requestLength)

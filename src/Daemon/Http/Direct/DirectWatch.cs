@@ -4,7 +4,7 @@ using Consul.Fast.Daemon.Http.Routing;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// An awaitable for a session whose request is parked. It yields the completed query to pass to the handler, or null if a shared response
+/// An awaitable for a session whose request is parked. It yields the completed query to render, or null if a shared response
 /// has already been sent.
 /// </summary>
 internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INotifyCompletion
@@ -24,7 +24,7 @@ internal sealed class DirectWatch(DirectSession session, ParkedQuery call) : INo
 
     public ParkedQuery? GetResult() => _isAnswered ? null : call;
 
-    /// <summary>Returns whether this request's handler would write the same bytes as the shared response.</summary>
+    /// <summary>Returns whether this query would render the same bytes as the shared response.</summary>
     public bool Fits(SharedResponse answer) => session.MayShare && answer.IsFor(call, session.Unread.Span);
 
     /// <summary>Sends a shared response for which <see cref="Fits"/> returned true.</summary>

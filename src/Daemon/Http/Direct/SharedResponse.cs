@@ -8,7 +8,7 @@ namespace Consul.Fast.Daemon.Http.Direct;
 /// </summary>
 internal sealed class SharedResponse
 {
-    /// <summary>Larger responses are not shared, because the handler is cheap compared with sending them.</summary>
+    /// <summary>Larger responses are not shared, because rendering is cheap compared with sending them.</summary>
     private const int AnswerMax = 16 * 1024;
 
     private readonly PooledBuffer _request = new();

@@ -4,8 +4,8 @@ using Consul.Fast.Net.Transport;
 namespace Consul.Fast.Daemon.Http.Direct;
 
 /// <summary>
-/// The blocking queries that a thread has woken during its <see cref="WorkBatch"/>; they resume at the end of the batch. One query runs its
-/// handler, and its response is shared with the following queries that would write the same bytes. Each step runs for all queries in a row,
+/// The blocking queries that a thread has woken during its <see cref="WorkBatch"/>; they resume at the end of the batch. One query renders
+/// its response, which is shared with the following queries that would write the same bytes. Each step runs for all queries in a row,
 /// so its code stays in the CPU cache.
 /// </summary>
 internal sealed class WakeBatch : IThreadPoolWorkItem

@@ -15,48 +15,49 @@ internal abstract class AclObjectEndpoint(RpcServices services, string path, str
 
     public virtual void Map(RouteTable routes)
     {
-        routes.Add(listPath, "GET", ListAsync);
+        HttpHandler read = CreateReadHandler();
+        routes.Add(listPath, "GET", CreateListHandler());
         routes.Add(path, "PUT", exchange => SetAsync(exchange, id: null));
-        routes.Add(path + "/", "GET,PUT,DELETE", OneAsync);
+        routes.Add(path + "/", "GET,PUT,DELETE", exchange =>
+        {
+            if (HttpMethods.IsPut(exchange.Method)) return SetAsync(exchange, exchange.Argument);
+            if (!exchange.RequireArgumentOrBadRequest("Missing " + idName)) return default;
+            return HttpMethods.IsGet(exchange.Method) ? read(exchange) : DeleteAsync(exchange, exchange.Argument);
+        });
     }
 
-    protected abstract ValueTask ListAsync(HttpExchange exchange);
+    protected abstract HttpHandler CreateListHandler();
 
-    protected abstract ValueTask ReadAsync(HttpExchange exchange, string id);
+    /// <summary>Creates the handler that reads the object whose ID is in the path.</summary>
+    protected abstract HttpHandler CreateReadHandler();
 
     /// <param name="id">Null to create a new object.</param>
     protected abstract ValueTask SetAsync(HttpExchange exchange, string? id);
 
     protected abstract ValueTask DeleteAsync(HttpExchange exchange, string id);
 
-    protected async ValueTask AnswerListAsync<TRequest, T>(
-        HttpExchange exchange, ServiceMethod<TRequest, IReadOnlyList<T>> method, TRequest request,
-        Action<Utf8JsonWriter, IReadOnlyList<T>> write, Func<T, bool>? only = null)
-        where TRequest : QueryRequest
+    /// <summary>Creates a handler that reads a list.</summary>
+    /// <param name="create">Creates the request from the route's own parameters.</param>
+    protected HttpHandler ListHandler<TRequest, T>(
+        ServiceMethod<TRequest, IReadOnlyList<T>> method, Func<QueryParameters, TRequest> create, Action<Utf8JsonWriter, T> write)
+        where TRequest : QueryRequest, new()
     {
-        if (!exchange.TryPrepare(request)) return;
-        RpcResult<IReadOnlyList<T>> result = await exchange.ReadAsync(services, method, request);
-        if (exchange.Succeeds(result)) await exchange.JsonListAsync(only is null ? result.Value : [.. result.Value.Where(only)], write);
+        Action<Utf8JsonWriter, IReadOnlyList<T>> writeList = JsonLists.Writer(write);
+        var read = ReadRoute.Create(
+            services.Fetch(method), ReadStyle.Acl, render: (response, _, list) => response.JsonListAsync(list, writeList));
+        return exchange => read.HandleAsync(exchange, create(exchange.Query));
     }
 
-    /// <summary>Writes a single object, or a 404 without query metadata if it does not exist.</summary>
-    protected async ValueTask AnswerAsync<TRequest, T>(
-        HttpExchange exchange, ServiceMethod<TRequest, T?> method, TRequest request, Action<Utf8JsonWriter, T> write)
-        where TRequest : QueryRequest
+    /// <summary>Creates a handler that reads a single object, and responds 404 without query metadata if it does not exist.</summary>
+    /// <param name="create">Creates the request from the ID or name in the path.</param>
+    protected HttpHandler ObjectHandler<TRequest, T>(
+        ServiceMethod<TRequest, T?> method, Func<string, TRequest> create, Action<Utf8JsonWriter, T> write)
+        where TRequest : QueryRequest, new()
         where T : class
     {
-        if (!exchange.TryPrepare(request)) return;
-        RpcResult<T?> result = await exchange.ReadAsync(services, method, request);
-        if (result is { Error: null, Value: null }) exchange.Empty(StatusCodes.Status404NotFound);
-        else if (exchange.Succeeds(result)) exchange.Json(result.Value!, write);
-    }
-
-    private ValueTask OneAsync(HttpExchange exchange)
-    {
-        string id = exchange.Argument;
-        if (HttpMethods.IsPut(exchange.Method)) return SetAsync(exchange, id);
-        if (id.Length > 0) return HttpMethods.IsGet(exchange.Method) ? ReadAsync(exchange, id) : DeleteAsync(exchange, id);
-        exchange.BadRequest("Missing " + idName);
-        return default;
+        var read = ReadRoute.Create(
+            services.Fetch(method), ReadStyle.Acl with { Headers = MetaHeaders.OnError },
+            render: (response, _, found) => response.JsonOrNotFoundAsync(found, write));
+        return exchange => read.HandleAsync(exchange, create(exchange.Argument));
     }
 }

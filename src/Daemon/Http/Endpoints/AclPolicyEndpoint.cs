@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
@@ -13,25 +12,29 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class AclPolicyEndpoint(RpcServices services)
     : AclObjectEndpoint(services, "/v1/acl/policy", "/v1/acl/policies", "policy ID")
 {
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<PolicyStub>> s_writeList =
-        ReadAnswers.ListWriter<PolicyStub>(RecordJson.Write);
+    /// <summary>A missing policy yields "ACL not found", whereas other missing ACL objects yield a 404.</summary>
+    private readonly ReadRoute<PolicyGetRequest, AclPolicy?> _read = ReadRoute.Create(
+        services.Fetch(AclPolicyMethods.Read), ReadStyle.Acl,
+        render: static (response, _, policy) =>
+            policy is null ? response.ErrorAsync(AccessErrors.NotFound) : response.JsonAsync(policy, RecordJson.Write));
 
     public override void Map(RouteTable routes)
     {
         base.Map(routes);
-        routes.Add("/v1/acl/policy/name/", "GET", NamedAsync);
+        routes.Add("/v1/acl/policy/name/", "GET", exchange => exchange.RequireArgumentOrBadRequest("Missing policy Name")
+            ? _read.HandleAsync(exchange, new PolicyGetRequest { PolicyName = exchange.Argument }) : default);
     }
 
-    protected override ValueTask ListAsync(HttpExchange exchange) =>
-        AnswerListAsync(exchange, AclPolicyMethods.List, new PolicyListRequest(), s_writeList);
+    protected override HttpHandler CreateListHandler() =>
+        ListHandler(AclPolicyMethods.List, static _ => new PolicyListRequest(), RecordJson.Write);
 
-    protected override ValueTask ReadAsync(HttpExchange exchange, string id) =>
-        ReadAsync(exchange, new PolicyGetRequest { PolicyId = id });
+    protected override HttpHandler CreateReadHandler() =>
+        exchange => _read.HandleAsync(exchange, new PolicyGetRequest { PolicyId = exchange.Argument });
 
     protected override async ValueTask SetAsync(HttpExchange exchange, string? id)
     {
-        if (exchange.RefusesNamespace()) return;
-        (bool isRead, AclPolicy policy) = await exchange.ReadAsync("Policy decoding failed", "structs.ACLPolicy", RecordInput.AclPolicy);
+        if (exchange.RejectsNamespace()) return;
+        (bool isRead, AclPolicy policy) = await exchange.DecodeAsync("Policy decoding failed", "structs.ACLPolicy", RecordInput.AclPolicy);
         if (!isRead) return;
         if (policy.Id.Length > 0 && policy.Id != id)
         {
@@ -48,30 +51,13 @@ internal sealed class AclPolicyEndpoint(RpcServices services)
         };
         RpcResult<AclPolicy> result = await Services.CallAsync(AclPolicyMethods.Set, request);
         if (result.Error is null) await RulesWarnings.AddAsync(exchange, policy.Rules, policy.Syntax);
-        exchange.Answer(result, RecordJson.Write);
+        exchange.Respond(result, RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         var request = new PolicyDeleteRequest { Datacenter = exchange.Options.Datacenter, PolicyId = id, Token = exchange.Token() };
-        exchange.AnswerDeletion(await Services.CallAsync(AclPolicyMethods.Delete, request));
-    }
-
-    private ValueTask NamedAsync(HttpExchange exchange)
-    {
-        if (!exchange.ArgumentIsEmpty) return ReadAsync(exchange, new PolicyGetRequest { PolicyName = exchange.Argument });
-        exchange.BadRequest("Missing policy Name");
-        return default;
-    }
-
-    /// <summary>Reads a policy. A missing policy yields "ACL not found", whereas other missing ACL objects yield a 404.</summary>
-    private async ValueTask ReadAsync(HttpExchange exchange, PolicyGetRequest request)
-    {
-        if (!exchange.TryPrepare(request)) return;
-        RpcResult<AclPolicy?> result = await exchange.ReadAsync(Services, AclPolicyMethods.Read, request);
-        if (!exchange.Succeeds(result)) return;
-        if (result.Value is { } policy) exchange.Json(policy, RecordJson.Write);
-        else exchange.Error(AccessErrors.NotFound);
+        exchange.RespondTrue(await Services.CallAsync(AclPolicyMethods.Delete, request));
     }
 }

@@ -14,7 +14,7 @@ internal sealed class AclReplicationEndpoint(RpcServices services)
     private async ValueTask StatusAsync(HttpExchange exchange)
     {
         var request = new DcSpecificRequest();
-        if (!exchange.TryPrepare(request)) return;
-        exchange.Answer(await services.CallAsync(AclReplicationMethods.Status, request), RecordJson.Write);
+        if (!ReadStyle.Acl.TryParseOptions(exchange, request)) return;
+        exchange.Respond(await services.CallAsync(AclReplicationMethods.Status, request), RecordJson.Write);
     }
 }

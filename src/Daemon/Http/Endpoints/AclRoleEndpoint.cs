@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
@@ -11,24 +10,24 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary><c>/v1/acl/role</c> and <c>/v1/acl/roles</c>.</summary>
 internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(services, "/v1/acl/role", "/v1/acl/roles", "role ID")
 {
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<AclRole>> s_writeList = ReadAnswers.ListWriter<AclRole>(RecordJson.Write);
-
     public override void Map(RouteTable routes)
     {
         base.Map(routes);
-        routes.Add("/v1/acl/role/name/", "GET", NamedAsync);
+        HttpHandler read = ObjectHandler(AclRoleMethods.Read, static name => new RoleGetRequest { RoleName = name }, RecordJson.Write);
+        routes.Add(
+            "/v1/acl/role/name/", "GET", exchange => exchange.RequireArgumentOrBadRequest("Missing role Name") ? read(exchange) : default);
     }
 
-    protected override ValueTask ListAsync(HttpExchange exchange) => AnswerListAsync(
-        exchange, AclRoleMethods.List, new RoleListRequest { Policy = exchange.Query.Get("policy") ?? "" }, s_writeList);
+    protected override HttpHandler CreateListHandler() =>
+        ListHandler(AclRoleMethods.List, static query => new RoleListRequest { Policy = query.Get("policy") ?? "" }, RecordJson.Write);
 
-    protected override ValueTask ReadAsync(HttpExchange exchange, string id) =>
-        AnswerAsync(exchange, AclRoleMethods.Read, new RoleGetRequest { RoleId = id }, RecordJson.Write);
+    protected override HttpHandler CreateReadHandler() =>
+        ObjectHandler(AclRoleMethods.Read, static id => new RoleGetRequest { RoleId = id }, RecordJson.Write);
 
     protected override async ValueTask SetAsync(HttpExchange exchange, string? id)
     {
-        if (exchange.RefusesNamespace()) return;
-        (bool isRead, AclRole role) = await exchange.ReadAsync("Role decoding failed", "structs.ACLRole", RecordInput.AclRole);
+        if (exchange.RejectsNamespace()) return;
+        (bool isRead, AclRole role) = await exchange.DecodeAsync("Role decoding failed", "structs.ACLRole", RecordInput.AclRole);
         if (!isRead) return;
         if (role.Id.Length > 0 && role.Id != id)
         {
@@ -42,21 +41,13 @@ internal sealed class AclRoleEndpoint(RpcServices services) : AclObjectEndpoint(
             Role = role with { Id = id ?? "" },
             Token = exchange.Token(),
         };
-        exchange.Answer(await Services.CallAsync(AclRoleMethods.Set, request), RecordJson.Write);
+        exchange.Respond(await Services.CallAsync(AclRoleMethods.Set, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         var request = new RoleDeleteRequest { Datacenter = exchange.Options.Datacenter, RoleId = id, Token = exchange.Token() };
-        exchange.AnswerDeletion(await Services.CallAsync(AclRoleMethods.Delete, request));
-    }
-
-    private ValueTask NamedAsync(HttpExchange exchange)
-    {
-        if (!exchange.ArgumentIsEmpty)
-            return AnswerAsync(exchange, AclRoleMethods.Read, new RoleGetRequest { RoleName = exchange.Argument }, RecordJson.Write);
-        exchange.BadRequest("Missing role Name");
-        return default;
+        exchange.RespondTrue(await Services.CallAsync(AclRoleMethods.Delete, request));
     }
 }

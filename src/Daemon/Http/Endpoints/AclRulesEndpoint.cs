@@ -20,7 +20,7 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
     private const int QuestionsMax = 64;
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<AclAnswer>> s_writeAnswers =
-        ReadAnswers.ListWriter<AclAnswer>(RecordJson.Write);
+        JsonLists.Writer<AclAnswer>(RecordJson.Write);
 
     public void Map(RouteTable routes)
     {
@@ -46,18 +46,14 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
 
     private async ValueTask TranslateTokenAsync(HttpExchange exchange)
     {
-        if (exchange.ArgumentIsEmpty)
-        {
-            exchange.BadRequest("Missing token ID");
-            return;
-        }
-
+        if (!exchange.RequireArgumentOrBadRequest("Missing token ID")) return;
         var request = new TokenGetRequest { TokenId = exchange.Argument, TokenIdType = TokenGetRequest.Accessor };
-        if (!exchange.TryPrepare(request)) return;
+        if (!ReadStyle.Acl.TryParseOptions(exchange, request)) return;
         request.MinQueryIndex = 0;
-        RpcResult<TokenResponse> result = await exchange.ReadAsync(services, AclTokenMethods.Read, request);
-        if (!exchange.Succeeds(result)) return;
-        if (result.Value.Token is not { } token) exchange.Error(AccessErrors.NotFound);
+        RpcResult<TokenResponse> result = await services.ReadAsync(AclTokenMethods.Read, request);
+        new ReadResponse(exchange, result.Error is null ? result.Meta : default).WithMeta();
+        if (result.Error is { } error) exchange.Error(error);
+        else if (result.Value.Token is not { } token) exchange.Error(AccessErrors.NotFound);
         else if (token.Rules.Length == 0) exchange.Error("The specified token does not have any rules set");
         else if (!RuleTranslator.TryTranslate(token.Rules, out string translated, out string fault))
             exchange.Error("Failed to parse legacy rules: " + fault);
@@ -97,7 +93,7 @@ internal sealed class AclRulesEndpoint(RpcServices services, ITokenResolver toke
                 AllowStale = true,
                 Requests = questions,
             };
-            exchange.Answer(await services.CallAsync(AclTokenMethods.Authorize, request), s_writeAnswers);
+            exchange.Respond(await services.CallAsync(AclTokenMethods.Authorize, request), s_writeAnswers);
             return;
         }
 

@@ -18,33 +18,44 @@ internal sealed class AclTokenEndpoint(RpcServices services)
     private const string TypeName = "structs.ACLToken";
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<TokenStub>> s_writeList =
-        ReadAnswers.ListWriter<TokenStub>(RecordJson.Write);
+        JsonLists.Writer<TokenStub>(RecordJson.Write);
+
+    private readonly ReadRoute<TokenGetRequest, TokenResponse> _read = ReadRoute.Create(
+        services.Fetch(AclTokenMethods.Read), ReadStyle.Acl,
+        render: static (response, _, found) =>
+            found.Token is { } token ? response.JsonAsync(token, RecordJson.Write) : response.ErrorAsync(AccessErrors.NotFound));
 
     public override void Map(RouteTable routes)
     {
         base.Map(routes);
         routes.Add("/v1/acl/bootstrap", "PUT", BootstrapAsync);
-        routes.Add("/v1/acl/token/self", "GET", SelfAsync);
+        // Reading the request's own token requires only the token's secret, and no ACL permission.
+        routes.Add("/v1/acl/token/self", "GET", exchange =>
+            _read.HandleAsync(exchange, new TokenGetRequest { TokenId = exchange.Token(), TokenIdType = TokenGetRequest.Secret }));
     }
 
-    protected override ValueTask ListAsync(HttpExchange exchange)
+    protected override HttpHandler CreateListHandler() =>
+        ReadRoute.Create(Services.Fetch(AclTokenMethods.List), ReadStyle.Acl, parse: ParseList, render: RenderListAsync).HandleAsync;
+
+    protected override HttpHandler CreateReadHandler() => exchange =>
+        _read.HandleAsync(exchange, new TokenGetRequest { TokenId = exchange.Argument, TokenIdType = TokenGetRequest.Accessor });
+
+    private static bool ParseList(HttpExchange exchange, TokenListRequest request)
     {
-        var request = new TokenListRequest
-        {
-            IncludeLocal = true,
-            IncludeGlobal = true,
-            Policy = exchange.Query.Get("policy") ?? "",
-            Role = exchange.Query.Get("role") ?? "",
-            AuthMethod = exchange.Query.Get("authmethod") ?? "",
-        };
-        string service = exchange.Query.Get("servicename") ?? "";
-        return AnswerListAsync(
-            exchange, AclTokenMethods.List, request, s_writeList,
-            service.Length == 0 ? null : token => token.ServiceIdentities?.Any(each => each.ServiceName == service) == true);
+        request.IncludeLocal = true;
+        request.IncludeGlobal = true;
+        request.Policy = exchange.Query.Get("policy") ?? "";
+        request.Role = exchange.Query.Get("role") ?? "";
+        request.AuthMethod = exchange.Query.Get("authmethod") ?? "";
+        return true;
     }
 
-    protected override ValueTask ReadAsync(HttpExchange exchange, string id) =>
-        ReadAsync(exchange, new TokenGetRequest { TokenId = id, TokenIdType = TokenGetRequest.Accessor });
+    private static ValueTask RenderListAsync(ReadResponse response, TokenListRequest request, IReadOnlyList<TokenStub> tokens)
+    {
+        if (response.Query.Get("servicename") is { Length: > 0 } service)
+            tokens = [.. tokens.Where(token => token.ServiceIdentities?.Any(each => each.ServiceName == service) == true)];
+        return response.JsonListAsync(tokens, s_writeList);
+    }
 
     private async ValueTask BootstrapAsync(HttpExchange exchange)
     {
@@ -75,19 +86,6 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         else exchange.Json(new BootstrapAnswer { Id = result.Value.SecretId, Token = result.Value }, RecordJson.Write);
     }
 
-    /// <summary>Reads the request's own token. This requires only the token's secret, and no ACL permission.</summary>
-    private ValueTask SelfAsync(HttpExchange exchange) =>
-        ReadAsync(exchange, new TokenGetRequest { TokenId = exchange.Token(), TokenIdType = TokenGetRequest.Secret });
-
-    private async ValueTask ReadAsync(HttpExchange exchange, TokenGetRequest request)
-    {
-        if (!exchange.TryPrepare(request)) return;
-        RpcResult<TokenResponse> result = await exchange.ReadAsync(Services, AclTokenMethods.Read, request);
-        if (!exchange.Succeeds(result)) return;
-        if (result.Value.Token is { } token) exchange.Json(token, RecordJson.Write);
-        else exchange.Error(AccessErrors.NotFound);
-    }
-
     protected override async ValueTask SetAsync(HttpExchange exchange, string? id)
     {
         if (id?.EndsWith(Clone, StringComparison.Ordinal) == true)
@@ -96,8 +94,8 @@ internal sealed class AclTokenEndpoint(RpcServices services)
             return;
         }
 
-        if (exchange.RefusesNamespace()) return;
-        (bool isRead, AclToken token) = await exchange.ReadAsync(DecodeFault, TypeName, RecordInput.AclToken);
+        if (exchange.RejectsNamespace()) return;
+        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeFault, TypeName, RecordInput.AclToken);
         if (!isRead) return;
         if (id is not null && token.AccessorId.Length > 0 && token.AccessorId != id)
         {
@@ -106,23 +104,23 @@ internal sealed class AclTokenEndpoint(RpcServices services)
         }
 
         if (id is not null) token = token with { AccessorId = id };
-        exchange.Answer(await Services.CallAsync(AclTokenMethods.Set, Request(exchange, token, create: id is null)), RecordJson.Write);
+        exchange.Respond(await Services.CallAsync(AclTokenMethods.Set, Request(exchange, token, create: id is null)), RecordJson.Write);
     }
 
     private async ValueTask CloneAsync(HttpExchange exchange, string accessor)
     {
-        if (exchange.RefusesNamespace()) return;
-        (bool isRead, AclToken token) = await exchange.ReadAsync(DecodeFault, TypeName, RecordInput.AclToken);
+        if (exchange.RejectsNamespace()) return;
+        (bool isRead, AclToken token) = await exchange.DecodeAsync(DecodeFault, TypeName, RecordInput.AclToken);
         if (!isRead) return;
         TokenSetRequest request = Request(exchange, token with { AccessorId = accessor }, create: false);
-        exchange.Answer(await Services.CallAsync(AclTokenMethods.Clone, request), RecordJson.Write);
+        exchange.Respond(await Services.CallAsync(AclTokenMethods.Clone, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         var request = new TokenDeleteRequest { Datacenter = exchange.Options.Datacenter, TokenId = id, Token = exchange.Token() };
-        exchange.AnswerDeletion(await Services.CallAsync(AclTokenMethods.Delete, request));
+        exchange.RespondTrue(await Services.CallAsync(AclTokenMethods.Delete, request));
     }
 
     private static TokenSetRequest Request(HttpExchange exchange, AclToken token, bool create) => new()

@@ -26,7 +26,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
 
     private async ValueTask ListAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         IReadOnlyList<HealthCheck> all = agent.State.Checks();
         if (!caller.ReadsCatalog) all = [.. all.Where(check => LocalEntryAuthorization.MayRead(caller, check, agent.State))];
         if (all.Count >= ConnectionThread.LongList) await ConnectionThread.LeaveAsync();
@@ -66,7 +66,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
 
     private async ValueTask RegisterAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
         if (!TryDecode(body, "structs.CheckDefinition", RecordInput.CheckType, out CheckType? check, out string error))
         {
@@ -93,7 +93,7 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         string? fault = await agent.Changes.RunAsync(
             () => LocalEntryAuthorization.RefuseCheckChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveCheck(exchange.Argument));
@@ -102,11 +102,11 @@ internal sealed class AgentChecksEndpoint(LocalAgent agent, AgentAuthorization r
     }
 
     private HttpHandler Reports(string status) => rights.Asks((exchange, caller) =>
-        exchange.RefusesNamespace() ? default : SetAsync(exchange, caller, status, exchange.Query.Get("note") ?? ""));
+        exchange.RejectsNamespace() ? default : SetAsync(exchange, caller, status, exchange.Query.Get("note") ?? ""));
 
     private async ValueTask UpdateAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
         if (!TryDecode(body, "checkUpdate", Decode, out CheckUpdate? update, out string error))
         {

@@ -12,6 +12,14 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="isEnabled">Whether Connect is enabled on this agent.</param>
 internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates leaves, bool isEnabled)
 {
+    private readonly ReadRoute<DcSpecificRequest, IndexedCARoots> _roots =
+        ConnectCaEndpoint.CreateRootsRoute(cache.Fetch(CacheTypes.ConnectCaRoots));
+
+    private readonly BlockingRead<LeafRequest, IssuedCert> _leaf = new(
+        fetch: async request => (await leaves.GetAsync(request)).WithCacheStatus(),
+        render: static (response, _, leaf) => response.WithCacheStatus()
+            .WithHeader("X-Consul-Index", leaf.ModifyIndex.ToString(CultureInfo.InvariantCulture)).JsonAsync(leaf, RecordJson.Write));
+
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/connect/ca/roots", "GET", IfEnabled(RootsAsync));
@@ -24,26 +32,25 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
         return default;
     };
 
-    private async ValueTask RootsAsync(HttpExchange exchange)
+    private ValueTask RootsAsync(HttpExchange exchange)
     {
         var request = new DcSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request) || !ConnectCaEndpoint.TryReadPem(exchange, out bool isPem)) return;
+        if (!_roots.TryParse(exchange, request)) return default;
         // The roots are public, so drop the token to let all callers share one cache entry.
         request.Token = "";
         request.UseCache = true;
-        RpcResult<IndexedCARoots> result = await exchange.ReadAsync(cache, CacheTypes.ConnectCaRoots, request);
-        if (isPem && result.Error is null) ConnectCaEndpoint.AnswerPem(exchange, result.Value);
-        else if (exchange.Succeeds(result)) exchange.Json(result.Value, RecordJson.Write);
+        request.Cancellation = exchange.Aborted;
+        return _roots.ServeAsync(exchange, request);
     }
 
-    private async ValueTask LeafAsync(HttpExchange exchange)
+    private ValueTask LeafAsync(HttpExchange exchange)
     {
         var options = new DcSpecificRequest();
-        if (!exchange.TryParseQueryOptions(options)) return;
+        if (!exchange.TryParseQueryOptions(options)) return default;
         if (exchange.ArgumentIsEmpty)
         {
             exchange.Error("URI must be either service or agent");
-            return;
+            return default;
         }
 
         var request = new LeafRequest
@@ -55,15 +62,6 @@ internal sealed class AgentConnectEndpoint(AgentCache cache, LeafCertificates le
             Wait = options.MaxQueryTime,
             Cancellation = options.Cancellation,
         };
-        CacheResult<IssuedCert> answer = await exchange.WaitAsync(() => leaves.GetAsync(request), HttpExchange.AsleepInCache<IssuedCert>());
-        if (answer.Result.Error is { } error)
-        {
-            exchange.Error(error);
-            return;
-        }
-
-        exchange.SetCacheHeaders(answer.IsHit, answer.Age);
-        exchange.Headers["X-Consul-Index"] = answer.Result.Value.ModifyIndex.ToString(CultureInfo.InvariantCulture);
-        exchange.Json(answer.Result.Value, RecordJson.Write);
+        return _leaf.ServeAsync(exchange, request, isBlocking: request.MinIndex > 0);
     }
 }

@@ -20,7 +20,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
 
     private ValueTask ReadByIdAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return default;
+        if (exchange.RejectsNamespace()) return default;
         string id = exchange.Argument;
         if (id.Length == 0)
         {
@@ -54,7 +54,7 @@ internal sealed class AgentHealthEndpoint(LocalAgent agent, string datacenter, A
 
     private async ValueTask ReadByNameAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         string name = exchange.Argument;
         if (name.Length == 0)
         {

@@ -98,7 +98,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
 
         Member[] readable = [.. pool.Members.Where(member => caller.MayRead(AccessResource.Node, member.Name))];
         if (await exchange.FilterAsync(readable, test) is { } members)
-            await exchange.JsonListAsync(members, ReadAnswers.ListWriter<Member>(Write));
+            await exchange.JsonListAsync(members, JsonLists.Writer<Member>(Write));
     }
 
     private async ValueTask MaintainAsync(HttpExchange exchange)

@@ -16,13 +16,10 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>The agent's local services: <c>/v1/agent/service…</c>.</summary>
 internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter, TimeProvider time, AgentAuthorization rights)
 {
-    private static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(300);
-    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(600);
-
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/agent/services", "GET", rights.Asks(ListAsync));
-        routes.Add("/v1/agent/service/", "GET", rights.Asks(ReadAsync));
+        routes.Add("/v1/agent/service/", "GET", rights.Asks(new AgentServiceRead(agent, datacenter, time, rights).CreateHandler()));
         routes.Add("/v1/agent/service/register", "PUT", rights.Asks(RegisterAsync));
         routes.Add("/v1/agent/service/deregister/", "PUT", rights.Asks(DeregisterAsync));
         routes.Add("/v1/agent/service/maintenance/", "PUT", rights.Asks(MaintainAsync));
@@ -30,7 +27,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
 
     private async ValueTask ListAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         string filter = exchange.Query.Get("filter") ?? "";
         if (!FilterExpression.TryCompile(filter, FilterSelectors.NodeService, out Predicate<NodeService>? test, out string error))
         {
@@ -55,61 +52,9 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
         });
     }
 
-    private async ValueTask ReadAsync(HttpExchange exchange, Authorizer caller)
-    {
-        if (exchange.RefusesNamespace()) return;
-        long waitNs = 0;
-        if (exchange.Query.Get("wait") is { Length: > 0 } wait && !GoDuration.TryParse(wait, out waitNs, out _))
-        {
-            exchange.Text(StatusCodes.Status400BadRequest, "Invalid wait time");
-            return;
-        }
-
-        string id = exchange.Argument;
-        string known = exchange.Query.Get("hash") ?? "";
-        TimeSpan limit = waitNs <= 0 ? WaitDefault : GoDuration.ToTimeSpan(waitNs);
-        if (limit > WaitMax) limit = WaitMax;
-        limit *= 1 + (Random.Shared.NextDouble() / 16);
-        NodeService? service = await exchange.WaitAsync(() => FindChangedAsync(id, known, limit, caller, exchange.Aborted), asleep: null);
-        (string? error, Authorizer current) = await rights.ReauthorizeAsync(exchange, caller);
-        if (error is not null) exchange.Error(error);
-        else if (service is null) exchange.NotFound($"unknown service ID: {id}");
-        else if (!current.MayRead(AccessResource.Service, service.Service)) exchange.Error(AccessErrors.PermissionDenied);
-        else Answer(exchange, service);
-    }
-
-    /// <summary>
-    /// Blocks until the service's content hash differs from the known hash or the wait times out, then returns the service. Returns
-    /// immediately if the caller lacks read permission.
-    /// </summary>
-    private async ValueTask<NodeService?> FindChangedAsync(
-        string id, string known, TimeSpan limit, Authorizer caller, CancellationToken cancellation)
-    {
-        long start = time.GetTimestamp();
-        while (agent.State.WatchService(id) is var (service, changed))
-        {
-            TimeSpan left = limit - time.GetElapsedTime(start);
-            bool waits = known.Length > 0 && left > TimeSpan.Zero && !cancellation.IsCancellationRequested
-                && caller.MayRead(AccessResource.Service, service.Service) && ServiceContentHash.Compute(service) == known;
-            if (!waits) return service;
-            await changed.WaitAsync(left, time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        return null;
-    }
-
-    private void Answer(HttpExchange exchange, NodeService service)
-    {
-        string hash = ServiceContentHash.Compute(service);
-        exchange.SetHeader("X-Consul-Contenthash", hash);
-        exchange.Json(
-            (service, datacenter, hash),
-            static (writer, value) => AgentServiceJson.Write(writer, value.service, value.datacenter, value.hash));
-    }
-
     private async ValueTask RegisterAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync();
         if (!TryDecode(body, out ServiceDefinition? definition, out string error))
         {
@@ -166,7 +111,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
 
     private async ValueTask DeregisterAsync(HttpExchange exchange, Authorizer caller)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         string? fault = await agent.Changes.RunAsync(
             () => LocalEntryAuthorization.RefuseServiceChange(caller, exchange.Argument, agent.State)
                 ?? agent.RemoveService(exchange.Argument));
@@ -183,7 +128,7 @@ internal sealed class AgentServicesEndpoint(LocalAgent agent, string datacenter,
             return;
         }
 
-        if (!exchange.TryReadEnable(out bool enable) || exchange.RefusesNamespace()) return;
+        if (!exchange.TryReadEnable(out bool enable) || exchange.RejectsNamespace()) return;
         if (LocalEntryAuthorization.RefuseServiceChange(caller, id, agent.State) is { } refused)
         {
             exchange.Error(refused);

@@ -68,7 +68,7 @@ internal sealed class AgentTelemetryEndpoint(MetricsRegistry metrics, AgentLoggi
             {
                 if (Stopwatch.GetElapsedTime(authorizedAt) >= s_reauthorizeInterval)
                 {
-                    (_, Authorizer current) = await rights.ReauthorizeAsync(exchange, earlier: Authorizer.AllowAll);
+                    (_, Authorizer current) = await rights.ReauthorizeAsync(exchange.Token(), earlier: Authorizer.AllowAll);
                     if (!current.MayRead(AccessResource.Agent, rights.Node)) break;
                     authorizedAt = Stopwatch.GetTimestamp();
                 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -11,20 +11,17 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class AuthMethodEndpoint(RpcServices services)
     : AclObjectEndpoint(services, "/v1/acl/auth-method", "/v1/acl/auth-methods", "auth method name")
 {
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<AuthMethodStub>> s_writeList =
-        ReadAnswers.ListWriter<AuthMethodStub>(RecordJson.Write);
+    protected override HttpHandler CreateListHandler() =>
+        ListHandler(LoginCalls.ListMethods, static _ => new AuthMethodListRequest(), RecordJson.Write);
 
-    protected override ValueTask ListAsync(HttpExchange exchange) =>
-        AnswerListAsync(exchange, LoginCalls.ListMethods, new AuthMethodListRequest(), s_writeList);
-
-    protected override ValueTask ReadAsync(HttpExchange exchange, string id) =>
-        AnswerAsync(exchange, LoginCalls.ReadMethod, new AuthMethodGetRequest { AuthMethodName = id }, RecordJson.Write);
+    protected override HttpHandler CreateReadHandler() =>
+        ObjectHandler(LoginCalls.ReadMethod, static name => new AuthMethodGetRequest { AuthMethodName = name }, RecordJson.Write);
 
     protected override async ValueTask SetAsync(HttpExchange exchange, string? id)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         (bool isRead, AclAuthMethod method) =
-            await exchange.ReadAsync("AuthMethod decoding failed", "structs.ACLAuthMethod", RecordInput.AclAuthMethod);
+            await exchange.DecodeAsync("AuthMethod decoding failed", "structs.ACLAuthMethod", RecordInput.AclAuthMethod);
         if (!isRead) return;
         string name = id ?? "";
         if (name.Length > 0 && method.Name.Length > 0 && method.Name != name)
@@ -35,22 +32,22 @@ internal sealed class AuthMethodEndpoint(RpcServices services)
 
         var request = new AuthMethodSetRequest
         {
-            Datacenter = exchange.AskedDatacenter(),
+            Datacenter = exchange.TargetDatacenter(),
             AuthMethod = name.Length > 0 ? method with { Name = name } : method,
             Token = exchange.Token(),
         };
-        exchange.Answer(await Services.CallAsync(LoginCalls.SetMethod, request), RecordJson.Write);
+        exchange.Respond(await Services.CallAsync(LoginCalls.SetMethod, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         var request = new AuthMethodDeleteRequest
         {
-            Datacenter = exchange.AskedDatacenter(),
+            Datacenter = exchange.TargetDatacenter(),
             AuthMethodName = id,
             Token = exchange.Token(),
         };
-        exchange.AnswerDeletion(await Services.CallAsync(LoginCalls.DeleteMethod, request));
+        exchange.RespondTrue(await Services.CallAsync(LoginCalls.DeleteMethod, request));
     }
 }

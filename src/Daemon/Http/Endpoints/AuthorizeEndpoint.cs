@@ -19,8 +19,8 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
 
     private async ValueTask AuthorizeAsync(HttpExchange exchange)
     {
-        if (exchange.RefusesNamespace()) return;
-        (bool isRead, Question question) = await exchange.ReadAsync("Request decode failed", "structs.ConnectAuthorizeRequest", Read);
+        if (exchange.RejectsNamespace()) return;
+        (bool isRead, Question question) = await exchange.DecodeAsync("Request decode failed", "structs.ConnectAuthorizeRequest", Read);
         if (!isRead) return;
         (SpiffeService? caller, string? fault) = CallerOf(question);
         if (caller is null)
@@ -40,16 +40,18 @@ internal sealed class AuthorizeEndpoint(AgentCache cache, AgentAuthorization rig
         {
             Token = exchange.Token(),
             UseCache = true,
+            Cancellation = exchange.Aborted,
             Match = new IntentionQueryMatch(
                 IntentionQueryMatch.Destination, [new IntentionMatchEntry(Intention.DefaultNamespace, question.Target)]),
         };
-        RpcResult<IndexedIntentionMatches> found = await exchange.ReadAsync(cache, CacheTypes.IntentionMatch, request);
+        RpcResult<IndexedIntentionMatches> found = await cache.ReadAsync(CacheTypes.IntentionMatch, request);
         if (found.Error is { } error)
         {
             exchange.Error(error);
             return;
         }
 
+        new ReadResponse(exchange, found.Meta).WithCacheStatus();
         // Intentions only apply to services in the default namespace.
         bool isKnown = caller.Namespace == Intention.DefaultNamespace && found.Value.Matches is [not null, ..];
         exchange.Json(Decide(isKnown ? found.Value.Matches![0]! : [], caller.Service, bearer.Authorizer), Write);

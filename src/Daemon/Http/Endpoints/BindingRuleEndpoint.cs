@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -11,20 +11,17 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class BindingRuleEndpoint(RpcServices services)
     : AclObjectEndpoint(services, "/v1/acl/binding-rule", "/v1/acl/binding-rules", "binding rule ID")
 {
-    private static readonly Action<Utf8JsonWriter, IReadOnlyList<AclBindingRule>> s_writeList =
-        ReadAnswers.ListWriter<AclBindingRule>(RecordJson.Write);
+    protected override HttpHandler CreateListHandler() => ListHandler(
+        LoginCalls.ListRules, static query => new BindingRuleListRequest { AuthMethod = query.Get("authmethod") ?? "" }, RecordJson.Write);
 
-    protected override ValueTask ListAsync(HttpExchange exchange) => AnswerListAsync(
-        exchange, LoginCalls.ListRules, new BindingRuleListRequest { AuthMethod = exchange.Query.Get("authmethod") ?? "" }, s_writeList);
-
-    protected override ValueTask ReadAsync(HttpExchange exchange, string id) =>
-        AnswerAsync(exchange, LoginCalls.ReadRule, new BindingRuleGetRequest { BindingRuleId = id }, RecordJson.Write);
+    protected override HttpHandler CreateReadHandler() =>
+        ObjectHandler(LoginCalls.ReadRule, static id => new BindingRuleGetRequest { BindingRuleId = id }, RecordJson.Write);
 
     protected override async ValueTask SetAsync(HttpExchange exchange, string? id)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         (bool isRead, AclBindingRule rule) =
-            await exchange.ReadAsync("BindingRule decoding failed", "structs.ACLBindingRule", RecordInput.AclBindingRule);
+            await exchange.DecodeAsync("BindingRule decoding failed", "structs.ACLBindingRule", RecordInput.AclBindingRule);
         if (!isRead) return;
         if (rule.Id.Length > 0 && rule.Id != id)
         {
@@ -34,22 +31,22 @@ internal sealed class BindingRuleEndpoint(RpcServices services)
 
         var request = new BindingRuleSetRequest
         {
-            Datacenter = exchange.AskedDatacenter(),
+            Datacenter = exchange.TargetDatacenter(),
             BindingRule = rule with { Id = id ?? "" },
             Token = exchange.Token(),
         };
-        exchange.Answer(await Services.CallAsync(LoginCalls.SetRule, request), RecordJson.Write);
+        exchange.Respond(await Services.CallAsync(LoginCalls.SetRule, request), RecordJson.Write);
     }
 
     protected override async ValueTask DeleteAsync(HttpExchange exchange, string id)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         var request = new BindingRuleDeleteRequest
         {
-            Datacenter = exchange.AskedDatacenter(),
+            Datacenter = exchange.TargetDatacenter(),
             BindingRuleId = id,
             Token = exchange.Token(),
         };
-        exchange.AnswerDeletion(await Services.CallAsync(LoginCalls.DeleteRule, request));
+        exchange.RespondTrue(await Services.CallAsync(LoginCalls.DeleteRule, request));
     }
 }

@@ -16,14 +16,23 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class ConfigEntryEndpoint(RpcServices services)
 {
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<IConfigEntry>> s_writeList =
-        ReadAnswers.ListWriter<IConfigEntry>(ConfigEntryJson.Write);
+        JsonLists.Writer<IConfigEntry>(ConfigEntryJson.Write);
+
+    private static readonly ReadStyle s_style = ReadStyle.Namespaced with { Headers = MetaHeaders.OnSuccess };
 
     public void Map(RouteTable routes)
     {
+        var get = ReadRoute.Create(services.Fetch(ConfigEntryMethods.Get), s_style, parse: ParseKindAndName, render: RenderEntryAsync);
+        var list = ReadRoute.Create<ConfigEntryQuery, ConfigEntryList>(
+            FetchListAsync, s_style,
+            parse: ParseKindAndName,
+            render: static (response, _, found) => response.JsonListAsync(found.Entries, s_writeList));
         routes.Add("/v1/config", "PUT", ApplyAsync);
-        routes.Add(
-            "/v1/config/", "GET,DELETE",
-            exchange => HttpMethods.IsDelete(exchange.Method) ? DeleteAsync(exchange) : ReadAsync(exchange));
+        routes.Add("/v1/config/", "GET,DELETE", exchange =>
+        {
+            if (HttpMethods.IsDelete(exchange.Method)) return DeleteAsync(exchange);
+            return Split(exchange.Argument).Name is null ? list.HandleAsync(exchange) : get.HandleAsync(exchange);
+        });
     }
 
     private async ValueTask ApplyAsync(HttpExchange exchange)
@@ -34,7 +43,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
             return;
         }
 
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         string op = ConfigEntryRequest.Upsert;
         if (exchange.Query.Get("cas") is { Length: > 0 } cas)
         {
@@ -53,54 +62,30 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
         else exchange.JsonBool(result.Value);
     }
 
-    private ValueTask ReadAsync(HttpExchange exchange)
+    private static bool ParseKindAndName(HttpExchange exchange, ConfigEntryQuery request)
     {
-        var request = new ConfigEntryQuery();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return default;
         (request.Kind, string? name) = Split(exchange.Argument);
         request.Name = name ?? "";
-        if (ConfigEntryRules.LaterKind(request.Kind) is { } unsupported)
-        {
-            exchange.Text(StatusCodes.Status400BadRequest, unsupported);
-            return default;
-        }
-
-        return name is null ? ListAsync(exchange, request) : GetAsync(exchange, request);
+        if (ConfigEntryRules.LaterKind(request.Kind) is not { } unsupported) return true;
+        exchange.Text(StatusCodes.Status400BadRequest, unsupported);
+        return false;
     }
 
-    private async ValueTask GetAsync(HttpExchange exchange, ConfigEntryQuery request)
-    {
-        RpcResult<IConfigEntry?> result = await exchange.ReadAsync(services, ConfigEntryMethods.Get, request);
-        if (result.Error is { } error)
-        {
-            exchange.Error(error);
-            return;
-        }
+    private static ValueTask RenderEntryAsync(ReadResponse response, ConfigEntryQuery request, IConfigEntry? entry) => entry is null
+        ? response.NotFoundAsync($"Config entry not found for {GoText.Quote(request.Kind)} / {GoText.Quote(request.Name)}")
+        : response.JsonAsync(entry, ConfigEntryJson.Write);
 
-        exchange.SetMeta(result.Meta, effectiveConsistency: false);
-        if (result.Value is { } entry) exchange.Json(entry, ConfigEntryJson.Write);
-        else exchange.NotFound($"Config entry not found for {GoText.Quote(request.Kind)} / {GoText.Quote(request.Name)}");
-    }
-
-    private async ValueTask ListAsync(HttpExchange exchange, ConfigEntryQuery request)
+    /// <summary>Reads the entries and filters them on the agent, because Consul 1.10 servers do not filter config entries.</summary>
+    private async ValueTask<RpcResult<ConfigEntryList>> FetchListAsync(ConfigEntryQuery request)
     {
-        // Filter on the agent, because Consul 1.10 servers do not filter config entries.
         Selectable<IConfigEntry> selectors = ListSelectors.ConfigEntry(request.Kind);
-        if (!FilterExpression.TryCompile(request.Filter, selectors, out Predicate<IConfigEntry>? test, out string fault))
-        {
-            exchange.Error(fault);
-            return;
-        }
-
-        RpcResult<ConfigEntryList> result = await exchange.ReadAsync(services, ConfigEntryMethods.List, request);
-        if (result.Error is { } error)
-        {
-            exchange.Error(error);
-            return;
-        }
-
-        exchange.SetMeta(result.Meta, effectiveConsistency: false);
-        if (await exchange.FilterAsync(result.Value.Entries, test) is { } entries) await exchange.JsonListAsync(entries, s_writeList);
+        if (!FilterExpression.TryCompile(request.Filter, selectors, out Predicate<IConfigEntry>? test, out string invalid))
+            return RpcResult<ConfigEntryList>.Fail(invalid);
+        RpcResult<ConfigEntryList> all = await services.ReadAsync(ConfigEntryMethods.List, request);
+        if (all.Error is not null || test is null) return all;
+        RpcResult<IReadOnlyList<IConfigEntry>> selected = await FilterRunner.SelectAsync(all.Value.Entries, test);
+        return selected.Error is { } error
+            ? RpcResult<ConfigEntryList>.Fail(error) : RpcResult<ConfigEntryList>.Ok(all.Value with { Entries = selected.Value }, all.Meta);
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange)
@@ -118,7 +103,7 @@ internal sealed class ConfigEntryEndpoint(RpcServices services)
             return;
         }
 
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         RpcResult<bool> result = await services.CallAsync(ConfigEntryMethods.Delete, Request(exchange, ConfigEntryRequest.Delete, entry));
         if (result.Error is { } error) exchange.Error(error);
         else exchange.Json(0, static (writer, _) => WriteNothing(writer));

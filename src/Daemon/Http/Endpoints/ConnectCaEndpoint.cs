@@ -17,48 +17,45 @@ internal sealed class ConnectCaEndpoint(RpcServices services)
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/connect/ca/roots", "GET", RootsAsync);
+        routes.Add("/v1/connect/ca/roots", "GET", CreateRootsRoute(services.Fetch(ConnectCaMethods.Roots)).HandleAsync);
         routes.Add("/v1/connect/ca/configuration", "GET,PUT", ConfigurationAsync);
     }
 
-    /// <summary>Parses <c>?pem</c>, which requests the roots as PEM certificates. Returns false if a 400 response has been set.</summary>
-    public static bool TryReadPem(HttpExchange exchange, out bool isPem)
-    {
-        isPem = false;
-        if (exchange.Query.Get("pem") is not { Length: > 0 } text || FlagParsers.TryParseBool(text, out isPem)) return true;
-        exchange.BadRequest("The 'pem' query parameter must be a boolean value");
-        return false;
-    }
+    /// <summary>Creates a read of the CA roots. With <c>?pem</c>, it responds with their certificates and no query metadata.</summary>
+    public static ReadRoute<DcSpecificRequest, IndexedCARoots> CreateRootsRoute(ReadFetcher<DcSpecificRequest, IndexedCARoots> fetch) =>
+        ReadRoute.Create(
+            fetch, ReadStyle.Global with { Headers = MetaHeaders.OnError },
+            parse: static (exchange, _) =>
+            {
+                if (IsPem(exchange.Query) is not null) return true;
+                exchange.BadRequest("The 'pem' query parameter must be a boolean value");
+                return false;
+            },
+            render: static (response, _, roots) => IsPem(response.Query) == true
+                ? response.TextAsync(StatusCodes.Status200OK, ConcatenatePem(roots), PemContentType)
+                : response.WithMeta().JsonAsync(roots, RecordJson.Write));
 
-    /// <summary>Writes all root and intermediate certificates as concatenated PEM.</summary>
-    public static void AnswerPem(HttpExchange exchange, IndexedCARoots roots) => exchange.Text(
-        StatusCodes.Status200OK,
-        string.Concat(roots.Roots.SelectMany(static root => (string[])[root.RootCert, .. root.IntermediateCerts ?? []])),
-        PemContentType);
+    /// <summary>Returns the value of <c>?pem</c>, or null if it is invalid.</summary>
+    private static bool? IsPem(QueryParameters query) =>
+        query.Get("pem") is not { Length: > 0 } text ? false : FlagParsers.TryParseBool(text, out bool isPem) ? isPem : null;
+
+    private static string ConcatenatePem(IndexedCARoots roots) =>
+        string.Concat(roots.Roots.SelectMany(static root => (string[])[root.RootCert, .. root.IntermediateCerts ?? []]));
 
     private ValueTask ConfigurationAsync(HttpExchange exchange) =>
         HttpMethods.IsPut(exchange.Method) ? SetAsync(exchange) : GetAsync(exchange);
-
-    private async ValueTask RootsAsync(HttpExchange exchange)
-    {
-        var request = new DcSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request) || !TryReadPem(exchange, out bool isPem)) return;
-        RpcResult<IndexedCARoots> result = await exchange.ReadAsync(services, ConnectCaMethods.Roots, request);
-        if (isPem && result.Error is null) AnswerPem(exchange, result.Value);
-        else if (exchange.Succeeds(result)) exchange.Json(result.Value, RecordJson.Write);
-    }
 
     private async ValueTask GetAsync(HttpExchange exchange)
     {
         var request = new DcSpecificRequest();
         if (!exchange.TryParseQueryOptions(request)) return;
-        exchange.Answer(await services.CallAsync(ConnectCaMethods.ConfigurationGet, request), RecordJson.Write);
+        exchange.Respond(await services.CallAsync(ConnectCaMethods.ConfigurationGet, request), RecordJson.Write);
     }
 
     private async ValueTask SetAsync(HttpExchange exchange)
     {
         (bool isRead, CAConfiguration configuration) =
-            await exchange.ReadAsync("Request decode failed", "structs.CAConfiguration", RecordInput.CAConfiguration);
+            await exchange.DecodeAsync("Request decode failed", "structs.CAConfiguration", RecordInput.CAConfiguration);
         if (!isRead) return;
         var request = new CARequest { Datacenter = exchange.Datacenter(), Configuration = configuration, Token = exchange.Token() };
         RpcResult<bool> result = await services.CallAsync(ConnectCaMethods.ConfigurationSet, request);

@@ -13,60 +13,35 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="isDisabled">Returns whether coordinates are disabled on this agent.</param>
 internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisabled)
 {
-    private const string Disabled = "Coordinate support disabled";
-
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<Coordinate>> s_writeList =
-        ReadAnswers.ListWriter<Coordinate>(RecordJson.Write);
+        JsonLists.Writer<Coordinate>(RecordJson.Write);
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/coordinate/datacenters", "GET", DatacentersAsync);
-        routes.Add("/v1/coordinate/nodes", "GET", NodesAsync);
-        routes.Add("/v1/coordinate/node/", "GET", NodeAsync);
-        routes.Add("/v1/coordinate/update", "PUT", UpdateAsync);
+        var nodes = ReadRoute.Create(
+            services.Fetch(CoordinateMethods.ListNodes), ReadStyle.Global,
+            render: static (response, _, found) => response.JsonAsync(OfSegment(response.Query, found), s_writeList));
+        var node = ReadRoute.Create(
+            services.Fetch(CoordinateMethods.Node), ReadStyle.Global with { Headers = MetaHeaders.OnError },
+            parse: static (exchange, request) =>
+            {
+                request.Node = exchange.Argument;
+                return true;
+            },
+            render: static (response, _, found) =>
+                response.JsonOrNotFoundAsync(OfSegment(response.Query, found) is { Count: > 0 } some ? some : null, s_writeList));
+        routes.Add("/v1/coordinate/datacenters", "GET", IfEnabled(DatacentersAsync));
+        routes.Add("/v1/coordinate/nodes", "GET", IfEnabled(nodes.HandleAsync));
+        routes.Add("/v1/coordinate/node/", "GET", IfEnabled(node.HandleAsync));
+        routes.Add("/v1/coordinate/update", "PUT", IfEnabled(UpdateAsync));
     }
 
-    private async ValueTask DatacentersAsync(HttpExchange exchange)
-    {
-        if (Refuses(exchange)) return;
-        RpcResult<IReadOnlyList<DatacenterMap>> result = await services.CallAsync(CoordinateMethods.ListDatacenters, default);
-        if (result.Error is { } error) exchange.Error(error);
-        else exchange.Json(result.Value, ReadAnswers.ListWriter<DatacenterMap>(RecordJson.Write));
-    }
-
-    private async ValueTask NodesAsync(HttpExchange exchange)
-    {
-        var request = new DcSpecificRequest();
-        if (Refuses(exchange) || !exchange.TryParseQueryOptions(request)) return;
-        RpcResult<IReadOnlyList<Coordinate>> result = await exchange.ReadAsync(services, CoordinateMethods.ListNodes, request);
-        SetMeta(exchange, result);
-        if (result.Error is { } error) exchange.Error(error);
-        else exchange.Json(OfSegment(exchange, result.Value), s_writeList);
-    }
-
-    /// <summary>Reads a node's coordinates. Unlike other reads, an empty result has no query metadata.</summary>
-    private async ValueTask NodeAsync(HttpExchange exchange)
-    {
-        var request = new NodeSpecificRequest();
-        if (Refuses(exchange) || !exchange.TryParseQueryOptions(request)) return;
-        request.Node = exchange.Argument;
-        RpcResult<IReadOnlyList<Coordinate>> result = await exchange.ReadAsync(services, CoordinateMethods.Node, request);
-        IReadOnlyList<Coordinate> found = result.Error is null ? OfSegment(exchange, result.Value) : [];
-        if (result.Error is null && found.Count == 0)
-        {
-            exchange.Empty(StatusCodes.Status404NotFound);
-            return;
-        }
-
-        SetMeta(exchange, result);
-        if (result.Error is { } error) exchange.Error(error);
-        else exchange.Json(found, s_writeList);
-    }
+    private async ValueTask DatacentersAsync(HttpExchange exchange) => exchange.Respond(
+        await services.CallAsync(CoordinateMethods.ListDatacenters, default), JsonLists.Writer<DatacenterMap>(RecordJson.Write));
 
     /// <summary>Updates a coordinate. A datacenter in the query string takes precedence over one in the body.</summary>
     private async ValueTask UpdateAsync(HttpExchange exchange)
     {
-        if (Refuses(exchange)) return;
         if (!CoordinateInput.TryRead(await exchange.ReadBodyAsync(), out CoordinateUpdateRequest request, out string fault))
         {
             exchange.Text(StatusCodes.Status400BadRequest, "Request decode failed: " + fault);
@@ -83,20 +58,14 @@ internal sealed class CoordinateEndpoint(RpcServices services, Func<bool> isDisa
         else exchange.Empty();
     }
 
-    private bool Refuses(HttpExchange exchange)
+    private HttpHandler IfEnabled(HttpHandler handler) => exchange =>
     {
-        if (!isDisabled()) return false;
-        exchange.Text(StatusCodes.Status401Unauthorized, Disabled);
-        return true;
-    }
+        if (!isDisabled()) return handler(exchange);
+        exchange.Text(StatusCodes.Status401Unauthorized, "Coordinate support disabled");
+        return default;
+    };
 
     /// <summary>Returns the coordinates in the requested segment, or all of them if no segment is given.</summary>
-    private static IReadOnlyList<Coordinate> OfSegment(HttpExchange exchange, IReadOnlyList<Coordinate> found)
-    {
-        if (exchange.Query.Count == 0 || exchange.Query.Get("segment") is not { } segment) return found;
-        return [.. found.Where(each => each.Segment == segment)];
-    }
-
-    private static void SetMeta(HttpExchange exchange, in RpcResult<IReadOnlyList<Coordinate>> result) =>
-        exchange.SetMeta(result.Error is null ? result.Meta : default, effectiveConsistency: false);
+    private static IReadOnlyList<Coordinate> OfSegment(QueryParameters query, IReadOnlyList<Coordinate> found) =>
+        query.Get("segment") is { } segment ? [.. found.Where(each => each.Segment == segment)] : found;
 }

@@ -15,24 +15,24 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="cache">Serves reads that allow cached results.</param>
 internal sealed class DiscoveryChainEndpoint(AgentCache cache)
 {
-    public void Map(RouteTable routes) => routes.Add("/v1/discovery-chain/", "GET,POST", ReadAsync);
+    private readonly ReadRoute<DiscoveryChainRequest, CompiledDiscoveryChain?> _read = ReadRoute.Create(
+        cache.Fetch(CacheTypes.DiscoveryChain), ReadStyle.Discovery with { Namespace = NamespaceCheck.None },
+        parse: static (exchange, request) =>
+        {
+            request.Name = exchange.Argument;
+            request.EvaluateInDatacenter = exchange.Query.Get("compile-dc") ?? "";
+            return exchange.RequireArgumentOrBadRequest("Missing chain name") && !exchange.RejectsNamespace();
+        },
+        render: static (response, _, chain) => response.JsonAsync(chain, WriteChain));
 
-    private async ValueTask ReadAsync(HttpExchange exchange)
+    public void Map(RouteTable routes) => routes.Add("/v1/discovery-chain/", "GET,POST", HandleAsync);
+
+    private async ValueTask HandleAsync(HttpExchange exchange)
     {
         var request = new DiscoveryChainRequest();
-        if (!exchange.TryParseQueryOptions(request)) return;
-        if (exchange.ArgumentIsEmpty)
-        {
-            exchange.BadRequest("Missing chain name");
-            return;
-        }
-
-        if (exchange.RefusesNamespace()) return;
-        request.Name = exchange.Argument;
-        request.EvaluateInDatacenter = exchange.Query.Get("compile-dc") ?? "";
+        if (!_read.TryParse(exchange, request)) return;
         if (HttpMethods.IsPost(exchange.Method) && !TryReadOverrides(exchange, await exchange.ReadBodyAsync(), request)) return;
-        RpcResult<CompiledDiscoveryChain?> result = await exchange.ReadAsync(cache, CacheTypes.DiscoveryChain, request);
-        if (ReadAnswers.Succeeded(exchange, result)) exchange.Json(result.Value, WriteChain);
+        await _read.ServeAsync(exchange, request);
     }
 
     /// <summary>Decodes the caller's overrides of config entry settings. Unknown keys are ignored.</summary>

@@ -19,17 +19,19 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/event/fire/", "PUT", FireAsync);
-        routes.Add("/v1/event/list", "GET", rights.Asks(ListAsync));
+        var list = new BlockingRead<EventQuery, UserEvent[]>(FetchAsync, RenderAsync);
+        routes.Add("/v1/event/list", "GET", rights.Asks((exchange, caller) =>
+        {
+            var wait = new DcSpecificRequest { Token = exchange.Token() };
+            return exchange.TryParseWait(wait)
+                ? list.ServeAsync(exchange, new EventQuery(exchange.Query.Get("name") ?? "", caller, wait), wait.MinQueryIndex > 0)
+                : default;
+        }));
     }
 
     private async ValueTask FireAsync(HttpExchange exchange)
     {
-        if (exchange.ArgumentIsEmpty)
-        {
-            exchange.Text(StatusCodes.Status400BadRequest, "Missing name");
-            return;
-        }
-
+        if (!exchange.RequireArgument("Missing name")) return;
         QueryParameters query = exchange.Query;
         var content = new ConsulEventPayload(
             Guid.NewGuid().ToString(), exchange.Argument, default,
@@ -57,23 +59,16 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         return (await services.CallAsync(InternalMethods.EventFire, request)).Error;
     }
 
-    private async ValueTask ListAsync(HttpExchange exchange, Authorizer caller)
+    private async ValueTask<RpcResult<UserEvent[]>> FetchAsync(EventQuery query)
     {
-        var wait = new DcSpecificRequest();
-        if (!exchange.TryParseWait(wait)) return;
-        string name = exchange.Query.Get("name") ?? "";
-        UserEvent[] found = await exchange.WaitAsync(() => FindAsync(name, caller, wait), asleep: []);
-        (string? error, Authorizer current) = await rights.ReauthorizeAsync(exchange, caller);
-        if (error is not null)
-        {
-            exchange.Error(error);
-            return;
-        }
-
-        found = [.. found.Where(received => current.MayRead(AccessResource.Event, received.Content.Name))];
-        exchange.SetHeader("X-Consul-Index", IndexOf(found).ToString(CultureInfo.InvariantCulture));
-        exchange.Json(found, WriteList);
+        UserEvent[] found = await FindAsync(query.Name, query.Caller, query.Wait);
+        (string? error, Authorizer current) = await rights.ReauthorizeAsync(query.Wait.Token, query.Caller);
+        if (error is not null) return RpcResult<UserEvent[]>.Fail(error);
+        return found.Where(received => current.MayRead(AccessResource.Event, received.Content.Name)).ToArray();
     }
+
+    private static ValueTask RenderAsync(ReadResponse response, EventQuery query, UserEvent[] found) =>
+        response.WithHeader("X-Consul-Index", IndexOf(found).ToString(CultureInfo.InvariantCulture)).JsonAsync(found, WriteList);
 
     private async ValueTask<UserEvent[]> FindAsync(string name, Authorizer caller, QueryRequest wait)
     {
@@ -119,4 +114,8 @@ internal sealed class EventEndpoint(RpcServices services, UserEvents events, Tim
         writer.WriteNumber("LTime"u8, shown.LTime);
         writer.WriteEndObject();
     }
+
+    /// <param name="Name">Empty for all events.</param>
+    /// <param name="Wait">The token and the blocking parameters.</param>
+    private sealed record EventQuery(string Name, Authorizer Caller, QueryRequest Wait);
 }

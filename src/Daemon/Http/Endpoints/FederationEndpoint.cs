@@ -5,7 +5,6 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Storage.Records;
-using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
@@ -13,49 +12,25 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class FederationEndpoint(RpcServices services)
 {
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<FederationState>> s_writeList =
-        ReadAnswers.ListWriter<FederationState>(Write);
+        JsonLists.Writer<FederationState>(Write);
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<FederationGateway>> s_writeGateways =
-        ReadAnswers.ListWriter<FederationGateway>(static (writer, gateway) => RecordJson.Write(writer, gateway, JsonForm.NullLists));
+        JsonLists.Writer<FederationGateway>(static (writer, gateway) => RecordJson.Write(writer, gateway, JsonForm.NullLists));
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/internal/federation-states", "GET", ListAsync);
-        routes.Add("/v1/internal/federation-states/mesh-gateways", "GET", ListMeshGatewaysAsync);
-        routes.Add("/v1/internal/federation-state/", "GET", ReadAsync);
-    }
-
-    private async ValueTask ListAsync(HttpExchange exchange)
-    {
-        var request = new DcSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request)) return;
-        RpcResult<IReadOnlyList<FederationState>> result = await exchange.ReadAsync(services, FederationMethods.List, request);
-        if (exchange.Succeeds(result)) exchange.Json(result.Value, s_writeList);
-    }
-
-    private async ValueTask ListMeshGatewaysAsync(HttpExchange exchange)
-    {
-        var request = new DcSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request)) return;
-        RpcResult<DatacenterIndexedCheckServiceNodes> result =
-            await exchange.ReadAsync(services, FederationMethods.ListMeshGateways, request);
-        if (exchange.Succeeds(result)) exchange.Json(result.Value, WriteByDatacenter);
-    }
-
-    private async ValueTask ReadAsync(HttpExchange exchange)
-    {
-        if (exchange.ArgumentIsEmpty)
-        {
-            exchange.BadRequest("Missing datacenter name");
-            return;
-        }
-
-        var request = new FederationStateQuery { Subject = exchange.Argument };
-        if (!exchange.TryParseQueryOptions(request)) return;
-        RpcResult<FederationState?> result = await exchange.ReadAsync(services, FederationMethods.Get, request);
-        // A 404 response has no query metadata.
-        if (result is { Error: null, Value: null }) exchange.Empty(StatusCodes.Status404NotFound);
-        else if (exchange.Succeeds(result)) exchange.Json((result.Value!, result.Meta), WriteWithMeta);
+        routes.Read(
+            "/v1/internal/federation-states", services.Fetch(FederationMethods.List), ReadStyle.Global,
+            render: static (response, _, states) => response.JsonAsync(states, s_writeList));
+        routes.Read(
+            "/v1/internal/federation-states/mesh-gateways", services.Fetch(FederationMethods.ListMeshGateways), ReadStyle.Global,
+            render: static (response, _, gateways) => response.JsonAsync(gateways, WriteByDatacenter));
+        var read = ReadRoute.Create(
+            services.Fetch(FederationMethods.Get), ReadStyle.Global with { Headers = MetaHeaders.OnError },
+            render: static (response, _, state) =>
+                state is null ? response.NotFoundAsync() : response.WithMeta().JsonAsync((state, response.Meta), WriteWithMeta));
+        routes.Add("/v1/internal/federation-state/", "GET", exchange => exchange.RequireArgumentOrBadRequest("Missing datacenter name")
+            ? read.HandleAsync(exchange, new FederationStateQuery { Subject = exchange.Argument }) : default);
     }
 
     /// <summary>Writes a federation state with its lists as stored: unset lists stay null.</summary>
@@ -79,7 +54,7 @@ internal sealed class FederationEndpoint(RpcServices services)
         writer.WriteStartObject();
         writer.WritePropertyName("State"u8);
         Write(writer, found.State);
-        ReadAnswers.WriteMeta(writer, found.Meta, consistencyLevel: "");
+        QueryMetaJson.Write(writer, found.Meta, consistencyLevel: "");
         writer.WriteEndObject();
     }
 }

@@ -3,71 +3,65 @@ using Consul.Fast.Daemon.Cache;
 using Consul.Fast.Daemon.Cache.Views;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Datacenters;
+using Consul.Fast.Daemon.Filter;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Storage.Records;
-using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <content>Serves service health from the agent's materialized views.</content>
 internal sealed partial class HealthEndpoint
 {
+    private BlockingRead<ViewQuery, ServiceState> ViewRead => field ??= new(FetchFromViewAsync, RenderViewAsync);
+
     /// <summary>Returns whether a view can serve the request. Views cannot sort by distance, and may stream from any server.</summary>
     private bool IsViewed(ServiceSpecificRequest request) => views is not null && (request.UseCache || request.MinQueryIndex > 0)
         && !request.RequireConsistent && !request.Ingress && request.Source.Node.Length == 0;
 
     /// <summary>Serves the request from a view. Completes synchronously if the view already has the result.</summary>
-    private async ValueTask ViewAsync(HttpExchange exchange, ServiceSpecificRequest request)
+    /// <param name="fallback">Serves a token that this agent cannot resolve.</param>
+    private async ValueTask ServeFromViewAsync(
+        HttpExchange exchange, ServiceSpecificRequest request, ReadRoute<ServiceSpecificRequest, IReadOnlyList<CheckServiceNode>> fallback)
     {
         ResolvedToken? caller = await views!.ResolveAsync(request);
-        await (caller?.Error is null ? ReadViewAsync(exchange, request, caller) : AskAsync(exchange, request));
-    }
-
-    private ValueTask ReadViewAsync(HttpExchange exchange, ServiceSpecificRequest request, ResolvedToken? caller)
-    {
-        if (!InstanceFilter.TryCreate(request, out Predicate<CheckServiceNode>? keeps, out string error))
+        if (caller?.Error is not null)
+        {
+            await fallback.ServeAsync(exchange, request);
+        }
+        else if (InstanceFilter.TryCreate(request, out Predicate<CheckServiceNode>? filter, out string error))
+        {
+            var query = new ViewQuery(request, views.Open(request, caller, out bool isNew), isNew, filter);
+            await ViewRead.ServeAsync(exchange, query, isBlocking: request.MinQueryIndex > 0);
+        }
+        else
         {
             exchange.Error(error);
-            return default;
         }
-
-        ServiceView view = views!.Open(request, caller, out bool isNew);
-        if (!exchange.TryWake(request, out ValueTask<RpcResult<ServiceState>> next))
-        {
-            if (view.State is { } state && state.Index > request.MinQueryIndex)
-                return AnswerViewAsync(exchange, request, view, state, keeps, isHit: !isNew);
-            request.Cancellation = exchange.Aborted;
-            next = exchange.SleepOn(request, views.WaitAsync(view, request));
-        }
-
-        return WaitForViewAsync(exchange, request, view, next, keeps);
     }
 
-    private async ValueTask WaitForViewAsync(
-        HttpExchange exchange, ServiceSpecificRequest request, ServiceView view, ValueTask<RpcResult<ServiceState>> next,
-        Predicate<CheckServiceNode>? keeps)
+    private ValueTask<RpcResult<ServiceState>> FetchFromViewAsync(ViewQuery query)
     {
-        RpcResult<ServiceState> found = await next;
-        if (found.Error is { } error) exchange.Error(error);
-        else await AnswerViewAsync(exchange, request, view, found.Value, keeps, isHit: false);
+        (ServiceSpecificRequest request, ServiceView view, bool isNew, _) = query;
+        return view.State is { } state && state.Index > request.MinQueryIndex
+            ? new(RpcResult<ServiceState>.Ok(state, default(QueryMeta).FromCache(isHit: !isNew, request.UseCache ? view.Age : default)))
+            : views!.WaitAsync(view, request);
     }
 
-    private async ValueTask AnswerViewAsync(
-        HttpExchange exchange, ServiceSpecificRequest request, ServiceView view, ServiceState state, Predicate<CheckServiceNode>? keeps,
-        bool isHit)
+    private async ValueTask RenderViewAsync(ReadResponse response, ViewQuery query, ServiceState state)
     {
-        exchange.SetViewMeta(state.IndexText);
-        if (request.UseCache) exchange.SetCacheHeaders(isHit, isHit ? view.Age : default);
-        if (!TryReadPassing(exchange, out bool passing))
-        {
-            exchange.Text(StatusCodes.Status400BadRequest, BadPassing);
-            return;
-        }
-
-        if (await exchange.FilterAsync(state.Instances, keeps) is not { } found) return;
-        found = ReadAnswers.Translate(exchange, request.Datacenter, found, WanAddresses.Translate, isKept: true);
-        request.IsAnsweredHere = true;
-        string key = keeps is null ? view.Name : view.Name + CacheKeys.NarrowingOf(request);
-        await (passing ? _passing : _all).SendAsync(exchange, request, key, found);
+        ServiceSpecificRequest request = query.Request;
+        // A view cannot tell whether its server knows a leader, so the headers report none.
+        response.WithMeta(state.IndexText, backend: "streaming").WithConsistency(request);
+        if (request.UseCache) response.WithCacheStatus();
+        RpcResult<IReadOnlyList<CheckServiceNode>> selected = await FilterRunner.SelectAsync(state.Instances, query.Filter);
+        await (selected.Error is { } error ? response.ErrorAsync(error) : RenderInstancesAsync(
+            response,
+            query.Filter is null ? query.View.Name : query.View.Name + CacheKeys.NarrowingOf(request),
+            response.Translate(request.Datacenter, selected.Value, WanAddresses.Translate, isCached: true)));
     }
+
+    /// <param name="IsNew">Whether the view was created for this request.</param>
+    /// <param name="Filter">Null selects all instances.</param>
+    private sealed record ViewQuery(ServiceSpecificRequest Request, ServiceView View, bool IsNew, Predicate<CheckServiceNode>? Filter);
 }

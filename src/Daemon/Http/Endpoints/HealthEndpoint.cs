@@ -20,107 +20,92 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="memory">Limits the memory used by cached responses.</param>
 internal sealed partial class HealthEndpoint(RpcServices services, AgentCache cache, ServiceViews? views, ResponseCacheBudget memory)
 {
-    private const string ServiceMissing = "Missing service name";
-    private const string BadPassing = "Invalid value for ?passing";
+    /// <summary>Unlike other discovery reads, a failed read of a service's instances has no query metadata.</summary>
+    private static readonly ReadStyle s_instances = ReadStyle.Discovery with { Headers = MetaHeaders.OnSuccess | MetaHeaders.Consistency };
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<CheckServiceNode>> s_writeInstances =
-        ReadAnswers.ListWriter<CheckServiceNode>(RecordJson.Write);
+        JsonLists.Writer<CheckServiceNode>(RecordJson.Write);
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<CheckServiceNode>> s_writePassing =
-        ReadAnswers.ListWriter<CheckServiceNode>(static (writer, instance) =>
+        JsonLists.Writer<CheckServiceNode>(static (writer, instance) =>
         {
             if (IsPassing(instance)) RecordJson.Write(writer, instance);
         });
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<HealthCheck>> s_writeChecks =
-        ReadAnswers.ListWriter<HealthCheck>(RecordJson.Write);
+        JsonLists.Writer<HealthCheck>(RecordJson.Write);
 
-    private readonly JsonListCache<CheckServiceNode> _all = new(memory, s_writeInstances, ReadAnswers.SameRows);
-    private readonly JsonListCache<CheckServiceNode> _passing = new(memory, s_writePassing, ReadAnswers.SameRows);
+    private readonly JsonListCache<CheckServiceNode> _all = new(memory, s_writeInstances, SameRows);
+    private readonly JsonListCache<CheckServiceNode> _passing = new(memory, s_writePassing, SameRows);
     private readonly JsonListCache<HealthCheck> _inState = new(memory, s_writeChecks, ReferenceEquals);
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/health/node/", "GET", NodeAsync);
-        routes.Add("/v1/health/checks/", "GET", ChecksAsync);
-        routes.Add("/v1/health/state/", "GET", StateAsync);
-        routes.Add("/v1/health/service/", "GET", exchange => ServiceAsync(exchange, new ServiceSpecificRequest()));
-        routes.Add("/v1/health/connect/", "GET", exchange => ServiceAsync(exchange, new ServiceSpecificRequest { Connect = true }));
-        routes.Add("/v1/health/ingress/", "GET", exchange => ServiceAsync(exchange, new ServiceSpecificRequest { Ingress = true }));
-    }
+        routes.Read(
+            "/v1/health/node/", services.Fetch(HealthMethods.NodeChecks), ReadStyle.Discovery,
+            parse: DiscoveryParameters.ParseNode,
+            render: static (response, _, checks) => response.JsonListAsync(checks, s_writeChecks));
+        routes.Read(
+            "/v1/health/checks/", services.Fetch(HealthMethods.ServiceChecks), ReadStyle.Discovery,
+            parse: static (exchange, request) =>
+            {
+                request.ServiceName = exchange.Argument;
+                return exchange.RequireArgument(DiscoveryParameters.MissingService) && DiscoveryParameters.ParseNear(exchange, request);
+            },
+            render: static (response, _, checks) => response.JsonListAsync(checks, s_writeChecks));
+        routes.Read(
+            "/v1/health/state/", services.Fetch(HealthMethods.ChecksInState), ReadStyle.Discovery,
+            parse: static (exchange, request) =>
+            {
+                request.State = exchange.Argument;
+                return exchange.RequireArgument("Missing check state") && DiscoveryParameters.ParseNear(exchange, request);
+            },
+            render: (response, request, checks) =>
+                _inState.SendAsync(response, ListCacheKeys.UnlessNarrowed(request, request.State), checks));
 
-    private async ValueTask NodeAsync(HttpExchange exchange)
-    {
-        var request = new NodeSpecificRequest();
-        if (!ReadAnswers.TryPrepare(exchange, request, "Missing node name")) return;
-        request.Node = exchange.Argument;
-        RpcResult<IReadOnlyList<HealthCheck>> result = await exchange.ReadAsync(services, HealthMethods.NodeChecks, request);
-        if (ReadAnswers.Succeeded(exchange, result)) await exchange.JsonListAsync(result.Value, s_writeChecks);
-    }
+        var read = ReadRoute.Create(
+            cache.Fetch(CacheTypes.HealthServices), s_instances, parse: DiscoveryParameters.ParseInstances, render: RenderReplyAsync);
+        routes.Add("/v1/health/service/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest()));
+        routes.Add("/v1/health/connect/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Connect = true }));
+        routes.Add("/v1/health/ingress/", "GET", exchange => InstancesAsync(exchange, new ServiceSpecificRequest { Ingress = true }));
 
-    private async ValueTask ChecksAsync(HttpExchange exchange)
-    {
-        var request = new ServiceSpecificRequest();
-        if (!ReadAnswers.TryPrepare(exchange, request, ServiceMissing)) return;
-        request.ServiceName = exchange.Argument;
-        ReadAnswers.ReadNear(exchange, request);
-        RpcResult<IReadOnlyList<HealthCheck>> result = await exchange.ReadAsync(services, HealthMethods.ServiceChecks, request);
-        if (ReadAnswers.Succeeded(exchange, result)) await exchange.JsonListAsync(result.Value, s_writeChecks);
-    }
-
-    private async ValueTask StateAsync(HttpExchange exchange)
-    {
-        var request = new ChecksInStateRequest();
-        if (!ReadAnswers.TryPrepare(exchange, request, "Missing check state")) return;
-        request.State = exchange.Argument;
-        ReadAnswers.ReadNear(exchange, request);
-        RpcResult<IReadOnlyList<HealthCheck>> result = await exchange.ReadAsync(services, HealthMethods.ChecksInState, request);
-        if (!ReadAnswers.Succeeded(exchange, result)) return;
-        if (ReadAnswers.IsNarrowed(request)) await exchange.JsonListAsync(result.Value, s_writeChecks);
-        else await _inState.SendAsync(exchange, request, request.State, result.Value);
-    }
-
-    /// <param name="exchange">The request.</param>
-    /// <param name="request">Selects the service's own instances, its Connect-capable instances, or its ingress gateways.</param>
-    private ValueTask ServiceAsync(HttpExchange exchange, ServiceSpecificRequest request)
-    {
-        if (!ReadAnswers.TryPrepare(exchange, request, ServiceMissing)) return default;
-        request.ServiceName = exchange.Argument;
-        ReadAnswers.ReadTags(exchange, request);
-        ReadAnswers.ReadNear(exchange, request);
-        return IsViewed(request) ? ViewAsync(exchange, request) : AskAsync(exchange, request);
-    }
-
-    private async ValueTask AskAsync(HttpExchange exchange, ServiceSpecificRequest request)
-    {
-        RpcResult<IReadOnlyList<CheckServiceNode>> result = await exchange.ReadAsync(cache, CacheTypes.HealthServices, request);
-        // Unlike other reads, this one sets no query metadata on failure.
-        if (result.Error is { } error)
+        ValueTask InstancesAsync(HttpExchange exchange, ServiceSpecificRequest request)
         {
-            exchange.Error(error);
-            return;
+            if (!read.TryParse(exchange, request)) return default;
+            return IsViewed(request) ? ServeFromViewAsync(exchange, request, fallback: read) : read.ServeAsync(exchange, request);
+        }
+    }
+
+    private ValueTask RenderReplyAsync(ReadResponse response, ServiceSpecificRequest request, IReadOnlyList<CheckServiceNode> instances) =>
+        RenderInstancesAsync(
+            response,
+            ListCacheKeys.ForInstances(request),
+            response.Translate(request.Datacenter, instances, WanAddresses.Translate, request.UseCache));
+
+    /// <summary>
+    /// Applies <c>?passing</c>, which means true if it has no value. As in Consul, only a successful read reports an invalid value.
+    /// </summary>
+    private ValueTask RenderInstancesAsync(ReadResponse response, string? key, IReadOnlyList<CheckServiceNode> instances)
+    {
+        string? text = response.Query.Get("passing");
+        bool passing = text is "";
+        return string.IsNullOrEmpty(text) || Coercions.TryFlag(text, out passing, out _)
+            ? (passing ? _passing : _all).SendAsync(response, key, instances)
+            : response.TextAsync(StatusCodes.Status400BadRequest, "Invalid value for ?passing");
+    }
+
+    /// <summary>Returns whether two instances consist of the same row objects.</summary>
+    private static bool SameRows(CheckServiceNode left, CheckServiceNode right)
+    {
+        if (ReferenceEquals(left, right)) return true;
+        if (!ReferenceEquals(left.Node, right.Node) || !ReferenceEquals(left.Service, right.Service)) return false;
+        if (left.Checks.Count != right.Checks.Count) return false;
+        for (int i = 0; i < left.Checks.Count; i++)
+        {
+            if (!ReferenceEquals(left.Checks[i], right.Checks[i])) return false;
         }
 
-        exchange.SetMeta(result.Meta, effectiveConsistency: true);
-        // Parsed after the lookup, so an invalid value is reported only once the lookup has succeeded.
-        if (!TryReadPassing(exchange, out bool passing))
-        {
-            exchange.Text(StatusCodes.Status400BadRequest, BadPassing);
-            return;
-        }
-
-        IReadOnlyList<CheckServiceNode> found = ReadAnswers.Translate(
-            exchange, request.Datacenter, result.Value, WanAddresses.Translate, request.UseCache);
-        if (ReadAnswers.KeyOf(request) is not { } key) await exchange.JsonListAsync(found, passing ? s_writePassing : s_writeInstances);
-        else await (passing ? _passing : _all).SendAsync(exchange, request, key, found);
-    }
-
-    /// <summary>Parses <c>?passing</c>. The parameter means true if it is present without a value.</summary>
-    private static bool TryReadPassing(HttpExchange exchange, out bool passing)
-    {
-        string? text = exchange.Query.Count == 0 ? null : exchange.Query.Get("passing");
-        passing = text is "";
-        return string.IsNullOrEmpty(text) || Coercions.TryFlag(text, out passing, out _);
+        return true;
     }
 
     private static bool IsPassing(CheckServiceNode instance)

@@ -22,33 +22,48 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
     private const string BodyType = "struct { Hash string; CreatedAt string; UpdatedAt string; *structs.Alias }";
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<Intention>> s_writeList =
-        ReadAnswers.ListWriter<Intention>(RecordJson.Write);
+        JsonLists.Writer<Intention>(RecordJson.Write);
+
+    /// <summary>Reads a single intention. The response has no query metadata.</summary>
+    private readonly ReadRoute<IntentionQueryRequest, IndexedIntentions> _get = ReadRoute.Create(
+        services.Fetch(IntentionMethods.Get), new ReadStyle(NamespaceCheck.None, MetaHeaders.None) { RenderError = RenderGetErrorAsync },
+        render: static (response, _, found) => response.JsonAsync(found.Intentions![0], RecordJson.Write));
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/connect/intentions", "GET,POST", AllAsync);
+        var list = ReadRoute.Create(
+            services.Fetch(IntentionMethods.List), ReadStyle.Namespaced,
+            render: static (response, _, found) => response.JsonListAsync(found.Intentions ?? [], s_writeList));
+        routes.Add("/v1/connect/intentions", "GET,POST", exchange =>
+            HttpMethods.IsPost(exchange.Method) ? CreateAsync(exchange) : list.HandleAsync(exchange));
         routes.Add("/v1/connect/intentions/", "GET,PUT,DELETE", OneAsync);
         routes.Add("/v1/connect/intentions/exact", "GET,PUT,DELETE", NamedAsync);
-        routes.Add("/v1/connect/intentions/match", "GET", MatchAsync);
-        routes.Add("/v1/connect/intentions/check", "GET", CheckAsync);
+        routes.Read(
+            "/v1/connect/intentions/match", cache.Fetch(CacheTypes.IntentionMatch),
+            ReadStyle.Discovery with { Namespace = NamespaceCheck.AfterOptions },
+            parse: ParseMatch,
+            render: static (response, _, found) => response.JsonAsync((response.Query.GetAll("name"), found.Matches ?? []), WriteMatches));
+        routes.Read(
+            "/v1/connect/intentions/check", services.Fetch(IntentionMethods.Check),
+            ReadStyle.Namespaced with { Headers = MetaHeaders.None },
+            parse: ParseCheck,
+            render: static (response, _, decision) => response.JsonAsync(decision, RecordJson.Write));
     }
-
-    private ValueTask AllAsync(HttpExchange exchange) => HttpMethods.IsPost(exchange.Method) ? CreateAsync(exchange) : ListAsync(exchange);
 
     private ValueTask OneAsync(HttpExchange exchange)
     {
         if (HttpMethods.IsPut(exchange.Method)) return UpdateAsync(exchange);
         return HttpMethods.IsGet(exchange.Method)
-            ? ReadAsync(exchange, new IntentionQueryRequest { IntentionId = exchange.Argument })
+            ? _get.HandleAsync(exchange, new IntentionQueryRequest { IntentionId = exchange.Argument })
             : DeleteAsync(exchange, new Intention { Id = exchange.Argument });
     }
 
     private ValueTask NamedAsync(HttpExchange exchange)
     {
-        if (exchange.RefusesNamespace()) return default;
+        if (exchange.RejectsNamespace()) return default;
         bool isRead = HttpMethods.IsGet(exchange.Method);
         if (Names(exchange, mayBeEmpty: isRead) is not { } names) return default;
-        if (isRead) return ReadAsync(exchange, new IntentionQueryRequest { Exact = names });
+        if (isRead) return _get.HandleAsync(exchange, new IntentionQueryRequest { Exact = names });
         var named = new Intention
         {
             SourceNamespace = names.SourceNamespace,
@@ -59,18 +74,10 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
         return HttpMethods.IsPut(exchange.Method) ? UpsertAsync(exchange, named) : DeleteAsync(exchange, named);
     }
 
-    private async ValueTask ListAsync(HttpExchange exchange)
-    {
-        var request = new IntentionListRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return;
-        RpcResult<IndexedIntentions> result = await exchange.ReadAsync(services, IntentionMethods.List, request);
-        if (exchange.Succeeds(result)) await exchange.JsonListAsync(result.Value.Intentions ?? [], s_writeList);
-    }
-
     /// <summary>Creates an intention. Unlike other endpoints, this one returns a 500 for a body that cannot be decoded.</summary>
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         (Intention asked, string fault) = await ReadBodyAsync(exchange);
         if (fault.Length > 0)
         {
@@ -84,16 +91,16 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
             return;
         }
 
-        exchange.Answer(await ApplyAsync(exchange, IntentionRequest.Create, asked), JsonParts.WriteId);
+        exchange.Respond(await ApplyAsync(exchange, IntentionRequest.Create, asked), JsonParts.WriteId);
     }
 
     private async ValueTask UpdateAsync(HttpExchange exchange)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         string id = exchange.Argument;
         (Intention asked, string fault) = await ReadBodyAsync(exchange);
         if (fault.Length > 0) exchange.BadRequest($"{DecodeFailed}: {fault}");
-        else exchange.Answer(await ApplyAsync(exchange, IntentionRequest.Update, asked with { Id = id }), JsonParts.WriteId);
+        else exchange.Respond(await ApplyAsync(exchange, IntentionRequest.Update, asked with { Id = id }), JsonParts.WriteId);
     }
 
     /// <param name="named">Supplies the source and destination names, which override the names in the body.</param>
@@ -106,7 +113,7 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
             return;
         }
 
-        exchange.AnswerDeletion(await ApplyAsync(exchange, IntentionRequest.Upsert, asked with
+        exchange.RespondTrue(await ApplyAsync(exchange, IntentionRequest.Upsert, asked with
         {
             Id = "",
             SourceNamespace = named.SourceNamespace,
@@ -117,70 +124,55 @@ internal sealed class IntentionEndpoint(RpcServices services, AgentCache cache)
     }
 
     private async ValueTask DeleteAsync(HttpExchange exchange, Intention asked) =>
-        exchange.AnswerDeletion(await ApplyAsync(exchange, IntentionRequest.Delete, asked));
+        exchange.RespondTrue(await ApplyAsync(exchange, IntentionRequest.Delete, asked));
 
     private ValueTask<RpcResult<string>> ApplyAsync(HttpExchange exchange, string op, Intention asked) => services.CallAsync(
         IntentionMethods.Apply,
         new IntentionRequest { Datacenter = exchange.Datacenter(), Op = op, Intention = asked, Token = exchange.Token() });
 
-    /// <summary>Reads a single intention. The response has no query metadata.</summary>
-    private async ValueTask ReadAsync(HttpExchange exchange, IntentionQueryRequest request)
+    private static ValueTask RenderGetErrorAsync(ReadResponse response, string error)
     {
-        if (!exchange.TryParseQueryOptions(request)) return;
-        RpcResult<IndexedIntentions> result = await exchange.ReadAsync(services, IntentionMethods.Get, request);
-        if (result.Error is not { } error) exchange.Json(result.Value.Intentions![0], RecordJson.Write);
-        else if (IntentionMethods.IsNotFound(error)) exchange.NotFound(error);
-        else if (IntentionMethods.IsMalformedId(error)) exchange.BadRequest(error);
-        else exchange.Error(error);
+        if (IntentionMethods.IsNotFound(error)) return response.NotFoundAsync(error);
+        return IntentionMethods.IsMalformedId(error) ? response.BadRequestAsync(error) : response.ErrorAsync(error);
     }
 
-    private async ValueTask MatchAsync(HttpExchange exchange)
+    private static bool ParseMatch(HttpExchange exchange, IntentionQueryRequest request)
     {
-        var request = new IntentionQueryRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return;
-        if (exchange.Query.GetAll("by") is not [var by])
-        {
-            exchange.Error("required query parameter 'by' not set");
-            return;
-        }
-
+        if (Single(exchange, "by") is not { } by) return false;
         if (by is not (IntentionQueryMatch.Source or IntentionQueryMatch.Destination))
         {
             exchange.Error("'by' parameter must be one of 'source' or 'destination'");
-            return;
+            return false;
         }
 
         IReadOnlyList<string> names = exchange.Query.GetAll("name");
         if (names.Count == 0)
         {
             exchange.Error("required query parameter 'name' not set");
-            return;
+            return false;
         }
 
         var entries = new List<IntentionMatchEntry>(names.Count);
         foreach (string name in names)
         {
-            if (Split(exchange, "name", name) is not { } entry) return;
+            if (Split(exchange, "name", name) is not { } entry) return false;
             entries.Add(entry);
         }
 
         request.Match = new IntentionQueryMatch(by, entries);
-        RpcResult<IndexedIntentionMatches> result = await exchange.ReadAsync(cache, CacheTypes.IntentionMatch, request);
-        if (ReadAnswers.Succeeded(exchange, result)) exchange.Json((names, result.Value.Matches ?? []), WriteMatches);
+        return true;
     }
 
-    private async ValueTask CheckAsync(HttpExchange exchange)
+    private static bool ParseCheck(HttpExchange exchange, IntentionQueryRequest request)
     {
-        var request = new IntentionQueryRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return;
         string type = exchange.Query.Get("source-type") ?? SourceIntention.Consul;
-        if (Single(exchange, "source") is not { } source || Single(exchange, "destination") is not { } destination) return;
+        if (Single(exchange, "source") is not { } source || Single(exchange, "destination") is not { } destination) return false;
         // Only sources of type "consul" have names of the form namespace/name.
         IntentionMatchEntry? caller = type == SourceIntention.Consul
             ? Split(exchange, "source", source) : new IntentionMatchEntry("", source);
-        if (caller is null || Split(exchange, "destination", destination) is not { } called) return;
+        if (caller is null || Split(exchange, "destination", destination) is not { } called) return false;
         request.Check = new IntentionQueryCheck(caller.Namespace, caller.Name, called.Namespace, called.Name, type);
-        exchange.Answer(await exchange.ReadAsync(services, IntentionMethods.Check, request), RecordJson.Write);
+        return true;
     }
 
     /// <summary>Parses the source and destination from the query string. Returns null if an error response has been set.</summary>

@@ -12,15 +12,15 @@ using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 using Microsoft.AspNetCore.Http;
+using Microsoft.Net.Http.Headers;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 
 /// <summary><c>/v1/kv/</c>.</summary>
-/// <param name="services">The RPC services that read and write keys.</param>
-/// <param name="memory">Limits the memory used by cached responses.</param>
-internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memory)
+internal sealed class KvEndpoint
 {
     private const string RawContentType = "text/plain";
+    private const string MissingKey = "Missing key name";
 
     /// <summary>Smaller lists are not cached, because there are many of them and most are requested by a single client.</summary>
     private const int LargeListBytes = 64 * 1024;
@@ -28,93 +28,66 @@ internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memor
     /// <summary>The approximate size of an encoded list entry, excluding its value.</summary>
     private const int EntryBytes = 128;
 
-    private readonly JsonListCache<DirEntry> _lists = new(memory, KvEntryJson.WriteList, ReferenceEquals);
+    /// <summary>The handler rejects a namespace itself, because it also does so for writes.</summary>
+    private static readonly ReadStyle s_style = new(NamespaceCheck.None, MetaHeaders.OnSuccess);
 
-    public KvEndpoint(RpcServices services)
-        : this(services, new ResponseCacheBudget())
+    private readonly RpcServices _services;
+    private readonly JsonListCache<DirEntry> _lists;
+    private readonly ReadRoute<KeyRequest, DirEntry?> _get;
+    private readonly ReadRoute<KeyRequest, IReadOnlyList<DirEntry>> _list;
+    private readonly ReadRoute<KeyListRequest, IReadOnlyList<ReadOnlyMemory<byte>>> _listKeys;
+
+    /// <param name="services">The RPC services that read and write keys.</param>
+    /// <param name="memory">Limits the memory used by cached responses; null for a separate budget.</param>
+    public KvEndpoint(RpcServices services, ResponseCacheBudget? memory = null)
     {
+        _services = services;
+        _lists = new(memory ?? new ResponseCacheBudget(), KvEntryJson.WriteList, ReferenceEquals);
+        _get = ReadRoute.Create(services.Fetch(KvsMethods.Get), s_style with { Headers = MetaHeaders.None }, render: RenderEntryAsync);
+        _list = ReadRoute.Create(services.Fetch(KvsMethods.List), s_style, render: RenderEntriesAsync);
+        _listKeys = ReadRoute.Create(services.Fetch(KvsMethods.ListKeys), s_style, parse: ParseKeyList, render: RenderKeysAsync);
     }
 
-    public void Map(RouteTable routes) => routes.Add("/v1/kv/", "GET,PUT,DELETE", Handle);
+    public void Map(RouteTable routes) => routes.Add("/v1/kv/", "GET,PUT,DELETE", HandleAsync);
 
-    private ValueTask Handle(HttpExchange exchange)
+    private ValueTask HandleAsync(HttpExchange exchange)
     {
         KeyRequest request = exchange.RentKeyRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return default;
-        if (HttpMethods.IsGet(exchange.Method)) return Get(exchange, request);
+        if (!exchange.TryParseQueryOptions(request) || exchange.RejectsNamespace()) return default;
+        if (HttpMethods.IsGet(exchange.Method)) return GetAsync(exchange, request);
         return HttpMethods.IsPut(exchange.Method) ? PutAsync(exchange, request) : DeleteAsync(exchange, request);
     }
 
-    private ValueTask Get(HttpExchange exchange, KeyRequest request)
+    private ValueTask GetAsync(HttpExchange exchange, KeyRequest request)
     {
-        QueryParameters query = exchange.Query;
+        if (exchange.Query.Has("keys")) return _listKeys.HandleAsync(exchange);
         request.Key = exchange.ArgumentBytes;
-        if (query.Count > 0 && query.Has("keys")) return ListKeysAsync(exchange, request.Key);
-        if (query.Count > 0 && query.Has("recurse")) return ListAsync(exchange, request);
-        if (IsKeyMissing(exchange)) return default;
-        ValueTask<RpcResult<DirEntry?>> read = exchange.ReadAsync(services, KvsMethods.Get, request);
-        if (!read.IsCompletedSuccessfully) return AnswerEntryAsync(exchange, read);
-        AnswerEntry(exchange, read.Result);
+        if (exchange.Query.Has("recurse")) return _list.ServeAsync(exchange, request);
+        return exchange.RequireArgument(MissingKey) ? _get.ServeAsync(exchange, request) : default;
+    }
+
+    private static ValueTask RenderEntryAsync(ReadResponse response, KeyRequest request, DirEntry? entry)
+    {
+        if (entry is null) return response.WithMeta().NotFoundAsync();
+        response.WithMeta(entry.ModifyIndexText);
+        if (response.Query.Has("raw"))
+        {
+            return response.WithHeader(HeaderNames.XContentTypeOptions, "nosniff").WithHeader(HeaderNames.ContentSecurityPolicy, "sandbox")
+                .BytesAsync(RawContentType, entry.Value);
+        }
+
+        if (response.IsPretty || !KvEntryJson.IsDirect(entry))
+            return response.JsonAsync<IReadOnlyList<DirEntry>>([entry], KvEntryJson.WriteList);
+        int length = KvEntryJson.Length(entry);
+        KvEntryJson.Write(entry, response.BeginBody(length, HttpExchange.JsonContentType, out IBufferWriter<byte> output));
+        output.Advance(length);
         return default;
     }
 
-    private static async ValueTask AnswerEntryAsync(HttpExchange exchange, ValueTask<RpcResult<DirEntry?>> read) =>
-        AnswerEntry(exchange, await read);
-
-    private static void AnswerEntry(HttpExchange exchange, in RpcResult<DirEntry?> result)
+    private ValueTask RenderEntriesAsync(ReadResponse response, KeyRequest request, IReadOnlyList<DirEntry> entries)
     {
-        if (result.Error is { } error)
-        {
-            exchange.Error(error);
-            return;
-        }
-
-        if (result.Value is not { } entry)
-        {
-            exchange.SetMeta(result.Meta, effectiveConsistency: false);
-            exchange.Empty(StatusCodes.Status404NotFound);
-            return;
-        }
-
-        exchange.SetMeta(result.Meta, entry.ModifyIndexText);
-        if (exchange.Query.Count > 0 && exchange.Query.Has("raw"))
-        {
-            AnswerRaw(exchange, entry.Value);
-            return;
-        }
-
-        if (exchange.IsPretty || !KvEntryJson.IsDirect(entry))
-        {
-            exchange.Json<IReadOnlyList<DirEntry>>([entry], KvEntryJson.WriteList);
-            return;
-        }
-
-        int length = KvEntryJson.Length(entry);
-        KvEntryJson.Write(entry, exchange.BeginBody(length, HttpExchange.JsonContentType, out IBufferWriter<byte> output));
-        output.Advance(length);
-    }
-
-    private static void AnswerRaw(HttpExchange exchange, ReadOnlySpan<byte> value)
-    {
-        IHeaderDictionary headers = exchange.Headers;
-        headers.XContentTypeOptions = "nosniff";
-        headers.ContentSecurityPolicy = "sandbox";
-        exchange.Bytes(StatusCodes.Status200OK, RawContentType, value);
-    }
-
-    private async ValueTask ListAsync(HttpExchange exchange, KeyRequest request)
-    {
-        RpcResult<IReadOnlyList<DirEntry>> result = await exchange.ReadAsync(services, KvsMethods.List, request);
-        if (result.Error is { } error)
-        {
-            exchange.Error(error);
-            return;
-        }
-
-        exchange.SetMeta(result.Meta, effectiveConsistency: false);
-        if (result.Value.Count == 0) exchange.Empty(StatusCodes.Status404NotFound);
-        else if (IsLarge(result.Value)) await _lists.SendAsync(exchange, request, exchange.Path, result.Value);
-        else exchange.Json(result.Value, KvEntryJson.WriteList);
+        if (entries.Count == 0) return response.NotFoundAsync();
+        return IsLarge(entries) ? _lists.SendAsync(response, response.Path, entries) : response.JsonAsync(entries, KvEntryJson.WriteList);
     }
 
     private static bool IsLarge(IReadOnlyList<DirEntry> entries)
@@ -124,29 +97,22 @@ internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memor
         return bytes >= LargeListBytes;
     }
 
-    private async ValueTask ListKeysAsync(HttpExchange exchange, ReadOnlyMemory<byte> prefix)
+    private static bool ParseKeyList(HttpExchange exchange, KeyListRequest request)
     {
         QueryParameters query = exchange.Query;
-        string separator = query.Get("separator") is { Length: > 0 } right ? right : query.Get("seperator") ?? "";
-        var request = new KeyListRequest { Prefix = prefix, Separator = Encoding.UTF8.GetBytes(separator) };
-        if (!exchange.TryParseQueryOptions(request)) return;
-        RpcResult<IReadOnlyList<ReadOnlyMemory<byte>>> result = await exchange.ReadAsync(services, KvsMethods.ListKeys, request);
-        if (result.Error is { } error)
-        {
-            exchange.Error(error);
-            return;
-        }
-
-        exchange.SetMeta(result.Meta, effectiveConsistency: false);
-        // An empty root yields an empty list, not a 404.
-        if (result.Value.Count == 0 && !prefix.IsEmpty) exchange.Empty(StatusCodes.Status404NotFound);
-        else await exchange.JsonListAsync(result.Value, WriteKeys);
+        request.Prefix = exchange.ArgumentBytes;
+        request.Separator = Encoding.UTF8.GetBytes(query.Get("separator") is { Length: > 0 } right ? right : query.Get("seperator") ?? "");
+        return true;
     }
+
+    /// <summary>An empty root yields an empty list, not a 404.</summary>
+    private static ValueTask RenderKeysAsync(ReadResponse response, KeyListRequest request, IReadOnlyList<ReadOnlyMemory<byte>> keys) =>
+        keys.Count == 0 && !request.Prefix.IsEmpty ? response.NotFoundAsync() : response.JsonListAsync(keys, WriteKeys);
 
     private async ValueTask PutAsync(HttpExchange exchange, KeyRequest request)
     {
         QueryParameters query = exchange.Query;
-        if (IsKeyMissing(exchange) || RefusesConflict(exchange, "cas", "acquire", "release")) return;
+        if (!exchange.RequireArgument(MissingKey) || RejectsConflict(exchange, "cas", "acquire", "release")) return;
         string op = KvsOp.Set;
         string session = "";
         ulong flags = 0, index = 0;
@@ -178,9 +144,9 @@ internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memor
     private async ValueTask DeleteAsync(HttpExchange exchange, KeyRequest request)
     {
         QueryParameters query = exchange.Query;
-        if (RefusesConflict(exchange, "recurse", "cas")) return;
+        if (RejectsConflict(exchange, "recurse", "cas")) return;
         bool recurse = query.Has("recurse");
-        if (!recurse && IsKeyMissing(exchange)) return;
+        if (!recurse && !exchange.RequireArgument(MissingKey)) return;
         string op = recurse ? KvsOp.DeleteTree : KvsOp.Delete;
         ulong index = 0;
         if (query.Has("cas"))
@@ -196,7 +162,7 @@ internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memor
     private async ValueTask ApplyAsync(HttpExchange exchange, KeyRequest request, string op, DirEntry entry, bool isVerdict)
     {
         string datacenter = request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter;
-        RpcResult<bool> result = await services.CallAsync(KvsMethods.Apply, new KvsRequest
+        RpcResult<bool> result = await _services.CallAsync(KvsMethods.Apply, new KvsRequest
         {
             Datacenter = datacenter,
             Op = op,
@@ -208,14 +174,7 @@ internal sealed class KvEndpoint(RpcServices services, ResponseCacheBudget memor
         else exchange.Error(error);
     }
 
-    private static bool IsKeyMissing(HttpExchange exchange)
-    {
-        if (!exchange.ArgumentIsEmpty) return false;
-        exchange.Text(StatusCodes.Status400BadRequest, "Missing key name");
-        return true;
-    }
-
-    private static bool RefusesConflict(HttpExchange exchange, params ReadOnlySpan<string> flags)
+    private static bool RejectsConflict(HttpExchange exchange, params ReadOnlySpan<string> flags)
     {
         if (exchange.Query.Count < 2) return false;
         int found = 0;

@@ -14,17 +14,29 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary>The legacy ACL endpoints under <c>/v1/acl/</c>. They always target the primary datacenter.</summary>
 internal sealed class LegacyAclEndpoint(RpcServices services, string primary)
 {
+    private const string MissingId = "Missing ACL";
+
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<LegacyAcl>> s_writeList =
-        ReadAnswers.ListWriter<LegacyAcl>(RecordJson.Write);
+        JsonLists.Writer<LegacyAcl>(RecordJson.Write);
 
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/acl/create", "PUT", exchange => SetAsync(exchange, update: false));
         routes.Add("/v1/acl/update", "PUT", exchange => SetAsync(exchange, update: true));
         routes.Add("/v1/acl/destroy/", "PUT", DestroyAsync);
-        routes.Add("/v1/acl/info/", "GET", InfoAsync);
+        routes.Read(
+            "/v1/acl/info/", services.Fetch(LegacyAclMethods.Get), ReadStyle.Global,
+            parse: ParseId,
+            render: static (response, _, token) => response.JsonAsync(token is null ? [] : [token], s_writeList));
         routes.Add("/v1/acl/clone/", "PUT", CloneAsync);
-        routes.Add("/v1/acl/list", "GET", ListAsync);
+        routes.Read(
+            "/v1/acl/list", services.Fetch(LegacyAclMethods.List), ReadStyle.Global,
+            parse: (_, request) =>
+            {
+                request.Datacenter = primary;
+                return true;
+            },
+            render: static (response, _, tokens) => response.JsonListAsync(tokens, s_writeList));
     }
 
     private async ValueTask SetAsync(HttpExchange exchange, bool update)
@@ -38,61 +50,36 @@ internal sealed class LegacyAclEndpoint(RpcServices services, string primary)
 
     private async ValueTask DestroyAsync(HttpExchange exchange)
     {
-        if (IsMissing(exchange)) return;
+        if (!exchange.RequireArgument(MissingId)) return;
         LegacyAclRequest request = Request(exchange, LegacyAclRequest.Delete, new LegacyAcl { Id = exchange.Argument });
-        exchange.AnswerDeletion(await services.CallAsync(LegacyAclMethods.Apply, request));
-    }
-
-    private async ValueTask InfoAsync(HttpExchange exchange)
-    {
-        var request = new LegacyAclGetRequest();
-        if (!TryPrepare(exchange, request) || IsMissing(exchange)) return;
-        request.Acl = exchange.Argument;
-        RpcResult<LegacyAcl?> result = await exchange.ReadAsync(services, LegacyAclMethods.Get, request);
-        if (exchange.Succeeds(result)) exchange.Json(result.Value is { } token ? [token] : [], s_writeList);
+        exchange.RespondTrue(await services.CallAsync(LegacyAclMethods.Apply, request));
     }
 
     private async ValueTask CloneAsync(HttpExchange exchange)
     {
         var request = new LegacyAclGetRequest();
-        if (!TryPrepare(exchange, request) || IsMissing(exchange)) return;
-        request.Acl = exchange.Argument;
+        if (!exchange.TryParseQueryOptions(request) || !ParseId(exchange, request)) return;
         RpcResult<LegacyAcl?> result = await services.CallAsync(LegacyAclMethods.Get, request);
-        if (!exchange.Succeeds(result)) return;
-        if (result.Value is { } source) await ApplyAsync(exchange, source with { Id = "" });
-        else exchange.Error(AccessErrors.PermissionDenied);
-    }
-
-    private async ValueTask ListAsync(HttpExchange exchange)
-    {
-        var request = new DcSpecificRequest();
-        if (!TryPrepare(exchange, request)) return;
-        RpcResult<IReadOnlyList<LegacyAcl>> result = await exchange.ReadAsync(services, LegacyAclMethods.List, request);
-        if (exchange.Succeeds(result)) await exchange.JsonListAsync(result.Value, s_writeList);
+        new ReadResponse(exchange, result.Error is null ? result.Meta : default).WithMeta();
+        if (result is { Error: null, Value: { } source }) await ApplyAsync(exchange, source with { Id = "" });
+        else exchange.Error(result.Error ?? AccessErrors.PermissionDenied);
     }
 
     private async ValueTask ApplyAsync(HttpExchange exchange, LegacyAcl token)
     {
         RpcResult<string> result = await services.CallAsync(LegacyAclMethods.Apply, Request(exchange, LegacyAclRequest.Set, token));
         if (result.Error is null) await RulesWarnings.AddAsync(exchange, token.Rules, AccessRules.OldSyntax);
-        exchange.Answer(result, JsonParts.WriteId);
+        exchange.Respond(result, JsonParts.WriteId);
     }
 
     private LegacyAclRequest Request(HttpExchange exchange, string operation, LegacyAcl token) =>
         new() { Datacenter = primary, Op = operation, Acl = token, Token = exchange.Token() };
 
-    private bool TryPrepare(HttpExchange exchange, QueryRequest request)
+    private bool ParseId(HttpExchange exchange, LegacyAclGetRequest request)
     {
-        if (!exchange.TryParseQueryOptions(request)) return false;
         request.Datacenter = primary;
-        return true;
-    }
-
-    private static bool IsMissing(HttpExchange exchange)
-    {
-        if (!exchange.ArgumentIsEmpty) return false;
-        exchange.Text(StatusCodes.Status400BadRequest, "Missing ACL");
-        return true;
+        request.Acl = exchange.Argument;
+        return exchange.RequireArgument(MissingId);
     }
 
     private static bool TryRead(HttpExchange exchange, ReadOnlyMemory<byte> body, out LegacyAcl token)

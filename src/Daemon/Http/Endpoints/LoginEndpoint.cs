@@ -17,18 +17,18 @@ internal sealed class LoginEndpoint(RpcServices services)
 
     private async ValueTask LoginAsync(HttpExchange exchange)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         (bool isRead, LoginParameters login) =
-            await exchange.ReadAsync("Failed to decode request body", "structs.ACLLoginParams", RecordInput.LoginParameters);
+            await exchange.DecodeAsync("Failed to decode request body", "structs.ACLLoginParams", RecordInput.LoginParameters);
         if (!isRead) return;
         // Ignore any token on the request: many clients send one with every request.
-        var request = new LoginRequest { Datacenter = exchange.AskedDatacenter(), Auth = login };
-        exchange.Answer(await services.CallAsync(LoginCalls.Login, request), RecordJson.Write);
+        var request = new LoginRequest { Datacenter = exchange.TargetDatacenter(), Auth = login };
+        exchange.Respond(await services.CallAsync(LoginCalls.Login, request), RecordJson.Write);
     }
 
     private async ValueTask LogoutAsync(HttpExchange exchange)
     {
-        var request = new LogoutRequest { Datacenter = exchange.AskedDatacenter(), Token = exchange.Token() };
-        exchange.AnswerDeletion(await services.CallAsync(LoginCalls.Logout, request));
+        var request = new LogoutRequest { Datacenter = exchange.TargetDatacenter(), Token = exchange.Token() };
+        exchange.RespondTrue(await services.CallAsync(LoginCalls.Logout, request));
     }
 }

@@ -17,71 +17,59 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <param name="domains">The DNS domains, each with a trailing dot. Empty entries are ignored.</param>
 internal sealed class MeshUiEndpoint(RpcServices services, string datacenter, IReadOnlyList<string> domains)
 {
-    private const string GatewayMissing = "Missing gateway name";
-
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<Intention>> s_writeIntentions =
-        ReadAnswers.ListWriter<Intention>(RecordJson.Write);
+        JsonLists.Writer<Intention>(RecordJson.Write);
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServiceSummary>> s_writeServices =
-        ReadAnswers.ListWriter<ServiceSummary>(RecordJson.Write);
+        JsonLists.Writer<ServiceSummary>(RecordJson.Write);
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/internal/ui/gateway-services-nodes/", "GET", GatewayServicesAsync);
-        routes.Add("/v1/internal/ui/gateway-intentions/", "GET", GatewayIntentionsAsync);
-        routes.Add("/v1/internal/ui/service-topology/", "GET", TopologyAsync);
+        routes.Read(
+            "/v1/internal/ui/gateway-services-nodes/", services.FetchOrStale(MeshViewMethods.GatewayServiceDump), ReadStyle.Ui,
+            parse: DiscoveryParameters.ParseGateway,
+            render: (response, request, rows) => response.JsonListAsync(SumUp(rows, DatacenterOf(request)), s_writeServices));
+        routes.Read(
+            "/v1/internal/ui/gateway-intentions/", services.Fetch(MeshViewMethods.GatewayIntentions), ReadStyle.Ui,
+            parse: static (exchange, request) =>
+            {
+                request.Match = new IntentionQueryMatch(IntentionQueryMatch.Destination, [new IntentionMatchEntry("", exchange.Argument)]);
+                return exchange.RequireArgument(DiscoveryParameters.MissingGateway);
+            },
+            render: static (response, _, found) => response.JsonListAsync(found.Intentions ?? [], s_writeIntentions));
+        routes.Read(
+            "/v1/internal/ui/service-topology/", services.FetchOrStale(MeshViewMethods.ServiceTopology), ReadStyle.Ui,
+            parse: ParseTopology,
+            render: RenderTopologyAsync);
     }
 
-    private async ValueTask GatewayServicesAsync(HttpExchange exchange)
-    {
-        var request = new ServiceSpecificRequest();
-        if (!ReadAnswers.TryPrepare(exchange, request, GatewayMissing)) return;
-        request.ServiceName = exchange.Argument;
-        RpcResult<IReadOnlyList<ServiceInfo>> result =
-            await exchange.ReadOrStaleAsync(services, MeshViewMethods.GatewayServiceDump, request);
-        if (!exchange.Succeeds(result)) return;
-        string asked = request.Datacenter.Length == 0 ? datacenter : request.Datacenter;
-        await exchange.JsonListAsync(SumUp(result.Value, asked), s_writeServices);
-    }
+    private string DatacenterOf(QueryRequest request) => request.Datacenter.Length == 0 ? datacenter : request.Datacenter;
 
-    private async ValueTask GatewayIntentionsAsync(HttpExchange exchange)
+    private static bool ParseTopology(HttpExchange exchange, ServiceSpecificRequest request)
     {
-        var request = new IntentionQueryRequest();
-        if (!ReadAnswers.TryPrepare(exchange, request, GatewayMissing)) return;
-        request.Match = new IntentionQueryMatch(IntentionQueryMatch.Destination, [new IntentionMatchEntry("", exchange.Argument)]);
-        RpcResult<IndexedIntentions> result = await exchange.ReadAsync(services, MeshViewMethods.GatewayIntentions, request);
-        if (exchange.Succeeds(result)) await exchange.JsonListAsync(result.Value.Intentions ?? [], s_writeIntentions);
-    }
-
-    private async ValueTask TopologyAsync(HttpExchange exchange)
-    {
-        var request = new ServiceSpecificRequest();
-        if (!ReadAnswers.TryPrepare(exchange, request, "Missing service name")) return;
-        request.ServiceName = exchange.Argument;
-        if (exchange.Query.Get("kind") is not { } kind)
-        {
-            exchange.Text(StatusCodes.Status400BadRequest, "Missing service kind");
-            return;
-        }
-
+        if (!exchange.RequireArgument(DiscoveryParameters.MissingService)) return false;
+        string? kind = exchange.Query.Get("kind");
         if (kind is not ("" or ServiceKinds.IngressGateway))
         {
-            exchange.Text(StatusCodes.Status400BadRequest, $"Unsupported service kind {GoText.Quote(kind)}");
-            return;
+            exchange.Text(
+                StatusCodes.Status400BadRequest, kind is null ? "Missing service kind" : $"Unsupported service kind {GoText.Quote(kind)}");
+            return false;
         }
 
-        request.ServiceKind = kind;
-        RpcResult<IndexedServiceTopology> result = await exchange.ReadOrStaleAsync(services, MeshViewMethods.ServiceTopology, request);
-        if (!exchange.Succeeds(result)) return;
-        ServiceTopology found = result.Value.ServiceTopology ?? new ServiceTopology();
-        string asked = request.Datacenter.Length == 0 ? datacenter : request.Datacenter;
+        (request.ServiceName, request.ServiceKind) = (exchange.Argument, kind);
+        return true;
+    }
+
+    private ValueTask RenderTopologyAsync(ReadResponse response, ServiceSpecificRequest request, IndexedServiceTopology reply)
+    {
+        ServiceTopology found = reply.ServiceTopology ?? new ServiceTopology();
         var summary = new TopologySummary(
             found.MetricsProtocol,
             found.TransparentProxy,
-            [.. Explain(found.Upstreams, found.UpstreamSources, found.UpstreamDecisions), .. Routed(found, asked)],
+            [.. Explain(found.Upstreams, found.UpstreamSources, found.UpstreamDecisions), .. Routed(found, DatacenterOf(request))],
             [.. Explain(found.Downstreams, found.DownstreamSources, found.DownstreamDecisions)],
-            result.Value.FilteredByAcls);
-        exchange.Json(summary, RecordJson.Write);
+            reply.FilteredByAcls);
+        return response.JsonAsync(summary, RecordJson.Write);
     }
 
     private static IEnumerable<ServiceSummary> Explain(

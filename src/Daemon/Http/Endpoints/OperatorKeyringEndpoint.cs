@@ -39,7 +39,7 @@ internal sealed class OperatorKeyringEndpoint(RpcServices services)
         };
         RpcResult<IReadOnlyList<KeyringResponse>> result = await services.CallAsync(InternalMethods.KeyringOperation, request);
         if ((result.Error ?? FaultOf(result.Value)) is { } fault) exchange.Error(fault);
-        else if (isList) exchange.Json(result.Value, ReadAnswers.ListWriter<KeyringResponse>(RecordJson.Write));
+        else if (isList) exchange.Json(result.Value, JsonLists.Writer<KeyringResponse>(RecordJson.Write));
         else exchange.Empty();
     }
 

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 internal sealed class OperatorRaftEndpoint(RpcServices services)
 {
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<ServerCondition>> s_writeServers =
-        ReadAnswers.ListWriter<ServerCondition>(RecordJson.Write);
+        JsonLists.Writer<ServerCondition>(RecordJson.Write);
 
     public void Map(RouteTable routes)
     {

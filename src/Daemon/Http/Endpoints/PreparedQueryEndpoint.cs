@@ -24,11 +24,37 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     private const string Explain = "/explain";
 
     private static readonly Action<Utf8JsonWriter, IReadOnlyList<PreparedQuery>> s_writeList =
-        ReadAnswers.ListWriter<PreparedQuery>(RecordJson.Write);
+        JsonLists.Writer<PreparedQuery>(RecordJson.Write);
+
+    /// <summary>Unlike other failures, a missing query yields a 404 without query metadata.</summary>
+    private static readonly ReadStyle s_style = new(NamespaceCheck.None, MetaHeaders.OnSuccess | MetaHeaders.Consistency)
+    {
+        RenderError = static (response, error) => PreparedQueryMethods.IsNotFound(error)
+            ? response.TextAsync(StatusCodes.Status404NotFound, error) : response.WithMeta().ErrorAsync(error),
+    };
+
+    private readonly ReadRoute<PreparedQuerySpecificRequest, PreparedQuery?> _get = ReadRoute.Create(
+        services.Fetch(PreparedQueryMethods.Get), s_style,
+        render: static (response, _, query) => response.JsonAsync(query is null ? [] : [query], s_writeList));
+
+    private readonly ReadRoute<PreparedQueryExecuteRequest, PreparedQueryExecuteResponse> _execute = ReadRoute.Create(
+        cache.Fetch(CacheTypes.PreparedQuery), s_style,
+        parse: static (exchange, request) => ParseSourceAndLimit(exchange, request) && ParseConnect(exchange, request),
+        render: RenderExecutionAsync);
+
+    private readonly ReadRoute<PreparedQueryExecuteRequest, PreparedQuery> _explain = ReadRoute.Create(
+        services.Fetch(PreparedQueryMethods.Explain), s_style,
+        parse: ParseSourceAndLimit,
+        render: static (response, request, query) =>
+            response.JsonAsync((query, response.Meta, request.ConsistencyLevel()), WriteExplained));
 
     public void Map(RouteTable routes)
     {
-        routes.Add("/v1/query", "GET,POST", exchange => HttpMethods.IsPost(exchange.Method) ? CreateAsync(exchange) : ListAsync(exchange));
+        var list = ReadRoute.Create(
+            services.Fetch(PreparedQueryMethods.List), s_style,
+            render: static (response, _, queries) => response.JsonListAsync(queries, s_writeList));
+        routes.Add("/v1/query", "GET,POST", exchange =>
+            HttpMethods.IsPost(exchange.Method) ? CreateAsync(exchange) : list.HandleAsync(exchange));
         // The allowed methods depend on the path suffix.
         routes.Add("/v1/query/", "", OneAsync);
     }
@@ -37,11 +63,11 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     {
         string name = exchange.Argument;
         if (name.EndsWith(Execute, StringComparison.Ordinal))
-            return Allows(exchange, "GET") ? ExecuteAsync(exchange, name[..^Execute.Length]) : default;
+            return Allows(exchange, "GET") ? _execute.HandleAsync(exchange, new() { QueryIdOrName = name[..^Execute.Length] }) : default;
         if (name.EndsWith(Explain, StringComparison.Ordinal))
-            return Allows(exchange, "GET") ? ExplainAsync(exchange, name[..^Explain.Length]) : default;
+            return Allows(exchange, "GET") ? _explain.HandleAsync(exchange, new() { QueryIdOrName = name[..^Explain.Length] }) : default;
         if (!Allows(exchange, "GET,PUT,DELETE")) return default;
-        if (HttpMethods.IsGet(exchange.Method)) return GetAsync(exchange, name);
+        if (HttpMethods.IsGet(exchange.Method)) return _get.HandleAsync(exchange, new() { QueryId = name });
         return HttpMethods.IsPut(exchange.Method)
             ? UpdateAsync(exchange, name)
             : ApplyAsync(exchange, PreparedQueryRequest.Delete, new PreparedQuery { Id = name });
@@ -71,60 +97,30 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         else exchange.Empty();
     }
 
-    private async ValueTask ListAsync(HttpExchange exchange)
+    private static ValueTask RenderExecutionAsync(
+        ReadResponse response, PreparedQueryExecuteRequest request, PreparedQueryExecuteResponse found)
     {
-        var request = new DcSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request)) return;
-        RpcResult<IReadOnlyList<PreparedQuery>> result = await exchange.ReadAsync(services, PreparedQueryMethods.List, request);
-        if (ReadAnswers.Succeeded(exchange, result)) await exchange.JsonListAsync(result.Value, s_writeList);
+        if (found.Nodes is { } nodes) found = found with { Nodes = response.Translate(found.Datacenter, nodes, WanAddresses.Translate) };
+        return response.JsonAsync((found, response.Meta, request.ConsistencyLevel()), WriteFound);
     }
 
-    private async ValueTask GetAsync(HttpExchange exchange, string id)
+    private static bool ParseConnect(HttpExchange exchange, PreparedQueryExecuteRequest request)
     {
-        var request = new PreparedQuerySpecificRequest { QueryId = id };
-        if (!exchange.TryParseQueryOptions(request)) return;
-        RpcResult<PreparedQuery?> result = await exchange.ReadAsync(services, PreparedQueryMethods.Get, request);
-        if (Succeeded(exchange, result)) exchange.Json(result.Value is { } query ? [query] : [], s_writeList);
-    }
-
-    private async ValueTask ExecuteAsync(HttpExchange exchange, string name)
-    {
-        if (!TryPrepare(exchange, name, out PreparedQueryExecuteRequest request)) return;
-        if (exchange.Query.Get("connect") is { Length: > 0 } connect)
+        if (exchange.Query.Get("connect") is not { Length: > 0 } connect) return true;
+        if (!Coercions.TryFlag(connect, out bool isForced, out string error))
         {
-            if (!Coercions.TryFlag(connect, out bool forced, out string fault))
-            {
-                exchange.Error("Error parsing 'connect' value: " + fault);
-                return;
-            }
-
-            request.Connect = forced;
+            exchange.Error("Error parsing 'connect' value: " + error);
+            return false;
         }
 
-        RpcResult<PreparedQueryExecuteResponse> result = await exchange.ReadAsync(cache, CacheTypes.PreparedQuery, request);
-        if (!Succeeded(exchange, result)) return;
-        PreparedQueryExecuteResponse found = result.Value;
-        if (found.Nodes is { } nodes)
-            found = found with { Nodes = ReadAnswers.Translate(exchange, found.Datacenter, nodes, WanAddresses.Translate) };
-        exchange.Json((found, result.Meta, exchange.ConsistencyLevel), WriteFound);
+        request.Connect = isForced;
+        return true;
     }
 
-    private async ValueTask ExplainAsync(HttpExchange exchange, string name)
-    {
-        if (!TryPrepare(exchange, name, out PreparedQueryExecuteRequest request)) return;
-        RpcResult<PreparedQuery> result = await exchange.ReadAsync(services, PreparedQueryMethods.Explain, request);
-        if (Succeeded(exchange, result)) exchange.Json((result.Value, result.Meta, exchange.ConsistencyLevel), WriteExplained);
-    }
-
-    private static bool TryPrepare(HttpExchange exchange, string name, out PreparedQueryExecuteRequest request)
+    private static bool ParseSourceAndLimit(HttpExchange exchange, PreparedQueryExecuteRequest request)
     {
         HttpOptions options = exchange.Options;
-        request = new PreparedQueryExecuteRequest
-        {
-            QueryIdOrName = name,
-            Agent = new QuerySource(options.Datacenter, Segment: "", options.NodeName, Ip: ""),
-        };
-        if (!exchange.TryParseQueryOptions(request)) return false;
+        request.Agent = new QuerySource(options.Datacenter, Segment: "", options.NodeName, Ip: "");
         string near = exchange.Query.Get("near") ?? "";
         request.Source = new QuerySource(
             request.Datacenter.Length == 0 ? options.Datacenter : request.Datacenter,
@@ -147,15 +143,6 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     {
         string forwarded = exchange.RequestHeaders["X-Forwarded-For"].ToString().Split(',')[0].Trim();
         return IPAddress.TryParse(forwarded, out _) ? forwarded : exchange.RemoteAddress?.ToString() ?? "";
-    }
-
-    /// <summary>Returns whether the RPC succeeded. Unlike other failures, a missing query yields a 404 without query metadata.</summary>
-    private static bool Succeeded<T>(HttpExchange exchange, in RpcResult<T> result)
-    {
-        if (result.Error is null || !PreparedQueryMethods.IsNotFound(result.Error))
-            return ReadAnswers.Succeeded(exchange, result);
-        exchange.Text(StatusCodes.Status404NotFound, result.Error);
-        return false;
     }
 
     private static bool Allows(HttpExchange exchange, string methods)
@@ -182,17 +169,8 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         return error.Length == 0;
     }
 
-    private static PreparedQueryRequest Request(HttpExchange exchange, string operation, PreparedQuery query)
-    {
-        string datacenter = exchange.Datacenter();
-        return new PreparedQueryRequest
-        {
-            Datacenter = datacenter.Length == 0 ? exchange.Options.Datacenter : datacenter,
-            Op = operation,
-            Query = query,
-            Token = exchange.Token(),
-        };
-    }
+    private static PreparedQueryRequest Request(HttpExchange exchange, string operation, PreparedQuery query) =>
+        new() { Datacenter = exchange.TargetDatacenter(), Op = operation, Query = query, Token = exchange.Token() };
 
     private static void WriteFound(Utf8JsonWriter writer, (PreparedQueryExecuteResponse Found, QueryMeta Meta, string Consistency) answer)
     {
@@ -205,7 +183,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         RecordJson.Write(writer, found.Dns);
         writer.WriteString("Datacenter"u8, found.Datacenter);
         writer.WriteNumber("Failovers"u8, found.Failovers);
-        ReadAnswers.WriteMeta(writer, answer.Meta, answer.Consistency);
+        QueryMetaJson.Write(writer, answer.Meta, answer.Consistency);
         writer.WriteEndObject();
     }
 
@@ -214,7 +192,7 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
         writer.WriteStartObject();
         writer.WritePropertyName("Query"u8);
         RecordJson.Write(writer, answer.Query);
-        ReadAnswers.WriteMeta(writer, answer.Meta, answer.Consistency);
+        QueryMetaJson.Write(writer, answer.Meta, answer.Consistency);
         writer.WriteEndObject();
     }
 

@@ -13,19 +13,31 @@ namespace Consul.Fast.Daemon.Http.Endpoints;
 /// <summary><c>/v1/session/</c>.</summary>
 internal sealed class SessionEndpoint(RpcServices services)
 {
+    private const string MissingSession = "Missing session";
+
+    private static readonly Action<Utf8JsonWriter, IReadOnlyList<Session>> s_writeList = JsonLists.Writer<Session>(RecordJson.Write);
+
     public void Map(RouteTable routes)
     {
         routes.Add("/v1/session/create", "PUT", CreateAsync);
         routes.Add("/v1/session/destroy/", "PUT", DestroyAsync);
         routes.Add("/v1/session/renew/", "PUT", RenewAsync);
-        routes.Add("/v1/session/info/", "GET", InfoAsync);
-        routes.Add("/v1/session/node/", "GET", NodeAsync);
-        routes.Add("/v1/session/list", "GET", ListAsync);
+        routes.Read(
+            "/v1/session/info/", services.Fetch(SessionMethods.Get), ReadStyle.Namespaced,
+            parse: ParseId,
+            render: static (response, _, session) => response.JsonAsync(session is null ? [] : [session], s_writeList));
+        routes.Read(
+            "/v1/session/node/", services.Fetch(SessionMethods.NodeSessions), ReadStyle.Namespaced,
+            parse: DiscoveryParameters.ParseNode,
+            render: static (response, _, sessions) => response.JsonAsync(sessions, s_writeList));
+        routes.Read(
+            "/v1/session/list", services.Fetch(SessionMethods.List), ReadStyle.Namespaced,
+            render: static (response, _, sessions) => response.JsonAsync(sessions, s_writeList));
     }
 
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
-        if (exchange.RefusesNamespace()) return;
+        if (exchange.RejectsNamespace()) return;
         Session session = SessionInput.Default(exchange.Options.NodeName);
         // The body is read only if the request has a Content-Length.
         if (exchange.ContentLength > 0)
@@ -38,90 +50,33 @@ internal sealed class SessionEndpoint(RpcServices services)
             }
         }
 
-        RpcResult<string> result = await services.CallAsync(SessionMethods.Apply, Request(exchange, SessionRequest.Create, session));
-        if (result.Error is { } fault) exchange.Error(fault);
-        else exchange.Json(result.Value, JsonParts.WriteId);
+        SessionRequest request = Request(exchange, SessionRequest.Create, session);
+        exchange.Respond(await services.CallAsync(SessionMethods.Apply, request), JsonParts.WriteId);
     }
 
     private async ValueTask DestroyAsync(HttpExchange exchange)
     {
-        if (exchange.RefusesNamespace() || IsMissing(exchange, "Missing session")) return;
+        if (exchange.RejectsNamespace() || !exchange.RequireArgument(MissingSession)) return;
         var session = new Session { Id = exchange.Argument };
-        RpcResult<string> result = await services.CallAsync(SessionMethods.Apply, Request(exchange, SessionRequest.Destroy, session));
-        if (result.Error is { } error) exchange.Error(error);
-        else exchange.JsonTrue();
+        exchange.RespondTrue(await services.CallAsync(SessionMethods.Apply, Request(exchange, SessionRequest.Destroy, session)));
     }
 
     private async ValueTask RenewAsync(HttpExchange exchange)
     {
         var request = new SessionSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace() || IsMissing(exchange, "Missing session")) return;
-        request.SessionId = exchange.Argument;
+        if (!ReadStyle.Namespaced.TryParseOptions(exchange, request) || !ParseId(exchange, request)) return;
         RpcResult<Session?> result = await services.CallAsync(SessionMethods.Renew, request);
         if (result.Error is { } error) exchange.Error(error);
-        else if (result.Value is { } session) exchange.Json<IReadOnlyList<Session>>([session], WriteList);
+        else if (result.Value is { } session) exchange.Json([session], s_writeList);
         else exchange.Text(StatusCodes.Status404NotFound, $"Session id '{request.SessionId}' not found");
     }
 
-    private async ValueTask InfoAsync(HttpExchange exchange)
+    private static bool ParseId(HttpExchange exchange, SessionSpecificRequest request)
     {
-        var request = new SessionSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace() || IsMissing(exchange, "Missing session")) return;
         request.SessionId = exchange.Argument;
-        RpcResult<Session?> result = await exchange.ReadAsync(services, SessionMethods.Get, request);
-        // A failed lookup has no leader metadata in its headers.
-        exchange.SetMeta(result.Error is null ? result.Meta : default, effectiveConsistency: false);
-        if (result.Error is { } error) exchange.Error(error);
-        else exchange.Json<IReadOnlyList<Session>>(result.Value is { } session ? [session] : [], WriteList);
+        return exchange.RequireArgument(MissingSession);
     }
 
-    private async ValueTask NodeAsync(HttpExchange exchange)
-    {
-        var request = new NodeSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace() || IsMissing(exchange, "Missing node name")) return;
-        request.Node = exchange.Argument;
-        RpcResult<IReadOnlyList<Session>> result = await exchange.ReadAsync(services, SessionMethods.NodeSessions, request);
-        AnswerList(exchange, result);
-    }
-
-    private async ValueTask ListAsync(HttpExchange exchange)
-    {
-        var request = new SessionSpecificRequest();
-        if (!exchange.TryParseQueryOptions(request) || exchange.RefusesNamespace()) return;
-        RpcResult<IReadOnlyList<Session>> result = await exchange.ReadAsync(services, SessionMethods.List, request);
-        AnswerList(exchange, result);
-    }
-
-    private static void AnswerList(HttpExchange exchange, in RpcResult<IReadOnlyList<Session>> result)
-    {
-        exchange.SetMeta(result.Error is null ? result.Meta : default, effectiveConsistency: false);
-        if (result.Error is { } error) exchange.Error(error);
-        else exchange.Json(result.Value, WriteList);
-    }
-
-    private static SessionRequest Request(HttpExchange exchange, string op, Session session)
-    {
-        string datacenter = exchange.Datacenter();
-        return new SessionRequest
-        {
-            Datacenter = datacenter.Length == 0 ? exchange.Options.Datacenter : datacenter,
-            Op = op,
-            Session = session,
-            Token = exchange.Token(),
-        };
-    }
-
-    private static bool IsMissing(HttpExchange exchange, string text)
-    {
-        if (!exchange.ArgumentIsEmpty) return false;
-        exchange.Text(StatusCodes.Status400BadRequest, text);
-        return true;
-    }
-
-    private static void WriteList(Utf8JsonWriter writer, IReadOnlyList<Session> list)
-    {
-        writer.WriteStartArray();
-        for (int i = 0; i < list.Count; i++) RecordJson.Write(writer, list[i]);
-        writer.WriteEndArray();
-    }
+    private static SessionRequest Request(HttpExchange exchange, string op, Session session) =>
+        new() { Datacenter = exchange.TargetDatacenter(), Op = op, Session = session, Token = exchange.Token() };
 }

@@ -30,7 +30,7 @@ internal sealed class SnapshotEndpoint(ISnapshots snapshots)
         }
 
         await using Stream archive = result.Value;
-        exchange.SetMeta(result.Meta, effectiveConsistency: false);
+        new ReadResponse(exchange, result.Meta).WithMeta();
         await using Stream output = await exchange.BeginStreamAsync(StatusCodes.Status200OK, "application/x-gzip");
         await archive.CopyToAsync(output, request.Cancellation);
     }

@@ -25,8 +25,7 @@ internal sealed class TxnEndpoint(RpcServices services)
             return;
         }
 
-        string asked = exchange.Datacenter();
-        string datacenter = asked.Length == 0 ? exchange.Options.Datacenter : asked;
+        string datacenter = exchange.TargetDatacenter();
         if (!input.HasWrites)
         {
             await ReadAsync(exchange, new TxnReadRequest { Ops = input.Ops }, datacenter);
@@ -42,8 +41,8 @@ internal sealed class TxnEndpoint(RpcServices services)
         // A read-only transaction never blocks, but its blocking query parameters must still be valid.
         if (!exchange.TryParseQueryOptions(request)) return;
         request.Datacenter = datacenter;
-        RpcResult<TxnResponse> result = await exchange.ReadAsync(services, TxnMethods.Read, request);
-        if (result.Error is null) exchange.SetContact(result.Meta);
+        RpcResult<TxnResponse> result = await services.ReadAsync(TxnMethods.Read, request);
+        if (result.Error is null) new ReadResponse(exchange, result.Meta).WithLeaderContact();
         Answer(exchange, result, readOnly: true);
     }
 
@@ -67,7 +66,7 @@ internal sealed class TxnEndpoint(RpcServices services)
         JsonParts.WriteItems(writer, failed ? null : answer.Response.Results ?? [], JsonForm.NullLists, RecordJson.Write);
         writer.WritePropertyName("Errors"u8);
         JsonParts.WriteItems(writer, failed ? answer.Response.Errors : null, JsonForm.NullLists, RecordJson.Write);
-        if (answer.Meta is { } meta) ReadAnswers.WriteMeta(writer, meta, consistencyLevel: "");
+        if (answer.Meta is { } meta) QueryMetaJson.Write(writer, meta, consistencyLevel: "");
         writer.WriteEndObject();
     }
 }

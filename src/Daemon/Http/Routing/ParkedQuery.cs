@@ -1,39 +1,44 @@
-using Consul.Fast.Daemon.Rpc;
-
 namespace Consul.Fast.Daemon.Http.Routing;
 
-/// <summary>The pending RPC of a blocking query. It is retained while the query's exchange is reused for other requests.</summary>
-internal abstract class ParkedQuery(QueryRequest? request)
+/// <summary>A blocking query that is waiting for its result, while its exchange is reused for other requests.</summary>
+internal abstract class ParkedQuery
 {
-    /// <summary>Null if the query waits on the agent's local state.</summary>
-    public QueryRequest? Request => request;
-
     /// <summary>The timestamp at which the HTTP request started.</summary>
     public long Start { get; set; }
 
     public abstract void OnEnded(Action continuation);
 
-    /// <summary>Stores the result of the completed RPC for the handler.</summary>
+    /// <summary>Stores the result of the completed fetch.</summary>
     public abstract void TakeResult();
 
     /// <summary>Returns whether both queries completed with the same result.</summary>
     public abstract bool HasResultOf(ParkedQuery other);
+
+    /// <summary>Renders the result of the completed fetch.</summary>
+    public abstract ValueTask RespondAsync(HttpExchange exchange);
 }
 
 /// <inheritdoc cref="ParkedQuery"/>
-/// <param name="isSame">Compares two results; null if results are never compared.</param>
-internal sealed class ParkedQuery<T>(QueryRequest? request, ValueTask<T> call, Func<T, T, bool>? isSame) : ParkedQuery(request)
+internal sealed class ParkedQuery<TRequest, TReply>(
+    BlockingRead<TRequest, TReply> read, TRequest request, ValueTask<RpcResult<TReply>> pending) : ParkedQuery
 {
-    public ValueTask<T> Call => call;
+    private ValueTask<RpcResult<TReply>> _pending = pending;
 
-    public override void OnEnded(Action continuation) => call.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
+    public override void OnEnded(Action continuation) => _pending.ConfigureAwait(false).GetAwaiter().UnsafeOnCompleted(continuation);
 
     public override void TakeResult()
     {
-        // A ValueTask's result can be read only once. Exceptions are left for the handler.
-        if (call.IsCompletedSuccessfully) call = new ValueTask<T>(call.Result);
+        // A ValueTask's result can be read only once. An exception stays in the task until RespondAsync observes it.
+        if (_pending.IsCompletedSuccessfully) _pending = new ValueTask<RpcResult<TReply>>(_pending.Result);
     }
 
-    public override bool HasResultOf(ParkedQuery other) => isSame is not null && call.IsCompletedSuccessfully
-        && other is ParkedQuery<T> { Call: { IsCompletedSuccessfully: true } its } && isSame(call.Result, its.Result);
+    public override bool HasResultOf(ParkedQuery other)
+    {
+        if (other is not ParkedQuery<TRequest, TReply> { _pending.IsCompletedSuccessfully: true } completed) return false;
+        if (!_pending.IsCompletedSuccessfully) return false;
+        (RpcResult<TReply> left, RpcResult<TReply> right) = (_pending.Result, completed._pending.Result);
+        return ReferenceEquals(left.Value, right.Value) && left.Meta == right.Meta && left.Error == right.Error;
+    }
+
+    public override ValueTask RespondAsync(HttpExchange exchange) => read.RespondAsync(exchange, request, _pending);
 }

@@ -22,6 +22,7 @@ public sealed class ParkedQueryTests
 
     private readonly Channel<Call> _calls = Channel.CreateUnbounded<Call>();
     private readonly ConcurrentQueue<HttpExchange> _runs = new();
+    private int _renders;
 
     [Fact]
     public async Task Watches_share_exchanges_and_each_gets_the_result_of_its_own_rpc()
@@ -40,16 +41,18 @@ public sealed class ParkedQueryTests
         }
 
         Assert.Equal(0, _calls.Reader.Count);
+        Assert.Equal(watches.Count, _runs.Count);
     }
 
     [Fact]
     public async Task Agent_local_waits_share_exchanges_and_start_only_once()
     {
         var waits = Channel.CreateUnbounded<TaskCompletionSource<string>>();
-        await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add("/v1/kv/", "GET", async exchange =>
+        var read = new BlockingRead<string, string>(async _ => await Begin(), static (response, _, text) => response.TextAsync(200, text));
+        await using HttpTestServer server = await HttpTestServer.StartAsync(routes => routes.Add("/v1/kv/", "GET", exchange =>
         {
             _runs.Enqueue(exchange);
-            exchange.Text(200, await exchange.WaitAsync(Begin, asleep: "dropped"));
+            return read.ServeAsync(exchange, exchange.Argument, isBlocking: true);
         }));
         List<(Socket Client, TaskCompletionSource<string> Wait)> watches = [];
         for (int i = 0; i < 200; i++)
@@ -64,6 +67,7 @@ public sealed class ParkedQueryTests
         }
 
         Assert.Equal(0, waits.Reader.Count);
+        Assert.Equal(watches.Count, _runs.Count);
 
         ValueTask<string> Begin()
         {
@@ -97,11 +101,10 @@ public sealed class ParkedQueryTests
     public async Task Watch_reuses_the_previous_response_only_for_the_same_request_and_result(
         string header, string value, ulong index, bool isShared)
     {
-        await using HttpTestServer server = await StartAsync();
-        (Socket first, Call firstCall) = await FallAsleepAsync(server, "");
-        (Socket second, Call secondCall) = await FallAsleepAsync(server, header);
+        await using HttpTestServer server = await StartCountingRendersAsync();
+        (Socket first, Call firstCall) = await ParkAsync(server, "");
+        (Socket second, Call secondCall) = await ParkAsync(server, header);
         DirEntry entry = Entry("same");
-        int runs = _runs.Count;
 
         await Task.Run(() =>
         {
@@ -112,7 +115,7 @@ public sealed class ParkedQueryTests
 
         Assert.Equal("same", (await ReceiveAsync(first)).Body);
         Assert.Equal(value, (await ReceiveAsync(second)).Body);
-        Assert.Equal(isShared ? 1 : 2, _runs.Count - runs);
+        Assert.Equal(isShared ? 1 : 2, _renders);
         await second.SendAsync(Encoding.ASCII.GetBytes(Get("next?raw")));
         Assert.Equal("next", (await ReceiveAsync(second)).Body);
         first.Dispose();
@@ -120,15 +123,14 @@ public sealed class ParkedQueryTests
     }
 
     [Fact]
-    public async Task Consecutive_identical_watches_run_one_handler_and_keep_their_connections()
+    public async Task Consecutive_identical_watches_render_once_and_keep_their_connections()
     {
-        await using HttpTestServer server = await StartAsync();
+        await using HttpTestServer server = await StartCountingRendersAsync();
         DirEntry one = Entry("one");
         DirEntry other = Entry("other");
         DirEntry[] results = [one, one, one, other, other, one];
         List<(Socket Client, Call Call)> watches = [];
-        for (int i = 0; i < results.Length; i++) watches.Add(await FallAsleepAsync(server, "", behind: Get($"next-{i}?raw", Close)));
-        int runs = _runs.Count;
+        for (int i = 0; i < results.Length; i++) watches.Add(await ParkAsync(server, "", behind: Get($"next-{i}?raw", Close)));
 
         await Task.Run(() =>
         {
@@ -145,7 +147,7 @@ public sealed class ParkedQueryTests
                 Encoding.ASCII.GetString(await HttpTestServer.ReadToEndAsync(client)));
         }
 
-        Assert.Equal(3 + results.Length, _runs.Count - runs);
+        Assert.Equal(3 + results.Length, _renders);
     }
 
     [Fact]
@@ -206,7 +208,7 @@ public sealed class ParkedQueryTests
     /// Sends a blocking query and returns once the connection is awaiting its RPC. The connection then resumes on the thread that completes
     /// the RPC.
     /// </summary>
-    private async Task<(Socket Client, Call Call)> FallAsleepAsync(HttpTestServer server, string header, string behind = "")
+    private async Task<(Socket Client, Call Call)> ParkAsync(HttpTestServer server, string header, string behind = "")
     {
         Socket client = await SendAsync(server, Get("a?raw&index=1", header) + behind);
         Call call = await NextCallAsync();
@@ -226,6 +228,19 @@ public sealed class ParkedQueryTests
             return keys.Routes[0].Handler(exchange);
         });
     });
+
+    private Task<HttpTestServer> StartCountingRendersAsync() => HttpTestServer.StartAsync(routes => routes.Read<KeyRequest, DirEntry?>(
+        "/v1/kv/", ReadAsync, ReadStyle.Global,
+        parse: static (exchange, request) =>
+        {
+            request.Key = exchange.ArgumentBytes;
+            return true;
+        },
+        render: (response, _, entry) =>
+        {
+            Interlocked.Increment(ref _renders);
+            return response.BytesAsync("text/plain", entry!.Value);
+        }));
 
     private ValueTask<RpcResult<DirEntry?>> ReadAsync(KeyRequest request)
     {

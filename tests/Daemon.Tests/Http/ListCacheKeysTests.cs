@@ -1,11 +1,11 @@
-using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Endpoints;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 
 /// <summary>Tests which requests for a service's instances may share an encoded response.</summary>
-public sealed class AnswerKeyTests
+public sealed class ListCacheKeysTests
 {
     [Fact]
     public void Cache_key_includes_every_parameter_that_selects_rows()
@@ -33,6 +33,6 @@ public sealed class AnswerKeyTests
     {
         var request = new ServiceSpecificRequest { ServiceName = "web", UseCache = true };
         set(request);
-        return ReadAnswers.KeyOf(request);
+        return ListCacheKeys.ForInstances(request);
     }
 }

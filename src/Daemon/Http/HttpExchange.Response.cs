@@ -68,18 +68,18 @@ internal sealed partial class HttpExchange
 
     public void Text(int status, string text, string contentType)
     {
-        SetAnswer(status, contentType);
+        SetResponse(status, contentType);
         Span<byte> span = _body.GetSpan(Encoding.UTF8.GetMaxByteCount(text.Length));
         _body.Advance(Encoding.UTF8.GetBytes(text, span));
     }
 
     /// <summary>Responds without a body.</summary>
-    public void Empty(int status = StatusCodes.Status200OK) => SetAnswer(status, null);
+    public void Empty(int status = StatusCodes.Status200OK) => SetResponse(status, null);
 
     /// <summary>Responds with a copy of the given bytes.</summary>
     public void Bytes(int status, string contentType, ReadOnlySpan<byte> body)
     {
-        SetAnswer(status, contentType);
+        SetResponse(status, contentType);
         _body.Write(body);
     }
 
@@ -133,7 +133,7 @@ internal sealed partial class HttpExchange
 
     public void Json<T>(int status, T value, Action<Utf8JsonWriter, T> write)
     {
-        SetAnswer(status, JsonContentType);
+        SetResponse(status, JsonContentType);
         if (!PayloadWork.TryWriteJson(_body, IsPretty, value, write)) DeferJson(value, write);
     }
 
@@ -156,7 +156,7 @@ internal sealed partial class HttpExchange
     /// <inheritdoc cref="SharedJson"/>
     public void Shared(string contentType, ReadOnlyMemory<byte> body, bool isGzip)
     {
-        SetAnswer(StatusCodes.Status200OK, contentType);
+        SetResponse(StatusCodes.Status200OK, contentType);
         _shared = body;
         _isSharedGzip = isGzip;
     }
@@ -169,7 +169,7 @@ internal sealed partial class HttpExchange
 
     public void JsonBool(bool value)
     {
-        SetAnswer(StatusCodes.Status200OK, JsonContentType);
+        SetResponse(StatusCodes.Status200OK, JsonContentType);
         _body.Write(value ? "true"u8 : "false"u8);
         if (IsPretty) _body.Write("\n"u8);
     }
@@ -181,7 +181,7 @@ internal sealed partial class HttpExchange
     /// <remarks>Headers cannot be set afterwards.</remarks>
     public Span<byte> BeginBody(int length, string contentType, out IBufferWriter<byte> output)
     {
-        SetAnswer(StatusCodes.Status200OK, contentType);
+        SetResponse(StatusCodes.Status200OK, contentType);
         output = _body;
         if (length < GzipThreshold || !AcceptsGzip)
         {
@@ -201,7 +201,7 @@ internal sealed partial class HttpExchange
     /// <param name="contentType">Null omits the header.</param>
     public async ValueTask<Stream> BeginStreamAsync(int status, string? contentType)
     {
-        SetAnswer(status, contentType);
+        SetResponse(status, contentType);
         _isStream = true;
         bool gzip = AcceptsGzip;
         if (gzip) Headers.ContentEncoding = "gzip";
@@ -311,7 +311,7 @@ internal sealed partial class HttpExchange
         return _responseBody.StartAsync();
     }
 
-    private void SetAnswer(int status, string? contentType)
+    private void SetResponse(int status, string? contentType)
     {
         if (_started) throw new InvalidOperationException("the response has already started");
         _status = status;
@@ -322,7 +322,7 @@ internal sealed partial class HttpExchange
         if (_body.WrittenCount > 0) _body.Clear();
     }
 
-    private void ResetAnswer()
+    private void ResetResponse()
     {
         _status = StatusCodes.Status200OK;
         _contentType = null;
@@ -331,6 +331,5 @@ internal sealed partial class HttpExchange
         _shared = default;
         _deferredJson = null;
         ErrorText = null;
-        _mode = null;
     }
 }
