@@ -47,6 +47,9 @@ public sealed class AutopilotTests
         Assert.Equal((0, "Configuration updated!\n"), (set.Exit, set.Out));
         Assert.StartsWith("CleanupDeadServers = false\n", (await leader.Run("operator", "autopilot", "get-config")).Out, StringComparison.Ordinal);
         await group.KillAsync(other);
+        // Unless gossip has noticed the failure, the restart is no join event, and the server is added only by the next full reconciliation.
+        await Cluster.Sees(leader, other.Name, status: 4);
+        await Cluster.Health(leader, other.Name, "critical");
         await Until.True(async () => (await leader.Api.Get(Health)).Status == 429, "a server is unhealthy");
         string id = (await ServerGroup.ConfigurationAsync(leader))[other.Name].GetProperty("ID").GetString()!;
         CommandResult removed = await group.Follower(leader).Run("operator", "raft", "remove-peer", $"-id={id}");
@@ -57,7 +60,7 @@ public sealed class AutopilotTests
         await Until.True(
             async () => (await ServerGroup.ConfigurationAsync(leader)).GetValueOrDefault(other.Name) is { ValueKind: JsonValueKind.Object } server
                 && server.GetProperty("Voter").GetBoolean(),
-            "it is back with a vote",
+            "the server is a voter again",
             s_pruning);
     }
 }
