@@ -70,7 +70,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Edit");
         await tab.Type("Description", "mine");
         await guarded.PutAsync($"acl/role/{id}", """{"Name":"both","Description":"theirs"}""");
-        await tab.Sees("Somebody changed this while you were editing.");
+        await tab.Sees("Another client changed this role while you were editing.");
         Assert.True(await tab.Ask<bool>("document.querySelector('form .main').disabled"));
         await tab.Click("Keep my changes");
         await tab.Click("Save");
@@ -91,7 +91,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Edit");
         string id = (await guarded.GetAsync("acl/policy/name/shared")).GetProperty("ID").GetString()!;
         await guarded.PutAsync($"acl/policy/{id}", """{"Name":"shared","Description":"theirs"}""");
-        await tab.Sees("Somebody changed this while you were editing.");
+        await tab.Sees("Another client changed this policy while you were editing.");
         await tab.Click("Cancel");
         await tab.Sees("theirs");
         await tab.Click("Settings");

@@ -34,7 +34,7 @@ public sealed class EditTests(Stage stage)
         await tab.Click("Edit");
         await tab.Type("Text", "mine");
         await stage.Keys(("edit/two", "theirs"));
-        await tab.Sees("Somebody changed this key while you were editing");
+        await tab.Sees("Another client changed this key while you were editing");
         Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
         await tab.Click("Compare my text with theirs");
         Assert.Equal(["−theirs", "+mine"], await tab.Ask<string[]>("[...document.querySelectorAll('.diff del, .diff ins')].map(each => each.innerText.trim())"));
@@ -63,7 +63,7 @@ public sealed class EditTests(Stage stage)
         await tab.Click("Keys");
         await tab.Click("edit/");
         await tab.Click("three");
-        await tab.Sees("Somebody changed this key while you were editing");
+        await tab.Sees("Another client changed this key while you were editing");
         Assert.Equal("draft", await tab.Ask<string>("document.querySelector('textarea').value"));
         await tab.Click("Discard");
         await tab.Sees("changed");

@@ -45,7 +45,7 @@ public sealed class IntentionTests(Stage stage)
         await tab.Click("Edit");
         await tab.Type("description", "mine");
         await stage.Intend("one", "two", """{"Action":"deny"}""");
-        await tab.Sees("Somebody changed this intention while you were editing: one may not call two.");
+        await tab.Sees("Another client changed this intention while you were editing: one may not call two.");
         Assert.True(await tab.Ask<bool>("document.querySelector('.value .main').disabled"));
         // The draft survives navigation and remembers its base version.
         await tab.Click("Nodes");

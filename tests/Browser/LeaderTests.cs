@@ -18,13 +18,13 @@ public sealed class LeaderTests(Stage stage)
         await Task.WhenAll(two.KillAsync(), three.KillAsync());
         await Until.True(async () => (await one.Api.Get("/v1/status/leader")).Json.GetString() is "", "the end of the leader");
         await tab.GoAsync($"http://{one.HttpAddress}/ui/");
-        await tab.Sees("The cluster has no leader: nothing can be written");
-        await tab.Sees("Raft at s1");
+        await tab.Sees("The cluster has no leader: writes are unavailable");
+        await tab.Sees("Raft state on s1");
         Assert.Equal(0, await tab.Ask<int>("document.querySelectorAll('table .sign.passing').length"));
         await tab.Move("dc1/kv/motd/edit");
         await tab.Sees("Hello");
         await tab.Sees("The cluster has had no leader since");
-        Assert.Equal("Nothing can be written now", await tab.Ask<string>("document.querySelector('.value button:disabled').title"));
+        Assert.Equal("Writes are currently unavailable", await tab.Ask<string>("document.querySelector('.value button:disabled').title"));
 
         two.Start();
         await tab.SeesNot("out of date");

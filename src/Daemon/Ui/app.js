@@ -53,7 +53,7 @@ function frame() {
       places.map(([name, title]) => h('a', { class: 'item', href: link(dc, name), 'aria-current': name === area ? 'page' : null }, title)),
       h('a', { class: 'item last', href: 'setting', 'aria-current': area === 'setting' ? 'page' : null }, 'Settings')),
     h('p', { class: pulse.state || pulse.refusal ? 'live lost' : 'live' }, { offline: 'Reconnecting', leaderless: 'No leader' }[pulse.state] ?? (pulse.refusal ? 'Rejected' : 'Live')));
-  render(old, !pulse.state ? pulse.refusal && refusal(pulse.refusal) : area !== 'overview' && `${troubles[pulse.state]} since ${new Date(pulse.since).toLocaleTimeString()}: what you see may be out of date, and nothing can be written.`);
+  render(old, !pulse.state ? pulse.refusal && refusal(pulse.refusal) : area !== 'overview' && `${troubles[pulse.state]} since ${new Date(pulse.since).toLocaleTimeString()}: what you see may be out of date, and writes are unavailable.`);
 }
 
 const refusal = ({ kind, message }) => kind === 'denied'
@@ -75,7 +75,7 @@ async function show() {
   main.replaceWith(main = main.cloneNode());
   main.className = screen;
   frame();
-  if (!screen) return render(main, h('header', { class: 'head' }, h('h1', {}, 'Not found')), notice('missing', here().names.join('/'), { title: 'There is no such page', help: 'This version does not have it.', action: h('a', { href: link(dc, 'overview') }, 'Overview') }));
+  if (!screen) return render(main, h('header', { class: 'head' }, h('h1', {}, 'Not found')), notice('missing', here().names.join('/'), { title: 'There is no such page', help: 'This version of the web UI does not have this page.', action: h('a', { href: link(dc, 'overview') }, 'Overview') }));
   try {
     const module = await screens[screen]();
     if (!signal.aborted) await module.show(main, { dc, signal, names, before });

@@ -22,12 +22,12 @@ const errors = (requests, labels, range) => `(${rate(requests, 'xx', labels, ',e
 const ofRequests = ({ requests, labels }) => [
   ['Requests', 'Requests per second', rate(requests, 'completed', labels), '/s'],
   ['Errors', 'Responses with status 500 or higher', `100 * ${errors(requests, labels)} / ${rate(requests, 'xx', labels)}`, '%'],
-  ...[50, 99].map(share => [`P${share}`, `${share} % of the requests took less`, `histogram_quantile(${share / 100}, ${rate(requests, 'time_bucket', [...labels, 'le'])})`, 'ms']),
+  ...[50, 99].map(share => [`P${share}`, `${share} % of requests were faster`, `histogram_quantile(${share / 100}, ${rate(requests, 'time_bucket', [...labels, 'le'])})`, 'ms']),
 ];
 const ofConnections = ({ connections, labels, ways: [inbound, outbound] = ['rx', 'tx'] }) => [
   ['Connections', 'New connections per second', rate(connections, 'total', labels), '/s'],
-  ['In', 'To the service that is called', `8 * ${rate(connections, `${inbound}_bytes_total`, labels)}`, 'bit/s'],
-  ['Out', 'From the service that is called', `8 * ${rate(connections, `${outbound}_bytes_total`, labels)}`, 'bit/s'],
+  ['In', 'Traffic to the destination service', `8 * ${rate(connections, `${inbound}_bytes_total`, labels)}`, 'bit/s'],
+  ['Out', 'Traffic from the destination service', `8 * ${rate(connections, `${outbound}_bytes_total`, labels)}`, 'bit/s'],
 ];
 
 /** @param get requests a Prometheus path, and resolves to the response status and text */

@@ -30,7 +30,7 @@ export function may(dc, access, resource, name = '') {
 
 /** Returns the attributes for a button that writes: disabled, with the reason, if the write cannot succeed. */
 export function writing(dc, resource, name = '') {
-  const reason = !pulse.writes ? 'Nothing can be written now' : !may(dc, 'write', resource, name) ? `Your token lacks ${resource}:write${name && ` on "${name}"`}` : null;
+  const reason = !pulse.writes ? 'Writes are currently unavailable' : !may(dc, 'write', resource, name) ? `Your token lacks ${resource}:write${name && ` on "${name}"`}` : null;
   return { disabled: !!reason, title: reason };
 }
 

@@ -11,7 +11,7 @@ export const stateOf = checks => checks.length ? byTrouble(checks)[0].Status : '
 
 export const checkList = checks => h('ul', { class: 'checks-list' }, byTrouble(checks).map(check => h('li', { key: `${check.Node} ${check.CheckID}` },
   h('h3', {}, sign(check.Status), check.Name || check.CheckID),
-  h('p', { class: 'soft' }, [check.ServiceID ? `of ${check.ServiceName || check.ServiceID}` : 'of the node', check.Type && `by ${check.Type}`, check.CheckID !== check.Name && check.CheckID].filter(Boolean).join('  ·  ')),
+  h('p', { class: 'soft' }, [check.ServiceID ? `service ${check.ServiceName || check.ServiceID}` : 'node check', check.Type && `type ${check.Type}`, check.CheckID !== check.Name && check.CheckID].filter(Boolean).join('  ·  ')),
   check.Notes && h('p', {}, check.Notes),
   check.Output && h('pre', { class: 'output' }, check.Output))));
 

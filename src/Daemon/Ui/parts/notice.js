@@ -7,7 +7,7 @@ import { may } from '../core/rights.js';
 const words = {
   loading: ['Loading', ''],
   offline: ['The agent is not responding', 'Retrying automatically.'],
-  leaderless: ['The cluster has no leader', 'Nothing can be written until a quorum of servers elects one. Check that they are running and can reach each other.'],
+  leaderless: ['The cluster has no leader', 'Writes are unavailable until a quorum of servers elects a leader. Check that the servers are running and can reach each other.'],
   denied: ['Your token cannot read this', ''],
   refused: ['The agent rejected the request', ''],
   missing: ['Not found', 'It may have been removed.'],

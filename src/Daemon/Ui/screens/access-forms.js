@@ -61,7 +61,7 @@ export const forms = {
   policies: {
     view: (dc, item) => [
       facts([['Description', item.Description], ['Valid in', item.Datacenters?.join(', ') || 'all datacenters'], ['ID', item.ID]]),
-      h('h2', {}, 'Rules'), item.Rules.trim() ? h('code-text', { text: item.Rules.trim() }) : h('p', { class: 'soft' }, 'None: it grants nothing.')],
+      h('h2', {}, 'Rules'), item.Rules.trim() ? h('code-text', { text: item.Rules.trim() }) : h('p', { class: 'soft' }, 'No rules, so this policy grants no permissions.')],
     edit: (dc, item, names, set, isNew, before) => [
       field('Name', item.Name, Name => set({ Name }), { required: true }),
       field('Description', item.Description, Description => set({ Description })),

@@ -69,7 +69,7 @@ export function show(host, { dc, signal, kind, name, id }) {
 
   async function remove() {
     const seen = item, title = kind.nameOf(seen), held = having?.flat().length;
-    const words = name === 'tokens' ? 'Clients that use this token will lose access.' : held ? `${many(held, 'token or role', 'tokens and roles')} ${held === 1 ? 'has' : 'have'} it and will lose what it grants.` : having ? 'Nothing uses it.' : 'Tokens and roles that use it will lose what it grants.';
+    const words = name === 'tokens' ? 'Clients that use this token will lose access.' : held ? `${many(held, 'token or role', 'tokens and roles')} ${held === 1 ? 'uses' : 'use'} it and will lose its permissions.` : having ? 'It is not in use.' : 'Tokens and roles that use it will lose its permissions.';
     if (!await confirm({ title: `Delete ${kind.one} ${title} in ${dc}?`, words: `${words} This cannot be undone.`, action: 'Delete' })) return;
     try {
       if (!await erase(dc, kind, seen)) return changed(`${title} was changed concurrently: nothing was deleted`);
@@ -120,7 +120,7 @@ export function show(host, { dc, signal, kind, name, id }) {
   }
 
   const editor = (now, able) => h('form', { key: 'edit', class: 'fields', onsubmit: submit },
-    isLate() && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, 'Somebody changed this while you were editing. Saving would undo what they did.'), h('button', { type: 'button', onclick: rebase }, 'Keep my changes')),
+    isLate() && h('section', { class: 'theirs', role: 'alert' }, h('p', {}, `Another client changed this ${kind.one} while you were editing. Saving would overwrite that change.`), h('button', { type: 'button', onclick: rebase }, 'Keep my changes')),
     isLate() && form.view(dc, item),
     h('div', { key: 'fields', class: 'fields', inert: busy }, form.edit(dc, now, names, set, isNew, begun())),
     trouble && h('p', { class: 'fault', role: 'alert' }, trouble),

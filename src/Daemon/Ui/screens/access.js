@@ -38,7 +38,7 @@ export async function show(host, context) {
         h('input', { class: 'search', type: 'search', value: text, placeholder: 'Find', 'aria-label': `Find ${kind.title.toLowerCase()}`, 'data-find': true, oninput: event => { text = event.target.value; note('filter', text); draw(); } }),
         all && h('span', { class: 'soft' }, count(all.length)),
         name !== 'auth-methods' && h('div', { class: 'tools' }, h('button', { ...writing(dc, 'acl'), onclick: () => go(link(dc, 'acls', name, 'create')) }, `New ${kind.one}`))),
-      tabs('Access control', link(dc, 'acls'), Object.entries(kinds).map(([each, { title }]) => [each, title]), name),
+      tabs('ACL sections', link(dc, 'acls'), Object.entries(kinds).map(([each, { title }]) => [each, title]), name),
       fault ? notice(fault.kind, fault.message, { needs: 'acl:read' }) : !all ? notice('loading')
         : shown.length ? h('row-list', { class: 'access', 'aria-label': kind.title, items: shown, keyOf: item => item.key, link: item => link(dc, 'acls', name, item.key), row: rows[name], chosen: before })
           : all.length ? empty(`No ${kind.one} matches`) : empty(`No ${kind.title.toLowerCase()} yet`, name === 'auth-methods' ? 'consul-fast acl auth-method create -type=jwt …' : ''));

@@ -32,7 +32,7 @@ export function show(host, { dc, signal, names }) {
         h('p', { class: 'soft' }, h('a', { href: link(dc, 'services', name) }, name), ' on ', h('a', { href: link(dc, 'nodes', node) }, node)),
         h('h1', {}, sign(stateOf(checks)), id || name)),
       h('section', { id: 'health-checks' }, h('h2', {}, 'Checks'), checks.length ? checkList(checks) : h('p', { class: 'soft' }, 'No health checks, so the status is unknown.')),
-      h('section', { id: 'addresses' }, h('h2', {}, 'Address'), facts([['Address', addressOf(item)], ['Tags', (service.Tags ?? []).join(', ')], ['Weight', service.Weights && `${service.Weights.Passing} when passing, ${service.Weights.Warning} with a warning`],
+      h('section', { id: 'addresses' }, h('h2', {}, 'Address'), facts([['Address', addressOf(item)], ['Tags', (service.Tags ?? []).join(', ')], ['Weight', service.Weights && `${service.Weights.Passing} when passing, ${service.Weights.Warning} when warning`],
         ...Object.entries(service.TaggedAddresses ?? {}).map(([tag, place]) => [tag, `${place.Address}:${place.Port}`])])),
       Object.keys(service.Meta ?? {}).length > 0 && h('section', { id: 'metadata' }, h('h2', {}, 'Metadata'), facts(Object.entries(service.Meta))),
       upstreams.length > 0 && h('section', { id: 'upstreams' }, h('h2', {}, 'Upstreams'), facts(upstreams.map(up => [up.DestinationName, `at ${up.LocalBindAddress || '127.0.0.1'}:${up.LocalBindPort}`]))),

@@ -92,7 +92,7 @@ export function intention({ dc, signal, draw, all }) {
     try {
       const undo = await change(dc, which, seen, one);
       await catchUp();
-      if (!undo) return changed(seen ? 'Somebody changed this intention concurrently: nothing was saved' : 'An intention for these services already exists');
+      if (!undo) return changed(seen ? 'Another client changed this intention concurrently: nothing was saved' : 'An intention for these services already exists');
       dropDraft(place, from);
       changed(done, undo);
       if (signal.aborted || draftName() !== from) return;
@@ -116,7 +116,7 @@ export function intention({ dc, signal, draw, all }) {
     return h('section', { key: 'one', class: 'value' },
       h('header', {}, back(), h('h2', {}, sentence(one)),
         h('button', { ...able(one.DestinationName), onclick: edit }, 'Edit'), h('button', { class: 'plain', ...able(one.DestinationName), onclick: remove }, 'Delete')),
-      others && h('p', {}, `It is managed by ${others}, which may undo what you change here.`),
+      others && h('p', {}, `This intention is managed by ${others}, which may overwrite your changes.`),
       one.Permissions?.length > 0 && [h('p', { class: 'soft' }, 'The first matching permission applies. Requests that match none are denied.'),
         h('ol', { class: 'ways' }, one.Permissions.map(each => h('li', {}, h('b', {}, each.Action === 'allow' ? 'Allowed' : 'Denied'), ` ${requests(each.HTTP)}`)))],
       facts([['Description', one.Description], ['Source', service(one.SourceName)], ['Destination', service(one.DestinationName)], ['Precedence', one.Precedence && `${one.Precedence} of 9: exact names take precedence`], ['ID', one.ID],
@@ -134,7 +134,7 @@ export function intention({ dc, signal, draw, all }) {
     const side = (name, title) => h('input', { name, 'aria-label': title, value: draft[name], required: true, placeholder: `${title}, * for all`, list: 'service-names', autocomplete: 'off', autocapitalize: 'off', spellcheck: 'false', readonly: !creating, oninput: event => set({ [name]: event.target.value.trim() }) });
     return h('form', { key: 'form', class: 'value', inert: busy, onsubmit: save },
       h('header', {}, back(), h('h2', {}, !draft.seen ? 'New intention' : ['Change: ', sentence(draft.seen)])),
-      late && h('section', { class: 'theirs' }, h('p', {}, 'Somebody changed this intention while you were editing: ', theirs ? sentence(theirs) : 'it was deleted', '.'), h('button', { type: 'button', onclick: () => set({ seen: theirs }) }, 'Keep my changes')),
+      late && h('section', { class: 'theirs' }, h('p', {}, 'Another client changed this intention while you were editing: ', theirs ? sentence(theirs) : 'it was deleted', '.'), h('button', { type: 'button', onclick: () => set({ seen: theirs }) }, 'Keep my changes')),
       h('div', { class: 'saying' }, side('source', 'Source'),
         h('select', { 'aria-label': 'Action', value: draft.action, onchange: event => set({ action: event.target.value }) }, h('option', { value: 'allow' }, 'may call'), h('option', { value: 'deny' }, 'may not call'), h('option', { value: 'some' }, 'may send some requests to')),
         side('destination', 'Destination')),

@@ -30,11 +30,11 @@ export async function exportKeys(dc, keys, folder) {
 
 export async function deleteKeys(dc, keys, folder) {
   const entries = await entriesOf(dc, keys), number = many(entries.length, 'key'), names = [...keys];
-  if (!entries.length) return changed('Nothing to delete: the keys are gone');
+  if (!entries.length) return changed('Nothing to delete: the keys no longer exist');
   const scope = names.length === 1 && names[0].endsWith('/') ? `All keys that begin with ${names[0]}` : list(names.map(name => name.slice(folder.length)));
   const sure = await confirm({
     title: `Delete ${number} in ${dc}?`,
-    words: `${scope}.${entries.length > undoable ? ' They are saved to a file first, which "kv import" reads.' : ''}`,
+    words: `${scope}.${entries.length > undoable ? ' The keys are first exported to a file that "kv import" can restore.' : ''}`,
     typed: entries.length > careful ? (names.length === 1 ? names[0] : folder || dc) : undefined,
     action: `Delete ${number}`,
   });
@@ -43,7 +43,7 @@ export async function deleteKeys(dc, keys, folder) {
   const done = await changeAll(dc, entries.map(({ Key, ModifyIndex }) => ({ Verb: 'delete-cas', Key, Index: ModifyIndex })));
   const back = entries.slice(0, done.length).map(({ Key, Value, Flags }) => ({ Verb: 'cas', Key, Value: Value ?? '', Flags, Index: 0 }));
   changed(
-    done.length === entries.length ? `Deleted ${number}` : `Deleted ${done.length} of ${number}: somebody changed the others concurrently`,
+    done.length === entries.length ? `Deleted ${number}` : `Deleted ${done.length} of ${number}: stopped because another client changed a key`,
     done.length > 0 && done.length <= undoable ? async () => (await changeAll(dc, back)).length === back.length : undefined);
 }
 
@@ -62,7 +62,7 @@ export async function importKeys(dc, file) {
   const other = wanted.filter(({ Key, Value, Flags }) => known.has(Key) && ((known.get(Key).Value ?? '') !== Value || known.get(Key).Flags !== Flags));
   const chosen = await openDialog('Import keys', close => [
     h('h2', {}, `Import ${file.name} into ${dc}?`),
-    h('p', {}, `${many(fresh.length, 'key')} would be new, ${wanted.length - fresh.length - other.length} already exist with the same value.`),
+    h('p', {}, `${many(fresh.length, 'key')} would be created, ${wanted.length - fresh.length - other.length} already exist with the same value.`),
     other.length > 0 && h('p', {}, `${many(other.length, 'key')} would be overwritten: ${list(other.map(({ Key }) => Key))}.`),
     h('footer', {},
       h('button', { onclick: () => close() }, 'Cancel'),
@@ -74,6 +74,6 @@ export async function importKeys(dc, file) {
   const undo = done.map(({ Key, ModifyIndex }) => known.has(Key)
     ? { Verb: 'cas', Key, Value: known.get(Key).Value ?? '', Flags: known.get(Key).Flags, Index: ModifyIndex }
     : { Verb: 'delete-cas', Key, Index: ModifyIndex });
-  changed(done.length === chosen.length ? `Imported ${many(done.length, 'key')}` : `Imported ${done.length} of ${many(chosen.length, 'key')}: somebody changed the others concurrently`,
+  changed(done.length === chosen.length ? `Imported ${many(done.length, 'key')}` : `Imported ${done.length} of ${many(chosen.length, 'key')}: stopped because another client changed a key`,
     done.length > 0 && done.length <= undoable ? async () => (await changeAll(dc, undo)).length === undo.length : undefined);
 }

@@ -144,12 +144,12 @@ export function keyValue({ dc, signal, draw }) {
           : entry.text === null ? [h('p', { class: 'soft' }, 'This value cannot be edited safely as text.'), h('pre', { class: 'bytes' }, hex(entry.bytes))]
             : h('code-text', { text: entry.text }),
       theirs && h('div', { class: 'theirs', role: 'alert' },
-        h('h3', {}, entry.gone ? 'A key with this name already exists' : theirs.gone ? 'Somebody deleted this key while you were editing' : 'Somebody changed this key while you were editing'),
+        h('h3', {}, entry.gone ? 'A key with this name already exists' : theirs.gone ? 'Another client deleted this key while you were editing' : 'Another client changed this key while you were editing'),
         !theirs.gone && (theirs.text === null ? h('p', {}, 'The value is no longer text.') : diff(entry.text ?? '', theirs.text)),
         theirs.text !== null && h('button', { onclick: rebase }, 'Compare my text with theirs')),
       differs && !theirs && h('div', { class: 'changes' }, h('h3', {}, entry.gone ? 'New key' : 'Changes to save'), diff(entry.text ?? '', draft.text)),
       !entry.gone && facts([bytes(entry.bytes.length), entry.ends === '\r\n' && 'Windows line endings preserved', json(draft?.text ?? entry.text), entry.Flags && `flags ${entry.Flags}`,
-        entry.Session && holder && `locked by ${holder.Name || `session ${holder.ID}`}${holder.Node ? ` on ${holder.Node}` : ''}`, `changed at index ${count(entry.ModifyIndex)}`]));
+        entry.Session && holder && `locked by ${holder.Name || `session ${holder.ID}`}${holder.Node ? ` on ${holder.Node}` : ''}`, `modified at index ${count(entry.ModifyIndex)}`]));
   }
 
   return { show, look, view, edit, save, get key() { return key; } };

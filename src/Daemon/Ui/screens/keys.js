@@ -69,7 +69,7 @@ export function show(host, { dc, signal }) {
   function noMatch() {
     if (scope) return empty(scope === 'values' ? 'No name or value matches' : 'No name matches', null);
     return notice('missing', '', {
-      title: list.whole ? 'No name matches' : 'No name matches among those loaded', help: '',
+      title: list.whole ? 'No name matches' : 'No name matches among the loaded keys', help: '',
       action: h('p', {}, h('button', { onclick: () => { set('in', 'below'); host.querySelector('.search').focus(); } }, 'Search subfolders')),
     });
   }
@@ -86,10 +86,10 @@ export function show(host, { dc, signal }) {
     if (folder === null) return;
     host.classList.toggle('reading', value.key !== null || creating);
     // The elements on the right are keyed, so their input survives changes to the list.
-    render(host, head(), h('div', { class: 'halves' }, rows(), creating ? creation() : value.key !== null ? value.view() : h('section', { class: 'value none' }, h('p', { class: 'soft' }, 'Choose a key to read it.'))));
+    render(host, head(), h('div', { class: 'halves' }, rows(), creating ? creation() : value.key !== null ? value.view() : h('section', { class: 'value none' }, h('p', { class: 'soft' }, 'Select a key to view it.'))));
   }
 
-  const places = [['', 'In this folder'], ['below', 'In subfolders'], ['values', 'In values, too']];
+  const places = [['', 'In this folder'], ['below', 'In subfolders'], ['values', 'In names and values']];
   const head = () => h('header', { class: 'head' },
     h('h1', { class: 'trail' }, h('a', { href: link(dc, 'kv') }, 'Keys'), folder.split('/').slice(0, -1).map((part, place, all) => [h('span', { class: 'slash' }, '/'), h('a', { href: keyLink(dc, [...all.slice(0, place + 1), ''].join('/')) }, part || '(empty)')])),
     h('input', { class: 'search', type: 'search', value: text, placeholder: 'Find', 'aria-label': 'Find keys', 'data-find': true, oninput: event => set('filter', event.target.value) }),

@@ -51,18 +51,18 @@ export function show(host, { dc, signal, names }) {
     if (!sessions) return null;
     if (!sessions.length) return h('p', { class: 'soft' }, 'This node has no sessions.');
     return h('ul', { class: 'checks-list' }, sessions.map(session => h('li', { key: session.ID },
-      h('h3', {}, session.Name || 'Unnamed', h('button', { class: 'plain', ...writing(dc, 'session', name), onclick: () => end(session) }, 'End')),
-      facts([['ID', session.ID], ['When it ends', session.Behavior === 'delete' ? 'its keys are deleted' : 'its locks are released'], ['Time to live', session.TTL], ['Lock delay', `${session.LockDelay / 1e9} s`], ['Checks', (session.NodeChecks ?? session.Checks ?? []).join(', ')]]))));
+      h('h3', {}, session.Name || 'Unnamed', h('button', { class: 'plain', ...writing(dc, 'session', name), onclick: () => end(session) }, 'Destroy')),
+      facts([['ID', session.ID], ['On invalidation', session.Behavior === 'delete' ? 'its keys are deleted' : 'its locks are released'], ['Time to live', session.TTL], ['Lock delay', `${session.LockDelay / 1e9} s`], ['Checks', (session.NodeChecks ?? session.Checks ?? []).join(', ')]]))));
   }
 
   async function end(session) {
     const what = session.Name || session.ID;
-    if (!await confirm({ title: `End session ${what}?`, words: `${session.Behavior === 'delete' ? 'The keys that it has locked are deleted' : 'Its locks are released'} in ${dc}. This cannot be undone.`, action: 'End session' })) return;
+    if (!await confirm({ title: `Destroy session ${what}?`, words: `${session.Behavior === 'delete' ? 'Its locked keys will be deleted' : 'Its locks will be released'} in ${dc}. This cannot be undone.`, action: 'Destroy session' })) return;
     try {
       await call(`session/destroy/${path(session.ID)}`, { method: 'PUT', query: { dc } });
-      changed(`Ended session ${what}`);
+      changed(`Destroyed session ${what}`);
     } catch (problem) {
-      changed(`The session was not ended: ${problem.message}`);
+      changed(`The session was not destroyed: ${problem.message}`);
     }
     more();
   }

@@ -28,7 +28,7 @@ export function show(host, { dc, signal }) {
       h('p', { class: 'soft lead' }, help),
       h('section', {}, h('h2', {}, 'Services'), services()),
       h('section', {}, h('h2', {}, 'Servers'), table(servers)),
-      self && h('section', {}, h('h2', {}, `Raft at ${settings.node}`), h('p', { class: 'soft' }, `${self.state}, term ${self.term}, last entry ${self.last_log_index}, applied ${self.applied_index}, last contact with a leader ${self.last_contact === 'never' ? 'never' : `${duration(self.last_contact)} ago`}.`)),
+      self && h('section', {}, h('h2', {}, `Raft state on ${settings.node}`), h('p', { class: 'soft' }, `${self.state}, term ${self.term}, last entry ${self.last_log_index}, applied ${self.applied_index}, last contact with a leader ${self.last_contact === 'never' ? 'never' : `${duration(self.last_contact)} ago`}.`)),
       plotted && h('section', { class: 'plots' }, plotted),
       members && h('p', { class: 'soft' }, `${many(members.length, 'member')} in the gossip pool${gone.length ? `, ${count(gone.length)} of them failed: ${list(gone.map(member => member.Name))}` : ', all alive'}.`)));
   }
@@ -44,7 +44,7 @@ export function show(host, { dc, signal }) {
 
   const plot = (label, points, write, names = []) => h('line-plot', { label, write, names, points });
   const plots = () => [
-    plot(`Requests per second at ${settings.node}`, history.map(point => [point.Time, point.Requests]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
+    plot(`Requests per second on ${settings.node}`, history.map(point => [point.Time, point.Requests]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
     plot('Response time', history.map(point => [point.Time, point.P50 ?? null, point.P99 ?? null]), value => value < 0.1 ? '< 0.1\u2009ms' : `${value.toFixed(value < 10 ? 1 : 0)}\u2009ms`, ['p50 ', 'p99 ']),
     history.at(-1).LogIndex > 0 && plot('Log entries per second', history.slice(1).map((point, place) => [point.Time, Math.max(0, point.LogIndex - history[place].LogIndex) / (point.Time - history[place].Time) * 1000]), value => value < 10 ? value.toFixed(1) : count(Math.round(value))),
     plot('Memory', history.map(point => [point.Time, point.Memory]), bytes),
@@ -102,12 +102,12 @@ function table(servers) {
 function sentence({ fault, servers, state }) {
   const leader = servers.find(server => server.leads), missing = servers.filter(server => server.missing).map(server => server.name);
   const silent = missing.length && `${list(missing)} ${missing.length > 1 ? 'are' : 'is'} not responding.`;
-  if (fault?.kind === 'leaderless') return ['The cluster has no leader: nothing can be written', silent ? `${silent} Bring back enough servers for a quorum.` : 'The servers are up but have not elected a leader yet.', true];
+  if (fault?.kind === 'leaderless') return ['The cluster has no leader: writes are unavailable', silent ? `${silent} Bring back enough servers for a quorum.` : 'The servers are up but have not elected a leader yet.', true];
   if (fault?.kind === 'denied') return [leader ? `${leader.name} is the leader` : 'The cluster', `${silent || ''} Server health requires operator:read.`, !!missing.length];
   if (fault) return ['The agent is not responding', 'What you see may be out of date.', true];
   if (!leader) return ['The cluster has no leader', silent || '', true];
   const ill = servers.filter(server => server.health === 'critical').map(server => server.name);
-  const spare = state.FailureTolerance ? `The cluster can lose ${many(state.FailureTolerance, 'server')} and keep quorum.` : servers.length > 1 ? 'It cannot lose a server without stopping writes.' : 'A single server has no failure tolerance.';
+  const spare = state.FailureTolerance ? `The cluster can lose ${many(state.FailureTolerance, 'server')} and keep quorum.` : servers.length > 1 ? 'The cluster cannot lose a server without losing quorum.' : 'A single server has no failure tolerance.';
   return ill.length
     ? [`${list(ill)} ${ill.length > 1 ? 'are' : 'is'} unhealthy; ${leader.name} is the leader`, spare, true]
     : [servers.length > 1 ? `${leader.name} is the leader, all ${servers.length} servers are healthy` : `${leader.name} is the leader and is healthy`, spare, false];

@@ -13,8 +13,8 @@ export function intentions({ dc, name, signal, draw }) {
     if (!all) return fault ? notice(fault.kind, fault.message, { needs: 'intention:read' }) : notice('loading');
     const is = (one, side) => one === name || one === '*' && side !== name;
     return h('section', { key: 'intentions', class: 'part rules-of' },
-      part('Who may call it', all.filter(one => is(one.DestinationName, one.SourceName)), 'No intentions apply.', 'destination'),
-      part('Whom it may call', all.filter(one => is(one.SourceName, one.DestinationName)), 'No intentions apply.', 'source'));
+      part('Inbound intentions', all.filter(one => is(one.DestinationName, one.SourceName)), 'No intentions apply.', 'destination'),
+      part('Outbound intentions', all.filter(one => is(one.SourceName, one.DestinationName)), 'No intentions apply.', 'source'));
   }
 
   const part = (title, rules, none, side) => h('section', {}, h('h2', {}, title),

@@ -24,7 +24,7 @@ export function routing({ dc, name, signal, draw }) {
     if (!node) return null;
     const { Target, Failover, ConnectTimeout } = node.Resolver;
     return h('div', { class: 'target' },
-      h('p', {}, target(Target), notes([ConnectTimeout !== usualTimeout && `connects within ${duration(ConnectTimeout)}`, node.LoadBalancer?.Policy?.replaceAll('_', ' ')])),
+      h('p', {}, target(Target), notes([ConnectTimeout !== usualTimeout && `connect timeout ${duration(ConnectTimeout)}`, node.LoadBalancer?.Policy?.replaceAll('_', ' ')])),
       (Failover?.Targets ?? []).map((id, at) => h('p', { class: 'soft' }, at ? 'then ' : 'fails over ', target(id))));
   }
 
@@ -34,7 +34,7 @@ export function routing({ dc, name, signal, draw }) {
   }
 
   const notes = all => all.some(Boolean) && h('span', { class: 'soft' }, `  ·  ${all.filter(Boolean).join(', ')}`);
-  const extras = to => to && notes([to.PrefixRewrite && `path becomes ${to.PrefixRewrite}`, to.RequestTimeout && `within ${duration(to.RequestTimeout)}`, to.NumRetries && `${to.NumRetries} retries`]);
+  const extras = to => to && notes([to.PrefixRewrite && `prefix rewritten to ${to.PrefixRewrite}`, to.RequestTimeout && `request timeout ${duration(to.RequestTimeout)}`, to.NumRetries && `${to.NumRetries} retries`]);
 
   watch(`discovery-chain/${path(name)}`, {
     query: { dc }, signal,

@@ -11,7 +11,7 @@ import { traffic } from './service-traffic.js';
 
 const most = 200;
 const reasons = {
-  'default-allow': 'allowed by default', 'wildcard-intention': 'by a wildcard intention', 'specific-intention': 'by its intention', 'routing-config': 'by its routing',
+  'default-allow': 'allowed by default', 'wildcard-intention': 'via a wildcard intention', 'specific-intention': 'via an intention', 'routing-config': 'via routing configuration',
 };
 
 export function topology({ dc, name, kind, signal, draw }) {

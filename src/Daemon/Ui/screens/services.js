@@ -38,7 +38,7 @@ export function show(host, { dc, signal, before }) {
     watch('internal/ui/services', {
       query: { dc, summary: only.length ? undefined : '' }, signal: AbortSignal.any([signal, watching.signal]),
       onData(data) {
-        // The agent sorts by name. Proxies are shown with their service, not beside it.
+        // The agent sorts by name. Sidecar proxies are shown with their service, not as separate rows.
         all = data.filter(item => item.Kind !== 'connect-proxy' && only.every(([name, values]) => narrowings[name](item).some(value => values.includes(value))));
         for (const item of all) {
           item.state = worst(item);

@@ -49,7 +49,7 @@ export function show(host, { dc, signal }) {
         ? [h('p', {}, self ? `Signed in: ${self.Description || self.AccessorID}.` : trouble || 'Signed in.'), h('button', { onclick: leave }, 'Sign out')]
         : [h('p', { class: 'soft' }, settings.acl ? 'Without a token, you have anonymous permissions.' : 'This agent does not require a token.'),
           h('form', { class: 'line-form', onsubmit: enter }, h('input', { name: 'token', type: 'password', required: true, autocomplete: 'off', 'aria-label': 'Token' }), h('button', { class: 'main' }, 'Sign in'))],
-      h('p', { class: 'soft' }, 'It stays in the memory of your open tabs; closing the last one forgets it.', !isSecureContext && ' This connection is not encrypted: others on the network can read it.')),
+      h('p', { class: 'soft' }, 'The token is held only in the memory of your open tabs, and is discarded when you close the last tab.', !isSecureContext && ' This connection is not encrypted: others on the network can read the token.')),
       settings.acl && h('section', {}, h('h2', {}, token() ? 'Permissions' : 'Your permissions'), rights.view()),
       h('section', {}, h('h2', {}, 'Appearance'), h('label', {}, 'Theme', h('select', { value: recall('theme') ?? '', onchange: event => wear(event.target.value || null) }, h('option', { value: '' }, 'system'), h('option', { value: 'light' }, 'light'), h('option', { value: 'dark' }, 'dark')))),
       h('section', {}, h('h2', {}, 'Shortcuts'), h('label', {}, h('input', { type: 'checkbox', checked: letters.on, onchange: event => { letters.on = event.target.checked; } }), 'Enable single-key shortcuts: press ? for the list')),
