@@ -39,7 +39,7 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Tokens");
         await tab.Click("New token");
         await tab.Type("Description", "for the app");
-        await tab.Until("document.querySelector('datalist [value=app-writers]')", "the names of the policies");
+        await tab.Until("document.querySelector('datalist [value=app-writers]')", "the policy suggestions");
         await tab.Type("Add to policies", "app-writers");
         await tab.Press("Enter");
         await tab.Type("Add to services", "not-registered-yet");
@@ -156,13 +156,13 @@ public sealed class AccessTests(Stage stage, GuardedStage guarded) : IClassFixtu
         await tab.Click("Access");
         await tab.Sees("Master Token");
         const string Lacks = "document.querySelector('main button:disabled')?.title";
-        await tab.Until($"{Lacks} === 'Your token lacks acl:write'", "a button that is off, with the reason");
+        await tab.Until($"{Lacks} === 'Your token lacks acl:write'", "a disabled button that names the missing permission");
         await tab.Click("Master Token");
         await tab.Sees("Copy secret");
-        await tab.Until("[...document.querySelectorAll('.actions button')].every(each => each.disabled)", "all of them off");
+        await tab.Until("[...document.querySelectorAll('.actions button')].every(each => each.disabled)", "all action buttons to be disabled");
         await tab.Click("Keys");
         await tab.Click("motd");
-        await tab.Until($"{Lacks} === 'Your token lacks key:write on \"motd\"'", "the reason");
+        await tab.Until($"{Lacks} === 'Your token lacks key:write on \"motd\"'", "a disabled button that names the missing permission");
         await tab.Sees("Hello");
         await tab.Click("Services");
         await tab.Sees("Your token cannot read these");

@@ -131,12 +131,12 @@ public sealed class AddressTests(Stage stage)
         await tab.Press("Escape");
         await tab.Press("Ctrl+k");
         await tab.Type("Go to", "motd");
-        await tab.Until("document.querySelector('#found [aria-selected=true] .name')?.innerText === 'motd'", "the key");
+        await tab.Until("document.querySelector('#found [aria-selected=true] .name')?.innerText === 'motd'", "the key to be selected in the search results");
         await tab.Press("Enter");
         await tab.Sees("Hello");
         await tab.Press("?");
         await tab.Sees("Go to a service, node or key");
         await tab.Press("Escape");
-        await tab.Until("!document.querySelector('dialog')", "the end of the dialog");
+        await tab.Until("!document.querySelector('dialog')", "the dialog to close");
     }
 }

@@ -39,9 +39,9 @@ internal sealed class Chromium : IAsyncDisposable
         var output = new ProcessOutput(process);
         try
         {
-            await Until.True(() => output.Contains(Announcement) || process.HasExited, "the browser", TimeSpan.FromMinutes(2));
+            await Until.True(() => output.Contains(Announcement) || process.HasExited, "the browser to start", TimeSpan.FromMinutes(2));
             string line = output.Text.Split('\n').FirstOrDefault(static line => line.StartsWith(Announcement, StringComparison.Ordinal))
-                ?? throw new InvalidOperationException($"The browser ended.\n{output.Text}");
+                ?? throw new InvalidOperationException($"The browser exited during startup.\n{output.Text}");
             return new Chromium(process, await DevTools.ConnectAsync(new Uri(line[Announcement.Length..].Trim())));
         }
         catch

@@ -77,7 +77,7 @@ internal sealed class DevTools : IAsyncDisposable
             // The browser exited, or the tests are finished.
         }
 
-        foreach (TaskCompletionSource<JsonNode> answer in _pending.Values) answer.TrySetException(new IOException("The browser is gone."));
+        foreach (TaskCompletionSource<JsonNode> answer in _pending.Values) answer.TrySetException(new IOException("The DevTools connection was closed."));
     }
 
     private void Take(JsonNode message)

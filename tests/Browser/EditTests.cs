@@ -172,7 +172,7 @@ public sealed class EditTests(Stage stage)
         // Detect the late response by hooking atob: values are decoded as they arrive.
         await tab.Run("{ const decode = atob; atob = text => { window.arrived ||= decode(text) !== 'third'; return decode(text); }; }");
         free.SetResult();
-        await tab.Until("window.arrived", "the late answer");
+        await tab.Until("window.arrived", "the delayed response");
         Assert.Equal("third", await tab.Ask<string>("document.querySelector('code-text').text"));
     }
 

@@ -24,7 +24,7 @@ public sealed class GuardedStage : IAsyncLifetime
             Config = $$$"""{"connect":{"enabled":true},"ui_config":{"enabled":true},"acl":{"enabled":true,"default_policy":"deny","tokens":{"master":"{{{Master}}}"} } }""",
         });
         // The server creates the master token after it gains leadership.
-        await Until.True(async () => (await Agent.Api.Get($"/v1/acl/token/self?token={Master}")).Status == 200, "the token of the configuration");
+        await Until.True(async () => (await Agent.Api.Get($"/v1/acl/token/self?token={Master}")).Status == 200, "the master token to be created");
         await PutAsync("kv/motd", "Hello");
         await PutAsync("acl/policy", """{"Name":"readers","Rules":"acl = \"read\"\nkey_prefix \"\" { policy = \"read\" }"}""");
         Reader = (await PutAsync("acl/token", """{"Description":"reader","Policies":[{"Name":"readers"}]}""")).GetProperty("SecretID").GetString()!;

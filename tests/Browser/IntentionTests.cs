@@ -73,7 +73,7 @@ public sealed class IntentionTests(Stage stage)
         // Changes by other clients appear automatically, through a single blocking query.
         await stage.Intend("web", "cache", """{"Action":"deny"}""");
         await tab.Sees("denied");
-        await Until.True(() => tab.Waiting == 1, "one waiting request");
+        await Until.True(() => tab.Waiting == 1, "exactly one blocking query");
         await tab.Click("Change");
         await tab.Sees("web may not call cache");
     }

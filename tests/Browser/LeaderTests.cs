@@ -11,12 +11,12 @@ public sealed class LeaderTests(Stage stage)
     {
         using Agent one = Server("s1"), two = Server("s2", $"-retry-join={one.LanAddress}"), three = Server("s3", $"-retry-join={one.LanAddress}");
         await Task.WhenAll(one.WaitForLeader(), two.WaitForLeader(), three.WaitForLeader());
-        await Until.True(async () => (await one.Api.Put("/v1/kv/motd", "Hello")).Status == 200, "a write");
-        await Until.True(async () => (await one.Api.Get("/v1/kv/motd?stale")).Status == 200, "its copy");
+        await Until.True(async () => (await one.Api.Put("/v1/kv/motd", "Hello")).Status == 200, "a successful write");
+        await Until.True(async () => (await one.Api.Get("/v1/kv/motd?stale")).Status == 200, "the write to be applied on s1");
         await using Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = "status of 500";
         await Task.WhenAll(two.KillAsync(), three.KillAsync());
-        await Until.True(async () => (await one.Api.Get("/v1/status/leader")).Json.GetString() is "", "the end of the leader");
+        await Until.True(async () => (await one.Api.Get("/v1/status/leader")).Json.GetString() is "", "s1 to report no leader");
         await tab.GoAsync($"http://{one.HttpAddress}/ui/");
         await tab.Sees("The cluster has no leader: writes are unavailable");
         await tab.Sees("Raft state on s1");

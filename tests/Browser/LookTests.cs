@@ -87,7 +87,7 @@ public sealed class LookTests(Stage stage)
     {
         await using Tab tab = await stage.OpenAsync("dc1/kv/motd/edit");
         await tab.Resize(320, 700);
-        await tab.Until("innerWidth === 320 && document.querySelector('.dc')?.checkVisibility()", "the datacenter");
+        await tab.Until("innerWidth === 320 && document.querySelector('.dc')?.checkVisibility()", "the datacenter name to be visible");
         Assert.Empty(await tab.Ask<string[]>("[...document.querySelectorAll('.item')].filter(each => each.getBoundingClientRect().right > 320).map(each => each.innerText)"));
     }
 

@@ -33,8 +33,8 @@ public sealed class Stage : IAsyncLifetime
         // A new leader needs a moment before intentions are writable and autopilot reports healthy.
         await Until.True(
             async () => (await Agent.Api.Put("/v1/connect/intentions/exact?source=web&destination=db", """{"Action":"allow","Description":"orders"}""")).Status == 200,
-            "intentions that can be written");
-        await Until.True(async () => (await Agent.Api.Get("/v1/operator/autopilot/health")).Status == 200, "a healthy server");
+            "intentions to become writable");
+        await Until.True(async () => (await Agent.Api.Get("/v1/operator/autopilot/health")).Status == 200, "autopilot to report healthy");
         await Keys(("config/db", "{\n  \"host\": \"a\"\n}\n"), ("config/web/port", "80"), ("motd", "Hello"), ("config/markup", Markup));
     }
 

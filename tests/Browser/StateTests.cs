@@ -85,7 +85,7 @@ public sealed class StateTests(Stage stage)
             await tab.Sees(text);
             await tab.Sees("what you see may be out of date");
             await tab.Sees("Hello");
-            await tab.Until("[...document.querySelectorAll('.value button')].filter(each => ['Edit', 'Delete'].includes(each.innerText)).every(each => each.disabled)", "buttons that are off");
+            await tab.Until("[...document.querySelectorAll('.value button')].filter(each => ['Edit', 'Delete'].includes(each.innerText)).every(each => each.disabled)", "Edit and Delete to be disabled");
             proxy.Answer = static _ => null;
             await tab.Sees("Live");
             await tab.SeesNot("out of date");
@@ -195,7 +195,7 @@ public sealed class StateTests(Stage stage)
         await tab.Type("Find keys", "needle");
         await tab.Click("Search subfolders");
         await tab.Sees("deeper/needle");
-        await tab.Until("document.activeElement.type === 'search'", "the focus in the field");
+        await tab.Until("document.activeElement.type === 'search'", "the search field to have focus");
         await tab.Choose("Search scope", "");
         await tab.Sees("No name matches");
     }
@@ -211,11 +211,11 @@ public sealed class StateTests(Stage stage)
                 tabs.Add(await Tab.OpenAsync(stage.Browser.Tools));
                 await tabs[i].GoAsync(stage.Root + "dc1/services?filter=seven");
                 if (i > 0) continue;
-                await Until.True(() => tabs[0].Waiting == 1, "one waiting request");
+                await Until.True(() => tabs[0].Waiting == 1, "exactly one blocking query");
                 await tabs[0].Run("Object.defineProperty(document, 'hidden', { value: true, configurable: true }); document.dispatchEvent(new Event('visibilitychange'))");
-                await Until.True(() => tabs[0].Waiting == 0, "its end");
+                await Until.True(() => tabs[0].Waiting == 0, "the hidden tab to cancel its blocking query");
                 await tabs[0].Run("delete document.hidden; document.dispatchEvent(new Event('visibilitychange'))");
-                await Until.True(() => tabs[0].Waiting == 1, "the next");
+                await Until.True(() => tabs[0].Waiting == 1, "the blocking query to resume");
             }
 
             foreach (Tab tab in tabs) await tab.Sees("No service matches");

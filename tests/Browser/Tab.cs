@@ -102,10 +102,10 @@ internal sealed class Tab : IAsyncDisposable
     /// <summary>Waits until the page shows the text. Non-breaking spaces match regular spaces.</summary>
     public Task Sees(string text) => Until(IsSeen(text), text);
 
-    public Task SeesNot(string text) => Until($"!{IsSeen(text)}", $"the end of {text}");
+    public Task SeesNot(string text) => Until($"!{IsSeen(text)}", $"\"{text}\" to disappear");
 
     /// <summary>Clicks the button, link or other control with the given text, using mouse events at its position.</summary>
-    public Task Click(string text) => Until(() => TryClick(JsonSerializer.Serialize(text)), $"something called {text} to click on");
+    public Task Click(string text) => Until(() => TryClick(JsonSerializer.Serialize(text)), $"a clickable element named \"{text}\"");
 
     /// <summary>The layout may shift between locating and clicking. A click that would hit another element is suppressed.</summary>
     private async Task<bool> TryClick(string name)
@@ -148,7 +148,7 @@ internal sealed class Tab : IAsyncDisposable
     {
         string name = JsonSerializer.Serialize(label);
         string field = $"[...document.querySelectorAll('input, textarea')].findLast(each => (each.ariaLabel ?? each.name) === {name})";
-        await Until($"(field => field && (field.focus(), field.select(), document.activeElement === field))({field})", $"the field {label}");
+        await Until($"(field => field && (field.focus(), field.select(), document.activeElement === field))({field})", $"the field \"{label}\"");
         await Send("Input.insertText", new() { ["text"] = text });
     }
 
@@ -191,7 +191,7 @@ internal sealed class Tab : IAsyncDisposable
         // A tab that is still closing would share its token with the next test and hold a connection.
         await Deadline.True(
             async () => (await _tools.SendAsync("Target.getTargets"))["targetInfos"]!.AsArray().All(each => (string?)each!["targetId"] != _target),
-            "the end of the tab");
+            "the tab to close");
         Assert.True(errors.Length == 0, string.Join('\n', errors));
     }
 

@@ -19,8 +19,8 @@ public sealed class TrafficTests(Stage stage)
         using Agent agent = await StartAsync(prometheus, """ "metrics_provider":"prometheus" """);
         await using Tab tab = await OpenAsync(agent);
         await tab.Sees("Connections 1.23K/s");
-        await tab.Until("[...document.querySelectorAll('.topology li')].some(row => /db.*Requests 7/s.test(row.innerText))", "the figures of db");
-        await tab.Until("document.querySelector('.traffic line-plot .line')?.getAttribute('d').includes('L')", "a line");
+        await tab.Until("[...document.querySelectorAll('.topology li')].some(row => /db.*Requests 7/s.test(row.innerText))", "the metrics for db");
+        await tab.Until("document.querySelector('.traffic line-plot .line')?.getAttribute('d').includes('L')", "a line in the traffic chart");
         await tab.Sees("In 1.23 kbit/s");
         await LookTests.CheckAsync(tab, "traffic");
         Assert.All(_asked, static query => Assert.Contains("_service=\"web\"", query, StringComparison.Ordinal));
@@ -46,7 +46,7 @@ public sealed class TrafficTests(Stage stage)
         };
         string script = Path.Combine(stage.Agent.Folder, "provider.js");
         await File.WriteAllTextAsync(script, $$"""
-            // </script> <!-- with line ends of Windows
+            // </script> <!-- with Windows line endings
             const tried = async attempt => { try { await attempt(); return 'reached'; } catch { return 'refused'; } };
             window.consul.registerMetricsProvider('own', {
               init(options) { this.options = options; },
@@ -98,7 +98,7 @@ public sealed class TrafficTests(Stage stage)
 
     private async Task<Tab> OpenAsync(Agent agent, string? expected = null)
     {
-        await Until.True(async () => (await agent.Api.Get("/v1/catalog/service/web-sidecar-proxy")).Json.GetArrayLength() == 1, "web in the catalog");
+        await Until.True(async () => (await agent.Api.Get("/v1/catalog/service/web-sidecar-proxy")).Json.GetArrayLength() == 1, "web's sidecar proxy in the catalog");
         Tab tab = await Tab.OpenAsync(stage.Browser.Tools);
         tab.Expected = expected;
         await tab.GoAsync(TopologyOf(agent));
