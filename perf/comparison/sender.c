@@ -1,5 +1,5 @@
-// What the machine asks for waking a watch: a server that keeps every request with an index, and at each PUT sends one prepared answer
-// to all of them. Usage: sender HOST PORT BODY_BYTES. A request has to arrive in one piece.
+// Baseline for the cost of waking blocking queries: parks every request that has an index, and on each PUT sends all of them the same
+// prebuilt response. Usage: sender HOST PORT BODY_BYTES. Each request must arrive in a single read.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <err.h>

@@ -1,4 +1,4 @@
-"""The programs that are compared, each on addresses of the loopback interface and in a folder of its own."""
+"""The servers under comparison. Each has its own loopback address and temporary directory."""
 import contextlib, itertools, json, os, pathlib, signal, subprocess, sys, tempfile, time, urllib.request
 
 INSTANCES = 100
@@ -36,7 +36,7 @@ class Process(contextlib.AbstractContextManager):
             return answer.read()
 
     def cpu(self):
-        """Seconds, user and system, by the kernel's clock for the process."""
+        """Returns user plus system CPU time in seconds, from the kernel's per-process clock."""
         return time.clock_gettime(~self.pid << 3 | 2)
 
     def megabytes(self, kind="VmRSS"):
@@ -58,7 +58,7 @@ class Agent(Process):
                    f"-client={self.host}", f"-config-file={settings}", "-log-level=ERROR", *flags)
 
     def fill(self):
-        """Some services with one instance each, and one with many."""
+        """Registers many services with one instance each, and one service with many instances."""
         for number in range(INSTANCES):
             for service in ("web", f"service-{number}"):
                 self.call("/v1/catalog/register", {
@@ -69,7 +69,7 @@ class Agent(Process):
 
 @contextlib.contextmanager
 def cluster(program, size):
-    """Gives the servers, the leader first."""
+    """Starts a cluster and yields its servers, leader first."""
     with contextlib.ExitStack() as stack:
         servers = []
         for _ in range(size):
@@ -82,7 +82,7 @@ def cluster(program, size):
 
 
 class Nginx(Process):
-    """Answers a constant as long as the answer with a key: what the machine asks for HTTP alone."""
+    """Baseline for the cost of HTTP alone: returns a constant body of the same size as a KV response."""
 
     def __init__(self):
         super().__init__()
@@ -93,7 +93,7 @@ class Nginx(Process):
 
 
 class Sender(Process):
-    """Sends every watch the same prepared answer, as long as the one with a key: what the machine asks for waking alone."""
+    """Baseline for the cost of waking blocking queries: sends each the same prebuilt response, of the same size as a KV response."""
 
     def __init__(self):
         super().__init__()

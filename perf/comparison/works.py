@@ -1,4 +1,4 @@
-"""What is measured. Each section takes the options and the programs, ours first, and yields the rows of its table, the head first."""
+"""The workloads. Each section takes the options and the binaries (Consul.Fast first), and yields its table's header and rows."""
 import concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
 from .servers import Agent, Etcd, Nginx, Sender, cluster, until
 
@@ -7,7 +7,7 @@ OURS = pathlib.Path(os.environ.get("CONSUL_FAST_BINARY", ROOT / "artifacts/publi
 CPU = "ServerCpuMicrosecondsPerRequest"
 KEY = "/v1/kv/key"
 WAKE = "wake and answer one of 5 000 blocking queries"
-# For each size of the cluster: the work, the server that is asked (0 leads), and the flags of bench.
+# By cluster size: the workload name, the index of the target server (0 is the leader), and the flags for `bench`.
 REQUESTS = {
     1: [("read a key", 0, ["-work=get"]),
         ("write a key of 512 bytes", 0, ["-work=put"]),
@@ -32,7 +32,7 @@ def project(name, *flags):
 
 
 def number(pattern, text):
-    """The number that stands where the pattern has #."""
+    """Returns the number that matches the # placeholder in the pattern."""
     return float(re.search(pattern.replace("#", r"\s*(-?[\d.]+)"), text)[1])
 
 
@@ -46,7 +46,7 @@ def watch(server, changes):
 
 
 def wake(server):
-    """A result like those of bench."""
+    """Measures waking blocking queries, and returns the result in the format of `bench`."""
     text = watch(server, 5)
     return {CPU: number("# µs of them", text), "LatencyMicroseconds": {"P99": number("p99 #", text)}}
 
@@ -56,7 +56,7 @@ def latency(result, share):
 
 
 def in_turn(options, *measures):
-    """The results of each round, by their ratio of CPU times: only what ran within the same seconds can be compared."""
+    """Returns each round's results, sorted by CPU time ratio. Only measurements taken within seconds of each other are comparable."""
     rounds = [[measure() for measure in measures] for _ in range(options.rounds)]
     return sorted(rounds, key=lambda results: results[0][CPU] / (results[1][CPU] if len(results) > 1 else 1))
 
@@ -122,7 +122,7 @@ def others(options, programs):
 
 
 def side_by_side(measure):
-    """Makes a section of what yields pairs of a name and a figure for one program."""
+    """Turns a function that yields (name, value) pairs for one binary into a section with one column per binary."""
     def section(options, programs):
         yield ["", "Consul.Fast", "Consul"]
         columns = [dict(measure(options, program)) for program in programs]
@@ -134,7 +134,7 @@ def side_by_side(measure):
 @side_by_side
 def waiting(options, program):
     with cluster(program, 1) as (server,):
-        # Ours trims its heap a second after its start, which must not count for the queries.
+        # Consul.Fast trims its heap one second after startup, which must not affect the per-query measurement.
         time.sleep(2)
         each = number("# bytes per connection", watch(server, 1))
         yield "memory for each of 5 000 blocking queries, with its connection", f"{each / 1000:.1f} KB"
@@ -196,7 +196,7 @@ def page(options, program):
 
 
 def while_saving(server, pause, *measures):
-    """Runs the measures at once, while one snapshot after the other is saved."""
+    """Runs the measurements concurrently while saving snapshots repeatedly."""
     with concurrent.futures.ThreadPoolExecutor() as pool:
         running = [pool.submit(measure) for measure in measures]
         while concurrent.futures.wait(running, pause).not_done:
@@ -225,7 +225,7 @@ def snapshots(options, program):
 
 
 def stolen():
-    """Seconds for which the host of a virtual machine has kept its cores from it."""
+    """Returns the CPU steal time in seconds."""
     return int(pathlib.Path("/proc/stat").read_text().split()[8]) / os.sysconf("SC_CLK_TCK")
 
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""Draws the measurements of the gossip simulator and prints their tables.
+"""Plots the gossip simulator's measurements and prints them as tables.
 
     gossip.py measurements.csv plot.png
 
-Needs nothing but matplotlib (Debian: python3-matplotlib). The tables come as Markdown, medians over the seeds.
+Requires only matplotlib (Debian: python3-matplotlib). The tables are Markdown and show medians across seeds.
 """
 import csv
 import math
@@ -13,7 +13,7 @@ import sys
 import matplotlib
 
 matplotlib.use("Agg")
-import matplotlib.pyplot as plt  # noqa: E402  (the backend comes first)
+import matplotlib.pyplot as plt  # noqa: E402  (the backend must be selected first)
 
 PROBE_INTERVAL_S = 1.0
 SUSPICION_MULT = 4
@@ -24,25 +24,26 @@ MARKERS = {100: "o", 1000: "s", 10000: "^"}
 
 
 def suspicion_min(n):
-    """Shortest suspicion of a pool of n; the factor is cut to three decimals."""
+    """Minimum suspicion timeout in a pool of n members. The scale factor is truncated to three decimals."""
     return SUSPICION_MULT * int(max(1.0, math.log10(n)) * 1000) / 1000 * PROBE_INTERVAL_S
 
 
 def detection(n):
-    """First declaration, median: probes of a member come at random, one per interval on average, each takes one interval
-    to fail, and then the suspicion runs out."""
+    """Median time until a failed member is first declared dead. A member is probed at random, once per interval on average;
+    a probe takes one interval to fail, and then the suspicion timeout must expire."""
     return (math.log(2) + 1) * PROBE_INTERVAL_S + suspicion_min(n)
 
 
 def spread(n, share):
-    """Logistic growth at GOSSIP_NODES copies per interval and teller; for everybody, until less than one is left out."""
+    """Time for an update to reach a share of the pool: logistic growth at GOSSIP_NODES messages per interval and informed
+    member. The whole pool counts as reached when fewer than one member is expected to remain."""
     rate = GOSSIP_NODES / GOSSIP_INTERVAL_S
     odds = n - 1 if share >= 1 else share / (1 - share)
     return (math.log(n - 1) + math.log(odds)) / rate
 
 
 def exchange_interval(n):
-    """Pause between a node's state exchanges."""
+    """Interval between a node's push/pull state exchanges."""
     return 30.0 * (1 if n <= 32 else math.ceil(math.log2(n) - 5) + 1)
 
 
@@ -74,7 +75,7 @@ class Table:
         return sizes, [self.median(n, slow, lifeguard, column) for n in sizes]
 
     def false_share(self, n, slow, lifeguard):
-        """Percent of the members that were well and were declared failed all the same."""
+        """Percentage of healthy members that were wrongly declared failed."""
         well = n - round(n * slow / 100)
         return 100 * self.median(n, slow, lifeguard, "false_healthy_members") / well
 
@@ -87,7 +88,7 @@ def draw(table, path):
     draw_bytes(axes[1][1], table)
     figure.suptitle("Gossip pools in simulation, Consul's LAN settings")
     figure.tight_layout()
-    # Nothing in the file but the picture: the same measurements give the same bytes.
+    # Omit metadata, so that the same measurements produce an identical file.
     figure.savefig(path, dpi=100, metadata={"Software": None})
 
 
