@@ -49,11 +49,12 @@ class Process(contextlib.AbstractContextManager):
 
 
 class Agent(Process):
-    def __init__(self, program, *flags):
+    def __init__(self, program, *flags, raft_multiplier=2):
         super().__init__()
         limits = {"http_max_conns_per_client": 15000, "rpc_max_conns_per_client": 15000}
         settings = self.folder / "settings.json"
-        settings.write_text(json.dumps({"disable_update_check": True, "limits": limits, "performance": {"raft_multiplier": 2}}))
+        performance = {"raft_multiplier": raft_multiplier}
+        settings.write_text(json.dumps({"disable_update_check": True, "limits": limits, "performance": performance}))
         self.start(program, "agent", f"-node={self.host.replace('.', '-')}", f"-data-dir={self.folder}/data", f"-bind={self.host}",
                    f"-client={self.host}", f"-config-file={settings}", "-log-level=ERROR", *flags)
 
@@ -68,13 +69,14 @@ class Agent(Process):
 
 
 @contextlib.contextmanager
-def cluster(program, size):
+def cluster(program, size, **settings):
     """Starts a cluster and yields its servers, leader first."""
     with contextlib.ExitStack() as stack:
         servers = []
         for _ in range(size):
             joins = [f"-retry-join={server.host}" for server in servers]
-            servers.append(stack.enter_context(Agent(program, "-server", f"-bootstrap-expect={size}", "-retry-interval=1s", *joins)))
+            flags = ["-server", f"-bootstrap-expect={size}", "-retry-interval=1s", *joins]
+            servers.append(stack.enter_context(Agent(program, *flags, **settings)))
         for server in servers:
             until(f"the server on {server.host}", lambda: server.call("/v1/kv/ready", b"yes"))
         leader = json.loads(servers[0].call("/v1/status/leader")).split(":")[0]

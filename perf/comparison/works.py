@@ -1,12 +1,12 @@
 """The workloads. Each section takes the options and the binaries (Consul.Fast first), and yields its table's header and rows."""
-import concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
+import base64, concurrent.futures, contextlib, json, os, pathlib, re, shutil, statistics, struct, subprocess, sys, tempfile, time
 from .servers import Agent, Etcd, Nginx, Sender, cluster, until
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 OURS = pathlib.Path(os.environ.get("CONSUL_FAST_BINARY", ROOT / "artifacts/publish/consul-fast"))
 CPU = "ServerCpuMicrosecondsPerRequest"
 KEY = "/v1/kv/key"
-WAKE = "wake and answer one of 5 000 blocking queries"
+WAKE = "wake and respond to one of 5 000 blocking queries"
 # By cluster size: the workload name, the index of the target server (0 is the leader), and the flags for `bench`.
 REQUESTS = {
     1: [("read a key", 0, ["-work=get"]),
@@ -143,11 +143,11 @@ def waiting(options, program):
             with Agent(program) as client:
                 until("the client agent", lambda: client.call("/v1/agent/members"), pause=0.002)
                 starts.append(time.monotonic() - client.begin)
-        yield "a client agent, from its start to the first answer", f"{statistics.median(starts) * 1000:.0f} ms"
+        yield "a client agent, from its start to the first response", f"{statistics.median(starts) * 1000:.0f} ms"
         with Agent(program, f"-join={server.host}") as client:
             time.sleep(20)
             sizes = [time.sleep(1) or (client.megabytes(), client.megabytes("RssAnon")) for _ in range(40)]
-            yield ("its memory at rest, the median of seconds 20 to 60; without pages of files",
+            yield ("its idle memory, the median of seconds 20 to 60; anonymous only",
                    "; ".join(f"{statistics.median(each):.1f} MB" for each in zip(*sizes)))
 
 
@@ -189,7 +189,7 @@ def page(options, program):
             first[form].append(cost(server, [0], form))
             if len(first[""]) == 3:
                 later = cost(server, range(1, 21)), cost(client, range(21, 41))
-    yield "10 000 services: CPU for a server's first list, as the page asks for it", f"{min(first['?summary']):.0f} ms"
+    yield "10 000 services: CPU for a server's first list, as the web UI requests it", f"{min(first['?summary']):.0f} ms"
     yield "its first list in full", f"{min(first['']):.0f} ms"
     yield "in full after each change", f"{later[0]:.0f} ms"
     yield "the same at a client agent, with its server", f"{later[1]:.0f} ms"
@@ -238,8 +238,35 @@ def pauses(options, programs):
         results = while_saving(servers[0], 10, *[lambda flags=flags: bench(servers, 60 * options.minutes, *flags) for flags in works.values()])
     for work, result in zip(works, results):
         yield [work, *[latency(result, share) for share in ("P99", "P99.9", "Max")]]
-    yield [f"the machine's host kept its cores for {stolen() - before:.1f} s meanwhile"]
+    yield [f"CPU steal time during the run: {stolen() - before:.1f} s"]
+
+
+def gc(options, programs):
+    """Rewrites a million keys on three servers with the shortest Raft timeouts, while reading from the leader's own state."""
+    keys, batch, value = 1_000_000, 64, base64.b64encode(bytes(100)).decode()
+
+    def term():
+        return int(json.loads(leader.call("/v1/agent/self"))["Stats"]["raft"]["term"])
+
+    def write(first):
+        # A stride that is coprime with the number of keys scatters each transaction over the whole tree.
+        names = (f"key/{number * 7919 % keys:07}" for number in range(first, first + batch))
+        body = json.dumps([{"KV": {"Verb": "set", "Key": name, "Value": value}} for name in names]).encode()
+        until("a transaction", lambda: leader.call("/v1/txn", body))
+
+    yield [f"{options.minutes / 5:g} min, three servers, a million keys", "Consul.Fast"]
+    with cluster(programs[0], 3, raft_multiplier=1) as (leader, *_), concurrent.futures.ThreadPoolExecutor(3) as pool:
+        before = term()
+        list(pool.map(write, range(0, keys, batch)))
+        reading = pool.submit(bench, [leader], 12 * options.minutes, "-work=path", "-path=/v1/kv/ready?stale", "-rate=1000")
+        written = 0
+        while not reading.done():
+            write(written)
+            written += batch
+        yield ["keys rewritten", f"{written:,}".replace(",", " ")]
+        yield ["1 000 reads a second at the leader: p99; longest", f"{latency(reading.result(), 'P99')}; {latency(reading.result(), 'Max')}"]
+        yield ["elections, including those during the initial load", str(term() - before)]
 
 
 SECTIONS = {"requests": requests, "others": others, "waiting": waiting, "clients": clients, "page": page,
-            "snapshots": snapshots, "pauses": pauses}
+            "snapshots": snapshots, "pauses": pauses, "gc": gc}

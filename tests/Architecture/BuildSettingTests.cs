@@ -32,6 +32,13 @@ public sealed class BuildSettingTests
             select $"{path}: sets {element.Name.LocalName}");
     }
 
+    /// <summary>Linker arguments can reach the runtime's private symbols, which any SDK patch may change.</summary>
+    [Fact]
+    public void No_build_file_passes_arguments_to_the_linker() => Offences.None(
+        from path in Repository.Files("*.csproj").Concat(Repository.Files("*.props"))
+        where XDocument.Parse(Repository.Read(path)).Descendants("LinkerArg").Any()
+        select path);
+
     [Fact]
     public void The_daemon_is_published_with_the_native_settings() =>
         Assert.Contains("nativeaot.props", Repository.Read("src/Daemon/Consul.Fast.Daemon.csproj"), StringComparison.Ordinal);
