@@ -6,8 +6,8 @@ namespace Consul.Fast.Daemon.Config;
 
 /// <summary>
 /// The agent's runtime configuration, with all sources merged, defaults applied, derived values computed and everything validated.
-/// Immutable; a reload builds a new instance. The sections default to Consul's values, so tests can use <c>new AgentConfig()</c> and set a
-/// few properties.
+/// Immutable; a reload builds a new instance. The sections take their initial values from the key table, so tests can use
+/// <c>new AgentConfig()</c> and set a few properties.
 /// </summary>
 internal sealed record AgentConfig
 {

@@ -18,24 +18,24 @@ internal sealed class AclBuilder(ConfigReader reader)
 
     public AclConfig Build() => new()
     {
-        Enabled = reader.Flag("acl.enabled", reader.Text("acl_datacenter").Length > 0),
-        DefaultPolicy = reader.FirstText("allow", "acl.default_policy", "acl_default_policy"),
-        DownPolicy = reader.FirstText("extend-cache", "acl.down_policy", "acl_down_policy"),
-        TokenTtl = reader.Duration(reader.Has("acl.token_ttl") ? "acl.token_ttl" : "acl_ttl", TimeSpan.FromSeconds(30)),
-        PolicyTtl = reader.Duration("acl.policy_ttl", TimeSpan.FromSeconds(30)),
-        RoleTtl = reader.Duration("acl.role_ttl"),
-        EnableKeyListPolicy = reader.Flag("acl.enable_key_list_policy", reader.Flag("acl_enable_key_list_policy")),
+        Enabled = reader.Flag("acl.enabled") || (!reader.Has("acl.enabled") && reader.Has("acl_datacenter")),
+        DefaultPolicy = reader.Text(reader.Choose("acl.default_policy", "acl_default_policy")),
+        DownPolicy = reader.Text(reader.Choose("acl.down_policy", "acl_down_policy")),
+        TokenTtl = reader.Duration(reader.Choose("acl.token_ttl", "acl_ttl")),
+        PolicyTtl = reader.Duration("acl.policy_ttl"),
+        RoleTtl = reader.Explicit.Duration("acl.role_ttl"),
+        EnableKeyListPolicy = reader.Flag(reader.Choose("acl.enable_key_list_policy", "acl_enable_key_list_policy")),
         EnableTokenPersistence = reader.Flag("acl.enable_token_persistence"),
-        EnableTokenReplication = reader.Flag("acl.enable_token_replication", reader.Flag("enable_acl_replication")),
+        EnableTokenReplication = reader.Flag(reader.Choose("acl.enable_token_replication", "enable_acl_replication")),
         Tokens = new AclTokens
         {
-            Agent = reader.FirstText("", "acl.tokens.agent", "acl_agent_token"),
-            AgentMaster = reader.FirstText("", "acl.tokens.agent_master", "acl_agent_master_token"),
+            Agent = reader.Text(reader.Choose("acl.tokens.agent", "acl_agent_token")),
+            AgentMaster = reader.Text(reader.Choose("acl.tokens.agent_master", "acl_agent_master_token")),
             Dns = reader.Text("acl.tokens.dns"),
             FileRegistration = reader.Text("acl.tokens.config_file_service_registration"),
-            Default = reader.FirstText("", "acl.tokens.default", "acl_token"),
-            Master = reader.FirstText("", "acl.tokens.master", "acl_master_token"),
-            Replication = reader.FirstText("", "acl.tokens.replication", "acl_replication_token"),
+            Default = reader.Text(reader.Choose("acl.tokens.default", "acl_token")),
+            Master = reader.Text(reader.Choose("acl.tokens.master", "acl_master_token")),
+            Replication = reader.Text(reader.Choose("acl.tokens.replication", "acl_replication_token")),
         },
     };
 }

@@ -7,7 +7,7 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>Derives all addresses and ports from the configuration.</summary>
-internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces interfaces, bool devMode)
+internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces interfaces)
 {
     private const string AnyRefused = "cannot be 0.0.0.0, :: or [::]";
 
@@ -17,19 +17,19 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
     {
         var ports = new PortConfig
         {
-            Dns = reader.Port("ports.dns", 8600),
-            Http = reader.Port("ports.http", 8500),
-            Https = reader.Port("ports.https", -1),
-            Grpc = reader.Port("ports.grpc", devMode ? 8502 : -1),
-            SerfLan = reader.Port("ports.serf_lan", 8301),
-            SerfWan = reader.Port("ports.serf_wan", 8302),
-            Server = reader.Port("ports.server", 8300),
-            SidecarMin = Range("ports.sidecar_min_port", 21000),
-            SidecarMax = Range("ports.sidecar_max_port", 21255),
-            ExposeMin = Range("ports.expose_min_port", 21500),
-            ExposeMax = Range("ports.expose_max_port", 21755),
+            Dns = reader.Port("ports.dns"),
+            Http = reader.Port("ports.http"),
+            Https = reader.Port("ports.https"),
+            Grpc = reader.Port("ports.grpc"),
+            SerfLan = reader.Port("ports.serf_lan"),
+            SerfWan = reader.Port("ports.serf_wan"),
+            Server = reader.Port("ports.server"),
+            SidecarMin = Range("ports.sidecar_min_port"),
+            SidecarMax = Range("ports.sidecar_max_port"),
+            ExposeMin = Range("ports.expose_min_port"),
+            ExposeMax = Range("ports.expose_max_port"),
         };
-        CheckRange("proxy", Range("ports.proxy_min_port", 20000), Range("ports.proxy_max_port", 20255));
+        CheckRange("proxy", Range("ports.proxy_min_port"), Range("ports.proxy_max_port"));
         CheckRange("sidecar", ports.SidecarMin, ports.SidecarMax);
         CheckRange("expose", ports.ExposeMin, ports.ExposeMax);
         if (ports.SerfLan < 0) throw new ConfigException("ports.serf_lan cannot be disabled");
@@ -67,7 +67,7 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
         };
     }
 
-    private int Range(string path, int value) => Math.Max(0, reader.Port(path, value));
+    private int Range(string path) => Math.Max(0, reader.Port(path));
 
     private static void CheckRange(string name, int min, int max)
     {
@@ -76,7 +76,7 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
 
     private IPAddress Bind()
     {
-        string text = reader.Text("bind_addr", devMode ? "127.0.0.1" : "0.0.0.0");
+        string text = reader.Text("bind_addr");
         int errors = reader.Errors.Count;
         string[] words = reader.Expand("bind_addr", text);
         // Report the template error, which is more useful than "cannot be empty".
@@ -100,8 +100,7 @@ internal sealed class AddressBuilder(ConfigReader reader, INetworkInterfaces int
 
     private IReadOnlyList<ListenAddress> Client()
     {
-        IReadOnlyList<ListenAddress> client = reader.Has("client_addr") ? _addresses.Many("client_addr", 0) ?? []
-            : [ListenAddress.Ip(IPAddress.Loopback, 0)];
+        IReadOnlyList<ListenAddress> client = _addresses.Many("client_addr", 0) ?? [];
         if (client.Any(static address => address.UnixPath is not null)) reader.Errors.Add("client_addr cannot be a unix socket");
         return [.. client.Where(static address => address.EndPoint is not null)];
     }

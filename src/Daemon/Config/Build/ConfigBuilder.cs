@@ -15,7 +15,7 @@ internal sealed class ConfigBuilder
     public ConfigBuilder(ConfigObject merged, bool devMode, ConfigEnvironment environment)
     {
         _merged = merged;
-        _reader = new ConfigReader(merged, environment);
+        _reader = new ConfigReader(merged, environment, devMode);
         _environment = environment;
         _devMode = devMode;
     }
@@ -23,13 +23,13 @@ internal sealed class ConfigBuilder
     public IReadOnlyList<string> Warnings => _reader.Warnings;
 
     /// <summary>Configured keys that have no effect because their feature is not implemented.</summary>
-    public IReadOnlyList<string> NotYetEffective => MissingParts.Find(_merged, _reader);
+    public IReadOnlyList<string> NotYetEffective => MissingParts.Find(_merged, _reader.Explicit);
 
     /// <param name="definitionsOnly">Whether only the service and check definitions will be used.</param>
     /// <exception cref="ConfigException">The first error found, or all invalid values in one message.</exception>
     public AgentConfig Build(bool definitionsOnly)
     {
-        var addressBuilder = new AddressBuilder(_reader, _environment.Interfaces, _devMode);
+        var addressBuilder = new AddressBuilder(_reader, _environment.Interfaces);
         PortConfig ports = addressBuilder.BuildPorts();
         AddressConfig addresses = addressBuilder.Build(ports);
         var sections = new SectionBuilder(_reader, _environment, _devMode);
@@ -55,7 +55,7 @@ internal sealed class ConfigBuilder
             Http = InterfaceSections.Http(_reader, addresses),
             Limits = InterfaceSections.Limits(_reader),
             Telemetry = InterfaceSections.Telemetry(_reader),
-            Ui = InterfaceSections.Ui(_reader, _devMode),
+            Ui = InterfaceSections.Ui(_reader),
             ServiceDefinitions = [.. Blocks("services").Select(DefinitionReader.ServiceDefinition)],
             CheckDefinitions = [.. Blocks("checks").Select(DefinitionReader.CheckType)],
             BootstrapEntries = BootstrapEntries.Read(_reader),
@@ -68,7 +68,7 @@ internal sealed class ConfigBuilder
         ConfigValidator.CheckRoles(config, _reader);
         if (!definitionsOnly) AutoConfigSection.Check(config, _reader.Warnings);
         if (!definitionsOnly) MissingGuards.Check(_reader);
-        ConfigWarnings.Add(config, _reader);
+        ConfigWarnings.Add(config, _reader.Explicit);
         return WithBootstrap(config);
     }
 

@@ -9,29 +9,38 @@ using Consul.Fast.Storage.Records;
 namespace Consul.Fast.Daemon.Config.Build;
 
 /// <summary>
-/// Typed access to the merged configuration. Malformed values are recorded as errors and read as their default, so that all errors are
-/// reported together.
+/// Typed access to the merged configuration. An unset key reads as its default from the key table. Malformed values are recorded as
+/// errors instead of thrown, so that all errors are reported together.
 /// </summary>
-internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment environment)
+internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment environment, bool devMode)
 {
     private const int MaxPort = 65535;
 
     /// <summary>The errors for invalid values found so far.</summary>
-    public List<string> Errors { get; } = [];
+    public List<string> Errors { get; private init; } = [];
 
-    public List<string> Warnings { get; } = [];
+    public List<string> Warnings { get; private init; } = [];
 
+    /// <summary>A view that ignores defaults: an unset key reads as empty, zero or false. It shares the errors and warnings.</summary>
+    public ConfigReader Explicit => new(merged, environment, devMode) { Errors = Errors, Warnings = Warnings, IgnoresDefaults = true };
+
+    private bool IgnoresDefaults { get; init; }
+
+    /// <summary>Returns whether a source sets the key.</summary>
     public bool Has(string path) => Raw(path) is not null;
 
-    public string Text(string path, string value = "") => Raw(path) as string ?? value;
+    /// <summary>Returns <paramref name="fallback"/> if only that key is set, and otherwise <paramref name="path"/>.</summary>
+    public string Choose(string path, string fallback) => !Has(path) && Has(fallback) ? fallback : path;
 
-    public bool Flag(string path, bool value = false) => Raw(path) as bool? ?? value;
+    public string Text(string path) => Value(path) as string ?? "";
 
-    public int Int(string path, int value = 0) => Raw(path) is long number ? (int)Math.Clamp(number, int.MinValue, int.MaxValue) : value;
+    public bool Flag(string path) => Value(path) is true;
 
-    public long Long(string path, long value = 0) => Raw(path) as long? ?? value;
+    public int Int(string path) => (int)Math.Clamp(Long(path), int.MinValue, int.MaxValue);
 
-    public double Float(string path, double value) => Raw(path) as double? ?? value;
+    public long Long(string path) => Value(path) as long? ?? 0;
+
+    public double Float(string path) => Value(path) as double? ?? 0;
 
     public ConfigObject? Object(string path) => Raw(path) as ConfigObject;
 
@@ -42,19 +51,7 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     public SortedMap<string> StringMap(string path) =>
         SortedMap<string>.Create((Object(path)?.Pairs ?? []).Select(static pair => KeyValuePair.Create(pair.Key, (string)pair.Value!)));
 
-    /// <summary>Returns the value of the first key that is set, or the default.</summary>
-    public string FirstText(string value, params ReadOnlySpan<string> paths)
-    {
-        foreach (string path in paths)
-        {
-            if (Raw(path) is string text) return text;
-        }
-
-        return value;
-    }
-
-    public TimeSpan Duration(string path, TimeSpan value = default) =>
-        Raw(path) is string text ? GoDuration.ToTimeSpan(DurationNs(path, text)) : value;
+    public TimeSpan Duration(string path) => Value(path) is string text ? GoDuration.ToTimeSpan(DurationNs(path, text)) : TimeSpan.Zero;
 
     /// <summary>Parses a duration into nanoseconds. Errors refer to it as <paramref name="name"/>.</summary>
     public long DurationNs(string name, string text)
@@ -68,13 +65,13 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     }
 
     /// <summary>Returns a port, or -1 if it is disabled.</summary>
-    public int Port(string path, int value)
+    public int Port(string path)
     {
-        long port = Long(path, value);
+        long port = Long(path);
         if (port <= 0) return -1;
         if (port <= MaxPort) return (int)port;
         Errors.Add($"{path}: invalid port: {port}");
-        return value;
+        return (int)(Default(path) as long? ?? -1);
     }
 
     /// <summary>
@@ -112,7 +109,7 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     /// </summary>
     public string[] Expand(string path, string text)
     {
-        bool reloadable = SchemaNode.Root.PathTo(path)[^1].Key.Reloadable;
+        bool reloadable = SchemaNode.Root.KeyAt(path).Reloadable;
         var template = new AddressTemplate(reloadable ? environment.CurrentInterfaces : environment.Interfaces);
         try
         {
@@ -132,6 +129,15 @@ internal sealed class ConfigReader(ConfigObject merged, ConfigEnvironment enviro
     /// <summary>Cloud auto-join settings are not evaluated: their credentials would become addresses or appear in an error.</summary>
     private static bool IsAddressTemplate(string text) =>
         text.IndexOf("{{", StringComparison.Ordinal) is >= 0 and int start && !Secrets.HasJoinSettings(text[..start]);
+
+    private object? Value(string path) => Raw(path) ?? (IgnoresDefaults ? null : Default(path));
+
+    private object? Default(string path)
+    {
+        ConfigKey key = SchemaNode.Root.KeyAt(path);
+        // Read the role only for keys that depend on it, because the "server" key has a default too.
+        return key.GetDefault(devMode, server: key.ServerDefault is not null && Flag("server"));
+    }
 
     private object? Raw(string path)
     {

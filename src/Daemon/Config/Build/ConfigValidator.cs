@@ -38,8 +38,8 @@ internal static class ConfigValidator
     public static void CheckRoles(AgentConfig config, ConfigReader reader)
     {
         bool server = config.Server.Enabled;
-        string provider = reader.Text("connect.ca_provider", "consul");
-        if (provider is not ("" or "consul" or "vault" or "aws-pca")) throw new ConfigException($"{provider} is not a valid CA provider");
+        string provider = reader.Text("connect.ca_provider");
+        if (provider is not ("consul" or "vault" or "aws-pca")) throw new ConfigException($"{provider} is not a valid CA provider");
         if (server && config.Connect.Enabled && provider is "vault" or "aws-pca")
             throw new ConfigException($"connect.ca_provider = {GoText.Quote(provider)} is not supported: only \"consul\" is");
         if (server && reader.Flag("auto_encrypt.tls")) throw new ConfigException("auto_encrypt.tls can only be used on a client.");

@@ -9,6 +9,7 @@ internal static class ConfigWarnings
     private const int MaxDnsLabel = 63;
     private const string DeploymentTable = "See https://www.consul.io/docs/internals/consensus.html#deployment-table";
 
+    /// <param name="reader">A reader that ignores defaults, because only explicit settings cause a warning.</param>
     public static void Add(AgentConfig config, ConfigReader reader)
     {
         List<string> warnings = reader.Warnings;

@@ -15,9 +15,9 @@ internal static class InterfaceSections
     {
         AllowWriteFrom = reader.Cidrs("http_config.allow_write_http_from", static faults => $"allow_write_http_from: {faults[0]}"),
         BlockEndpoints = reader.Strings("http_config.block_endpoints"),
-        MaxHeaderBytes = reader.Int("http_config.max_header_bytes"),
+        MaxHeaderBytes = reader.Explicit.Int("http_config.max_header_bytes"),
         ResponseHeaders = [.. reader.StringMap("http_config.response_headers")],
-        UseCache = reader.Flag("http_config.use_cache", true),
+        UseCache = reader.Flag("http_config.use_cache"),
         DiscoveryMaxStale = reader.Duration("discovery_max_stale"),
         DisableUnprintableCharFilter = reader.Flag("disable_http_unprintable_char_filter"),
         UnixSockets = new UnixSocketConfig
@@ -30,54 +30,54 @@ internal static class InterfaceSections
 
     public static DnsConfig Dns(ConfigReader reader) => new()
     {
-        Domain = WithDot(reader.Text("domain", "consul.")),
+        Domain = WithDot(reader.Text("domain")),
         AltDomain = WithDot(reader.Text("alt_domain")),
         Recursors = Recursors(reader),
         RecursorStrategy = Strategy(reader),
-        RecursorTimeout = reader.Duration("dns_config.recursor_timeout", TimeSpan.FromSeconds(2)),
-        AllowStale = reader.Flag("dns_config.allow_stale", true),
-        MaxStale = reader.Duration("dns_config.max_stale", TimeSpan.FromHours(87600)),
+        RecursorTimeout = reader.Duration("dns_config.recursor_timeout"),
+        AllowStale = reader.Flag("dns_config.allow_stale"),
+        MaxStale = reader.Duration("dns_config.max_stale"),
         NodeTtl = reader.Duration("dns_config.node_ttl"),
         ServiceTtl = SortedMap<TimeSpan>.Create(reader.StringMap("dns_config.service_ttl").Select(pair => KeyValuePair.Create(
             pair.Key, GoDuration.ToTimeSpan(reader.DurationNs($"dns_config.service_ttl[\"{pair.Key}\"]", pair.Value))))),
         OnlyPassing = reader.Flag("dns_config.only_passing"),
         EnableTruncate = reader.Flag("dns_config.enable_truncate"),
         DisableCompression = reader.Flag("dns_config.disable_compression"),
-        EnableAdditionalNodeMetaTxt = reader.Flag("dns_config.enable_additional_node_meta_txt", true),
-        UdpAnswerLimit = reader.Int("dns_config.udp_answer_limit", 3),
+        EnableAdditionalNodeMetaTxt = reader.Flag("dns_config.enable_additional_node_meta_txt"),
+        UdpAnswerLimit = reader.Int("dns_config.udp_answer_limit"),
         ARecordLimit = reader.Int("dns_config.a_record_limit"),
         UseCache = reader.Flag("dns_config.use_cache"),
         CacheMaxAge = reader.Duration("dns_config.cache_max_age"),
         Soa = new SoaConfig
         {
-            Refresh = (uint)reader.Long("dns_config.soa.refresh", 3600),
-            Retry = (uint)reader.Long("dns_config.soa.retry", 600),
-            Expire = (uint)reader.Long("dns_config.soa.expire", 86400),
+            Refresh = (uint)reader.Long("dns_config.soa.refresh"),
+            Retry = (uint)reader.Long("dns_config.soa.retry"),
+            Expire = (uint)reader.Long("dns_config.soa.expire"),
             MinTtl = (uint)reader.Long("dns_config.soa.min_ttl"),
         },
     };
 
     public static LimitConfig Limits(ConfigReader reader)
     {
-        double rate = reader.Float("cache.entry_fetch_rate", double.PositiveInfinity);
+        double rate = reader.Float("cache.entry_fetch_rate");
         if (rate <= 0)
         {
             throw new ConfigException(
                 string.Create(CultureInfo.InvariantCulture, $"cache.entry_fetch_rate must be strictly positive, was: {rate}"));
         }
 
-        int burst = reader.Int("cache.entry_fetch_max_burst", 2);
+        int burst = reader.Int("cache.entry_fetch_max_burst");
         if (burst <= 0) throw new ConfigException($"cache.entry_fetch_max_burst must be strictly positive, was: {burst}");
         return new LimitConfig
         {
-            HttpMaxConnectionsPerClient = reader.Int("limits.http_max_conns_per_client", 200),
-            HttpsHandshakeTimeout = reader.Duration("limits.https_handshake_timeout", TimeSpan.FromSeconds(5)),
-            RpcHandshakeTimeout = reader.Duration("limits.rpc_handshake_timeout", TimeSpan.FromSeconds(5)),
-            RpcMaxConnectionsPerClient = reader.Int("limits.rpc_max_conns_per_client", 100),
-            RpcRate = reader.Float("limits.rpc_rate", -1),
-            RpcMaxBurst = reader.Int("limits.rpc_max_burst", 1000),
-            KvMaxValueSize = reader.Long("limits.kv_max_value_size", 512 * 1024),
-            TxnMaxRequestLength = reader.Long("limits.txn_max_req_len", 512 * 1024),
+            HttpMaxConnectionsPerClient = reader.Int("limits.http_max_conns_per_client"),
+            HttpsHandshakeTimeout = reader.Duration("limits.https_handshake_timeout"),
+            RpcHandshakeTimeout = reader.Duration("limits.rpc_handshake_timeout"),
+            RpcMaxConnectionsPerClient = reader.Int("limits.rpc_max_conns_per_client"),
+            RpcRate = reader.Float("limits.rpc_rate"),
+            RpcMaxBurst = reader.Int("limits.rpc_max_burst"),
+            KvMaxValueSize = reader.Long("limits.kv_max_value_size"),
+            TxnMaxRequestLength = reader.Long("limits.txn_max_req_len"),
             CacheEntryFetchRate = rate,
             CacheEntryFetchMaxBurst = burst,
         };
@@ -97,10 +97,10 @@ internal static class InterfaceSections
 
         return new TelemetryConfig
         {
-            MetricsPrefix = reader.Text("telemetry.metrics_prefix", "consul"),
+            MetricsPrefix = reader.Text("telemetry.metrics_prefix"),
             DisableHostname = reader.Flag("telemetry.disable_hostname"),
             DisableCompat19 = reader.Flag("telemetry.disable_compat_1.9"),
-            FilterDefault = reader.Flag("telemetry.filter_default", true),
+            FilterDefault = reader.Flag("telemetry.filter_default"),
             AllowedPrefixes = allowed,
             BlockedPrefixes = blocked,
             PrometheusRetentionTime = reader.Duration("telemetry.prometheus_retention_time"),
@@ -111,13 +111,13 @@ internal static class InterfaceSections
         };
     }
 
-    public static UiConfig Ui(ConfigReader reader, bool devMode)
+    public static UiConfig Ui(ConfigReader reader)
     {
-        string path = reader.FirstText("/ui/", "ui_config.content_path", "ui_content_path").Trim('/');
+        string path = reader.Text(reader.Choose("ui_config.content_path", "ui_content_path")).Trim('/');
         return new UiConfig
         {
-            Enabled = reader.Flag("ui_config.enabled", reader.Flag("ui", devMode)),
-            Dir = reader.FirstText("", "ui_config.dir", "ui_dir"),
+            Enabled = reader.Flag(reader.Choose("ui_config.enabled", "ui")),
+            Dir = reader.Text(reader.Choose("ui_config.dir", "ui_dir")),
             ContentPath = path.Length == 0 ? "/" : $"/{path}/",
             Metrics = UiMetricsSection.Read(reader),
             DashboardUrlTemplates = reader.StringMap("ui_config.dashboard_url_templates"),
@@ -147,7 +147,7 @@ internal static class InterfaceSections
 
     private static RecursorStrategy Strategy(ConfigReader reader) => reader.Text("dns_config.recursor_strategy") switch
     {
-        "" or "sequential" => RecursorStrategy.Sequential,
+        "sequential" => RecursorStrategy.Sequential,
         "random" => RecursorStrategy.Random,
         var other => throw new ConfigException($"dns_config.recursor_strategy: invalid strategy: \"{other}\""),
     };

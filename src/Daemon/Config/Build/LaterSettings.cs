@@ -28,13 +28,13 @@ internal static class LaterSettings
                 $"experiments: \"{experiment}\" (the v2 catalog) is not supported; remove it to use the normal catalog");
         }
 
-        string mode = reader.Text("limits.request_limits.mode", "disabled");
+        string mode = reader.Text("limits.request_limits.mode");
         if (mode is not ("" or "disabled" or "permissive" or "enforce"))
             throw new ConfigException($"limits.request_limits.mode: invalid mode: \"{mode}\"");
         if (reader.Text("raft_logstore.backend") is not ("" or "boltdb" or "wal"))
             throw new ConfigException("raft_logstore.backend must be one of 'boltdb' or 'wal'");
         const string Segment = "raft_logstore.wal.segment_size_mb";
-        int segment = reader.Int(Segment, 64);
+        int segment = reader.Int(Segment);
         if (segment < 1) throw new ConfigException($"{Segment} cannot be less than 1MB");
         if (segment > SegmentMegabytesMax) throw new ConfigException($"{Segment} cannot be greater than {SegmentMegabytesMax} (1GiB)");
         if (reader.Text("locality.zone").Length > 0 && reader.Text("locality.region").Length == 0)
@@ -57,7 +57,7 @@ internal static class LaterSettings
         const string Key = "default_intention_policy";
         string wanted = reader.Text(Key);
         if (wanted is not ("" or "allow" or "deny")) throw new ConfigException($"{Key} must be 'allow' or 'deny'");
-        bool denies = reader.Flag("acl.enabled") && reader.FirstText("allow", "acl.default_policy", "acl_default_policy") == "deny";
+        bool denies = reader.Flag("acl.enabled") && reader.Text(reader.Choose("acl.default_policy", "acl_default_policy")) == "deny";
         if (wanted == "deny" && !denies)
         {
             throw new ConfigException(

@@ -14,9 +14,10 @@ internal static class MissingParts
     [
         (["addresses.grpc", "tls.grpc"], static reader => reader.Int("ports.grpc") > 0 || reader.Int("ports.grpc_tls") > 0),
         (["ports.proxy_", "primary_gateways"], static reader => reader.Flag("connect.enabled")),
-        (["limits.request_limits"], static reader => reader.Text("limits.request_limits.mode", "disabled") is not ("" or "disabled")),
+        (["limits.request_limits"], static reader => reader.Text("limits.request_limits.mode") is not ("" or "disabled")),
     ];
 
+    /// <param name="reader">A reader that ignores defaults, because only an explicit setting requests a feature.</param>
     public static IReadOnlyList<string> Find(ConfigObject merged, ConfigReader reader) =>
         KeysByEffect.Find(merged, KeyEffect.NotYet, key => Asks(key, reader));
 
@@ -36,7 +37,7 @@ internal static class MissingParts
     {
         "ports.grpc" or "ports.grpc_tls" => reader.Int(key.Path) > 0,
         // True matches this agent's behavior.
-        "telemetry.retry_failed_connection" => !reader.Flag(key.Path, true),
+        "telemetry.retry_failed_connection" => !reader.Flag(key.Path),
         // Both protocol versions are supported.
         "protocol" => false,
         _ => key.Type != KeyType.Bool || reader.Flag(key.Path),

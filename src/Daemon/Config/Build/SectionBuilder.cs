@@ -1,17 +1,16 @@
 using System.Net;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Schema;
 
 namespace Consul.Fast.Daemon.Config.Build;
 
-/// <summary>Builds the configuration sections whose defaults depend on the agent's role or on dev mode.</summary>
+/// <summary>Builds the node, server, check, gossip, TLS, Connect and logging sections of the configuration.</summary>
 internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment environment, bool devMode)
 {
-    private readonly bool _server = reader.Flag("server", devMode);
-
     public NodeConfig Node()
     {
-        string datacenter = reader.Text("datacenter", "dc1").ToLowerInvariant();
-        string primary = reader.FirstText("", "primary_datacenter", "acl_datacenter").ToLowerInvariant();
+        string datacenter = reader.Text("datacenter").ToLowerInvariant();
+        string primary = reader.Text(reader.Choose("primary_datacenter", "acl_datacenter")).ToLowerInvariant();
         return new NodeConfig
         {
             DevMode = devMode,
@@ -23,65 +22,63 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             PrimaryDatacenter = primary.Length > 0 ? primary : datacenter,
             DataDir = reader.Text("data_dir"),
             PidFile = reader.Text("pid_file"),
-            DisableHostNodeId = reader.Flag("disable_host_node_id", true),
-            LeaveOnTerminate = reader.Flag("leave_on_terminate", !_server),
-            SkipLeaveOnInterrupt = reader.Flag("skip_leave_on_interrupt", _server),
-            EnableDebug = reader.Flag("enable_debug", devMode),
-            DisableRemoteExec = reader.Flag("disable_remote_exec", true),
+            DisableHostNodeId = reader.Flag("disable_host_node_id"),
+            LeaveOnTerminate = reader.Flag("leave_on_terminate"),
+            SkipLeaveOnInterrupt = reader.Flag("skip_leave_on_interrupt"),
+            EnableDebug = reader.Flag("enable_debug"),
+            DisableRemoteExec = reader.Flag("disable_remote_exec"),
             DisableUpdateCheck = devMode || reader.Flag("disable_update_check"),
-            DisableAnonymousSignature = reader.Flag("disable_anonymous_signature", devMode),
+            DisableAnonymousSignature = reader.Flag("disable_anonymous_signature"),
             DisableCoordinates = reader.Flag("disable_coordinates"),
             TranslateWanAddresses = reader.Flag("translate_wan_addrs"),
-            Protocol = reader.Int("protocol", 2),
+            Protocol = reader.Int("protocol"),
         };
     }
 
     public ServerConfig Server() => new()
     {
-        Enabled = _server,
+        Enabled = reader.Flag("server"),
         Bootstrap = reader.Flag("bootstrap"),
         BootstrapExpect = reader.Int("bootstrap_expect"),
-        SessionTtlMin = OrDefault("session_ttl_min", TimeSpan.FromSeconds(10)),
-        RpcHoldTimeout = reader.Duration("performance.rpc_hold_timeout", TimeSpan.FromSeconds(7)),
-        LeaveDrainTime = reader.Duration("performance.leave_drain_time", TimeSpan.FromSeconds(5)),
-        DefaultQueryTime = reader.Duration("default_query_time", TimeSpan.FromSeconds(300)),
-        MaxQueryTime = reader.Duration("max_query_time", TimeSpan.FromSeconds(600)),
-        EnableStreaming = reader.Flag("rpc.enable_streaming", _server),
-        UseStreamingBackend = reader.Flag("use_streaming_backend", true),
-        HealthInterval = devMode ? TimeSpan.FromMilliseconds(10) : TimeSpan.FromSeconds(2),
+        SessionTtlMin = PositiveDuration("session_ttl_min"),
+        RpcHoldTimeout = reader.Duration("performance.rpc_hold_timeout"),
+        LeaveDrainTime = reader.Duration("performance.leave_drain_time"),
+        DefaultQueryTime = reader.Duration("default_query_time"),
+        MaxQueryTime = reader.Duration("max_query_time"),
+        EnableStreaming = reader.Flag("rpc.enable_streaming"),
+        UseStreamingBackend = reader.Flag("use_streaming_backend"),
     };
 
     public RaftConfig Raft()
     {
-        int multiplier = reader.Int("performance.raft_multiplier", devMode ? 1 : 5);
+        int multiplier = reader.Int("performance.raft_multiplier");
         if (multiplier is < 1 or > 10)
         {
             throw new ConfigException($"performance.raft_multiplier cannot be {multiplier}. Must be between 1 and 10");
         }
 
-        int protocol = reader.Int("raft_protocol", 3);
+        int protocol = reader.Int("raft_protocol");
         if (protocol is not (0 or 3))
         {
             throw new ConfigException($"raft_protocol version {protocol} is not supported by this version of Consul");
         }
 
-        var defaults = new RaftConfig();
         return new RaftConfig
         {
             Multiplier = multiplier,
-            SnapshotInterval = OrDefault("raft_snapshot_interval", defaults.SnapshotInterval),
-            SnapshotThreshold = reader.Long("raft_snapshot_threshold") is > 0 and var threshold ? threshold : defaults.SnapshotThreshold,
-            TrailingLogs = reader.Long("raft_trailing_logs") is > 0 and var trailing ? trailing : defaults.TrailingLogs,
+            SnapshotInterval = PositiveDuration("raft_snapshot_interval"),
+            SnapshotThreshold = PositiveLong("raft_snapshot_threshold"),
+            TrailingLogs = PositiveLong("raft_trailing_logs"),
         };
     }
 
     public AutopilotConfig Autopilot() => new()
     {
-        CleanupDeadServers = reader.Flag("autopilot.cleanup_dead_servers", true),
-        LastContactThreshold = reader.Duration("autopilot.last_contact_threshold", TimeSpan.FromMilliseconds(200)),
-        MaxTrailingLogs = (ulong)Math.Max(0, reader.Int("autopilot.max_trailing_logs", 250)),
+        CleanupDeadServers = reader.Flag("autopilot.cleanup_dead_servers"),
+        LastContactThreshold = reader.Duration("autopilot.last_contact_threshold"),
+        MaxTrailingLogs = (ulong)Math.Max(0, reader.Int("autopilot.max_trailing_logs")),
         MinQuorum = (uint)Math.Max(0, reader.Int("autopilot.min_quorum")),
-        ServerStabilizationTime = reader.Duration("autopilot.server_stabilization_time", TimeSpan.FromSeconds(10)),
+        ServerStabilizationTime = reader.Duration("autopilot.server_stabilization_time"),
         RedundancyZoneTag = reader.Text("autopilot.redundancy_zone_tag"),
         DisableUpgradeMigration = reader.Flag("autopilot.disable_upgrade_migration"),
         UpgradeVersionTag = reader.Text("autopilot.upgrade_version_tag"),
@@ -89,12 +86,11 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
 
     public SnapshotScheduleConfig SnapshotSchedule()
     {
-        var defaults = new SnapshotScheduleConfig();
         var schedule = new SnapshotScheduleConfig
         {
             Path = reader.Text("snapshot_schedule.path"),
-            Interval = reader.Duration("snapshot_schedule.interval", defaults.Interval),
-            Retain = reader.Int("snapshot_schedule.retain", defaults.Retain),
+            Interval = reader.Duration("snapshot_schedule.interval"),
+            Retain = reader.Int("snapshot_schedule.retain"),
             RetainTime = reader.Duration("snapshot_schedule.retain_time"),
         };
         if (reader.Has("snapshot_schedule") && schedule.Path.Length == 0)
@@ -104,30 +100,26 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         return schedule;
     }
 
-    public CheckConfig Checks()
+    public CheckConfig Checks() => new()
     {
-        bool scripts = reader.Flag("enable_script_checks");
-        return new CheckConfig
-        {
-            EnableRemoteScripts = scripts,
-            EnableLocalScripts = reader.Flag("enable_local_script_checks", scripts),
-            UpdateInterval = reader.Duration("check_update_interval", TimeSpan.FromMinutes(5)),
-            OutputMaxSize = reader.Int("check_output_max_size", 4096),
-            DiscardOutput = reader.Flag("discard_check_output"),
-            EnableAgentTls = reader.Flag("enable_agent_tls_for_checks"),
-        };
-    }
+        EnableRemoteScripts = reader.Flag("enable_script_checks"),
+        EnableLocalScripts = reader.Flag(reader.Choose("enable_local_script_checks", "enable_script_checks")),
+        UpdateInterval = reader.Duration("check_update_interval"),
+        OutputMaxSize = reader.Int("check_output_max_size"),
+        DiscardOutput = reader.Flag("discard_check_output"),
+        EnableAgentTls = reader.Flag("enable_agent_tls_for_checks"),
+    };
 
     public GossipConfig Gossip() => new()
     {
-        Lan = Pool("gossip_lan", new GossipPoolConfig(), "serf_lan_allowed_cidrs"),
-        Wan = Pool("gossip_wan", GossipPoolConfig.WanDefaults, "serf_wan_allowed_cidrs"),
+        Lan = Pool("gossip_lan", "serf_lan_allowed_cidrs"),
+        Wan = Pool("gossip_wan", "serf_wan_allowed_cidrs"),
         EncryptKey = reader.Text("encrypt"),
-        EncryptVerifyIncoming = reader.Flag("encrypt_verify_incoming", true),
-        EncryptVerifyOutgoing = reader.Flag("encrypt_verify_outgoing", true),
-        DisableKeyringFile = reader.Flag("disable_keyring_file", devMode),
-        ReconnectTimeoutLan = reader.Duration("reconnect_timeout"),
-        ReconnectTimeoutWan = reader.Duration("reconnect_timeout_wan"),
+        EncryptVerifyIncoming = reader.Flag("encrypt_verify_incoming"),
+        EncryptVerifyOutgoing = reader.Flag("encrypt_verify_outgoing"),
+        DisableKeyringFile = reader.Flag("disable_keyring_file"),
+        ReconnectTimeoutLan = reader.Explicit.Duration("reconnect_timeout"),
+        ReconnectTimeoutWan = reader.Explicit.Duration("reconnect_timeout_wan"),
         AdvertiseReconnectTimeout = reader.Duration("advertise_reconnect_timeout"),
     };
 
@@ -137,8 +129,8 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         StartWan = reader.ExpandAll("start_join_wan"),
         RetryLan = reader.ExpandAll("retry_join"),
         RetryWan = reader.ExpandAll("retry_join_wan"),
-        RetryIntervalLan = reader.Duration("retry_interval", TimeSpan.FromSeconds(30)),
-        RetryIntervalWan = reader.Duration("retry_interval_wan", TimeSpan.FromSeconds(30)),
+        RetryIntervalLan = reader.Duration("retry_interval"),
+        RetryIntervalWan = reader.Duration("retry_interval_wan"),
         RetryMaxLan = reader.Int("retry_max"),
         RetryMaxWan = reader.Int("retry_max_wan"),
         RejoinAfterLeave = reader.Flag("rejoin_after_leave"),
@@ -154,7 +146,7 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
             CertFile = reader.Text("cert_file"),
             KeyFile = reader.Text("key_file"),
             ServerName = reader.Text("server_name"),
-            MinVersion = MinVersion(reader.Text("tls_min_version", "tls12")),
+            MinVersion = MinVersion(reader.Text("tls_min_version")),
             CipherSuites = CipherSuiteNames.Read(reader, "tls_cipher_suites"),
             PreferServerCipherSuites = reader.Flag("tls_prefer_server_cipher_suites"),
             VerifyIncoming = reader.Flag("verify_incoming"),
@@ -179,22 +171,22 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
     /// <summary>Builds the Connect section. Auto-encrypt and auto-config need the Connect CA, so they enable Connect implicitly.</summary>
     public ConnectConfig Connect() => new()
     {
-        Enabled = reader.Flag("connect.enabled", devMode) || reader.Flag("auto_encrypt.allow_tls") || reader.Flag("auto_config.enabled"),
-        UsesCentralSettings = reader.Flag("enable_central_service_config", true),
-        CaProvider = reader.Text("connect.ca_provider"),
+        Enabled = reader.Flag("connect.enabled") || reader.Flag("auto_encrypt.allow_tls") || reader.Flag("auto_config.enabled"),
+        UsesCentralSettings = reader.Flag("enable_central_service_config"),
+        CaProvider = reader.Explicit.Text("connect.ca_provider"),
         CaConfig = reader.Object("connect.ca_config") is { } settings ? ConfigBlock.ToFreeMap(settings) : null,
     };
 
     public LoggingConfig Logging() => new()
     {
-        Level = reader.Text("log_level", devMode ? "DEBUG" : "INFO"),
+        Level = reader.Text("log_level"),
         Json = reader.Flag("log_json"),
         File = reader.Text("log_file"),
-        RotateDuration = reader.Duration("log_rotate_duration"),
+        RotateDuration = reader.Explicit.Duration("log_rotate_duration"),
         RotateBytes = reader.Long("log_rotate_bytes"),
         RotateMaxFiles = reader.Int("log_rotate_max_files"),
         Syslog = reader.Flag("enable_syslog"),
-        SyslogFacility = reader.Text("syslog_facility", "LOCAL0"),
+        SyslogFacility = reader.Text("syslog_facility"),
     };
 
     /// <summary>Maps the newer TLS version names to the equivalent older names.</summary>
@@ -218,34 +210,37 @@ internal sealed class SectionBuilder(ConfigReader reader, ConfigEnvironment envi
         bool ownAuthorities = files.Any(static name => name.StartsWith("ca_", StringComparison.Ordinal));
         return shared with
         {
-            CaFile = reader.Text($"{Block}.ca_file", ownAuthorities ? "" : shared.CaFile),
-            CaPath = reader.Text($"{Block}.ca_path", ownAuthorities ? "" : shared.CaPath),
-            CertFile = reader.FirstText(shared.CertFile, $"{Block}.cert_file"),
-            KeyFile = reader.FirstText(shared.KeyFile, $"{Block}.key_file"),
+            CaFile = ownAuthorities ? reader.Text($"{Block}.ca_file") : shared.CaFile,
+            CaPath = ownAuthorities ? reader.Text($"{Block}.ca_path") : shared.CaPath,
+            CertFile = reader.Text(reader.Choose($"{Block}.cert_file", "cert_file")),
+            KeyFile = reader.Text(reader.Choose($"{Block}.key_file", "key_file")),
             MinVersion = reader.Has($"{Block}.tls_min_version") ? MinVersion(reader.Text($"{Block}.tls_min_version")) : shared.MinVersion,
             CipherSuites = reader.Has($"{Block}.tls_cipher_suites")
                 ? CipherSuiteNames.Read(reader, $"{Block}.tls_cipher_suites") : shared.CipherSuites,
-            VerifyOutgoing = reader.Flag($"{Block}.verify_outgoing", shared.VerifyOutgoing),
+            VerifyOutgoing = reader.Has($"{Block}.verify_outgoing") ? reader.Flag($"{Block}.verify_outgoing") : shared.VerifyOutgoing,
             OwnFiles = files,
         };
     }
 
     private string NodeName() => reader.Has("node_name") ? reader.Text("node_name").Trim() : environment.HostName().Trim();
 
-    private TimeSpan OrDefault(string path, TimeSpan value) => reader.Duration(path) is var set && set > TimeSpan.Zero ? set : value;
+    /// <summary>Reads a duration for which zero or a negative value selects the default.</summary>
+    private TimeSpan PositiveDuration(string path) => reader.Duration(path) is { Ticks: > 0 } value ? value : KeyDefaults.Duration(path);
 
-    private GossipPoolConfig Pool(string block, GossipPoolConfig defaults, string cidrs)
+    /// <summary>Reads a number for which zero or a negative value selects the default.</summary>
+    private long PositiveLong(string path) => reader.Long(path) is > 0 and var value ? value : KeyDefaults.Int(path);
+
+    private GossipPoolConfig Pool(string block, string cidrs)
     {
-        TimeSpan fast = TimeSpan.FromMilliseconds(100);
         IReadOnlyList<IPNetwork> allowed = reader.Cidrs(cidrs, faults => $"{cidrs}: {ErrorList.Format(faults)}");
-        return new GossipPoolConfig
+        return new GossipPoolConfig(block)
         {
-            GossipInterval = reader.Duration($"{block}.gossip_interval", devMode ? fast : defaults.GossipInterval),
-            GossipNodes = reader.Int($"{block}.gossip_nodes", defaults.GossipNodes),
-            ProbeInterval = reader.Duration($"{block}.probe_interval", devMode ? fast : defaults.ProbeInterval),
-            ProbeTimeout = reader.Duration($"{block}.probe_timeout", devMode ? fast : defaults.ProbeTimeout),
-            SuspicionMult = reader.Int($"{block}.suspicion_mult", devMode ? 3 : defaults.SuspicionMult),
-            RetransmitMult = reader.Int($"{block}.retransmit_mult", defaults.RetransmitMult),
+            GossipInterval = reader.Duration($"{block}.gossip_interval"),
+            GossipNodes = reader.Int($"{block}.gossip_nodes"),
+            ProbeInterval = reader.Duration($"{block}.probe_interval"),
+            ProbeTimeout = reader.Duration($"{block}.probe_timeout"),
+            SuspicionMult = reader.Int($"{block}.suspicion_mult"),
+            RetransmitMult = reader.Int($"{block}.retransmit_mult"),
             AllowedCidrs = reader.Has(cidrs) ? allowed : null,
         };
     }

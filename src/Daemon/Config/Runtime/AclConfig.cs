@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Config.Schema;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>ACL settings.</summary>
@@ -6,18 +8,19 @@ internal sealed record AclConfig
     public bool Enabled { get; init; }
 
     /// <summary><c>allow</c> or <c>deny</c>.</summary>
-    public string DefaultPolicy { get; init; } = "allow";
+    public string DefaultPolicy { get; init; } = KeyDefaults.Text("acl.default_policy");
 
     /// <summary>The effective policy for requests that match no rule. It is always <c>allow</c> when ACLs are disabled.</summary>
     public string AppliedPolicy => Enabled ? DefaultPolicy : "allow";
 
     /// <summary><c>allow</c>, <c>deny</c>, <c>extend-cache</c> or <c>async-cache</c>.</summary>
-    public string DownPolicy { get; init; } = "extend-cache";
+    public string DownPolicy { get; init; } = KeyDefaults.Text("acl.down_policy");
 
-    public TimeSpan TokenTtl { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan TokenTtl { get; init; } = KeyDefaults.Duration("acl.token_ttl");
 
-    public TimeSpan PolicyTtl { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan PolicyTtl { get; init; } = KeyDefaults.Duration("acl.policy_ttl");
 
+    /// <summary>Zero if unset, which selects the default.</summary>
     public TimeSpan RoleTtl { get; init; }
 
     public bool EnableKeyListPolicy { get; init; }

@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Config.Schema;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>Settings for running checks and syncing with the catalog.</summary>
@@ -10,10 +12,10 @@ internal sealed record CheckConfig
     public bool EnableLocalScripts { get; init; }
 
     /// <summary>Delay before syncing updates that change only the output; zero syncs them immediately.</summary>
-    public TimeSpan UpdateInterval { get; init; } = TimeSpan.FromMinutes(5);
+    public TimeSpan UpdateInterval { get; init; } = KeyDefaults.Duration("check_update_interval");
 
     /// <summary>Maximum bytes of output retained per check.</summary>
-    public int OutputMaxSize { get; init; } = 4096;
+    public int OutputMaxSize { get; init; } = KeyDefaults.Int("check_output_max_size");
 
     public bool DiscardOutput { get; init; }
 
@@ -21,16 +23,16 @@ internal sealed record CheckConfig
     public bool EnableAgentTls { get; init; }
 
     /// <summary>How often the agent checks for services that have been critical for too long.</summary>
-    public TimeSpan ReapInterval { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan ReapInterval { get; init; } = KeyDefaults.Duration("check_reap_interval");
 
     /// <summary>The minimum time before a critical service is deregistered.</summary>
-    public TimeSpan DeregisterIntervalMin { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan DeregisterIntervalMin { get; init; } = KeyDefaults.Duration("check_deregister_interval_min");
 
     /// <summary>The base interval between full anti-entropy syncs.</summary>
-    public TimeSpan AntiEntropyInterval { get; init; } = TimeSpan.FromMinutes(1);
+    public TimeSpan AntiEntropyInterval { get; init; } = KeyDefaults.Duration("ae_interval");
 
     /// <summary>Coordinate updates per second that the whole cluster may send.</summary>
-    public double SyncCoordinateRateTarget { get; init; } = 64;
+    public double SyncCoordinateRateTarget { get; init; } = KeyDefaults.Float("sync_coordinate_rate_target");
 
-    public TimeSpan SyncCoordinateIntervalMin { get; init; } = TimeSpan.FromSeconds(15);
+    public TimeSpan SyncCoordinateIntervalMin { get; init; } = KeyDefaults.Duration("sync_coordinate_interval_min");
 }

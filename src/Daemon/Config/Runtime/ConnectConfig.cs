@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
@@ -9,7 +10,7 @@ internal sealed record ConnectConfig
     public bool Enabled { get; init; }
 
     /// <summary>Whether config entries apply to this agent's proxies and gateways.</summary>
-    public bool UsesCentralSettings { get; init; } = true;
+    public bool UsesCentralSettings { get; init; } = KeyDefaults.Flag("enable_central_service_config");
 
     /// <summary>The CA provider; empty for the built-in CA.</summary>
     public string CaProvider { get; init; } = "";

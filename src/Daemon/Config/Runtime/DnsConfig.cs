@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
@@ -6,7 +7,7 @@ namespace Consul.Fast.Daemon.Config.Runtime;
 internal sealed record DnsConfig
 {
     /// <summary>The DNS domain, with a trailing dot.</summary>
-    public string Domain { get; init; } = "consul.";
+    public string Domain { get; init; } = KeyDefaults.Text("domain");
 
     /// <summary>The alternate domain, with a trailing dot; empty for none.</summary>
     public string AltDomain { get; init; } = "";
@@ -16,11 +17,11 @@ internal sealed record DnsConfig
 
     public RecursorStrategy RecursorStrategy { get; init; }
 
-    public TimeSpan RecursorTimeout { get; init; } = TimeSpan.FromSeconds(2);
+    public TimeSpan RecursorTimeout { get; init; } = KeyDefaults.Duration("dns_config.recursor_timeout");
 
-    public bool AllowStale { get; init; } = true;
+    public bool AllowStale { get; init; } = KeyDefaults.Flag("dns_config.allow_stale");
 
-    public TimeSpan MaxStale { get; init; } = TimeSpan.FromHours(87600);
+    public TimeSpan MaxStale { get; init; } = KeyDefaults.Duration("dns_config.max_stale");
 
     public TimeSpan NodeTtl { get; init; }
 
@@ -33,9 +34,9 @@ internal sealed record DnsConfig
 
     public bool DisableCompression { get; init; }
 
-    public bool EnableAdditionalNodeMetaTxt { get; init; } = true;
+    public bool EnableAdditionalNodeMetaTxt { get; init; } = KeyDefaults.Flag("dns_config.enable_additional_node_meta_txt");
 
-    public int UdpAnswerLimit { get; init; } = 3;
+    public int UdpAnswerLimit { get; init; } = KeyDefaults.Int("dns_config.udp_answer_limit");
 
     /// <summary>Maximum number of address records in an answer; 0 for no limit.</summary>
     public int ARecordLimit { get; init; }
@@ -60,11 +61,11 @@ internal enum RecursorStrategy
 /// <summary>Fields of the SOA record, in seconds.</summary>
 internal sealed record SoaConfig
 {
-    public uint Refresh { get; init; } = 3600;
+    public uint Refresh { get; init; } = (uint)KeyDefaults.Int("dns_config.soa.refresh");
 
-    public uint Retry { get; init; } = 600;
+    public uint Retry { get; init; } = (uint)KeyDefaults.Int("dns_config.soa.retry");
 
-    public uint Expire { get; init; } = 86400;
+    public uint Expire { get; init; } = (uint)KeyDefaults.Int("dns_config.soa.expire");
 
     public uint MinTtl { get; init; }
 }

@@ -1,24 +1,25 @@
 using System.Net;
+using Consul.Fast.Daemon.Config.Schema;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>Gossip settings.</summary>
 internal sealed record GossipConfig
 {
-    public GossipPoolConfig Lan { get; init; } = new();
+    public GossipPoolConfig Lan { get; init; } = new("gossip_lan");
 
-    public GossipPoolConfig Wan { get; init; } = GossipPoolConfig.WanDefaults;
+    public GossipPoolConfig Wan { get; init; } = new("gossip_wan");
 
     /// <summary>The Base64 gossip key; empty for no encryption. A keyring file in the data directory takes precedence.</summary>
     public string EncryptKey { get; init; } = "";
 
-    public bool EncryptVerifyIncoming { get; init; } = true;
+    public bool EncryptVerifyIncoming { get; init; } = KeyDefaults.Flag("encrypt_verify_incoming");
 
-    public bool EncryptVerifyOutgoing { get; init; } = true;
+    public bool EncryptVerifyOutgoing { get; init; } = KeyDefaults.Flag("encrypt_verify_outgoing");
 
     public bool DisableKeyringFile { get; init; }
 
-    /// <summary>How long a failed member is retained before it is reaped; zero means 72 hours.</summary>
+    /// <summary>How long a failed member is retained before it is reaped; zero if unset, which selects the default.</summary>
     public TimeSpan ReconnectTimeoutLan { get; init; }
 
     public TimeSpan ReconnectTimeoutWan { get; init; }
@@ -27,29 +28,22 @@ internal sealed record GossipConfig
     public TimeSpan AdvertiseReconnectTimeout { get; init; }
 }
 
-/// <summary>Tuning for one gossip pool. The properties default to the LAN pool's values.</summary>
-internal sealed record GossipPoolConfig
+/// <summary>Tuning for one gossip pool.</summary>
+/// <param name="Block">The path of the pool's configuration block, which determines the defaults.</param>
+internal sealed record GossipPoolConfig(string Block)
 {
-    public static readonly GossipPoolConfig WanDefaults = new()
-    {
-        GossipInterval = TimeSpan.FromMilliseconds(500),
-        ProbeInterval = TimeSpan.FromSeconds(5),
-        ProbeTimeout = TimeSpan.FromSeconds(3),
-        SuspicionMult = 6,
-    };
-
-    public TimeSpan GossipInterval { get; init; } = TimeSpan.FromMilliseconds(200);
+    public TimeSpan GossipInterval { get; init; } = KeyDefaults.Duration($"{Block}.gossip_interval");
 
     /// <summary>Peers per gossip round.</summary>
-    public int GossipNodes { get; init; } = 3;
+    public int GossipNodes { get; init; } = KeyDefaults.Int($"{Block}.gossip_nodes");
 
-    public TimeSpan ProbeInterval { get; init; } = TimeSpan.FromSeconds(1);
+    public TimeSpan ProbeInterval { get; init; } = KeyDefaults.Duration($"{Block}.probe_interval");
 
-    public TimeSpan ProbeTimeout { get; init; } = TimeSpan.FromMilliseconds(500);
+    public TimeSpan ProbeTimeout { get; init; } = KeyDefaults.Duration($"{Block}.probe_timeout");
 
-    public int SuspicionMult { get; init; } = 4;
+    public int SuspicionMult { get; init; } = KeyDefaults.Int($"{Block}.suspicion_mult");
 
-    public int RetransmitMult { get; init; } = 4;
+    public int RetransmitMult { get; init; } = KeyDefaults.Int($"{Block}.retransmit_mult");
 
     /// <summary>The networks from which gossip is accepted; null for all.</summary>
     public IReadOnlyList<IPNetwork>? AllowedCidrs { get; init; }
@@ -67,9 +61,9 @@ internal sealed record JoinConfig
 
     public IReadOnlyList<string> RetryWan { get; init; } = [];
 
-    public TimeSpan RetryIntervalLan { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan RetryIntervalLan { get; init; } = KeyDefaults.Duration("retry_interval");
 
-    public TimeSpan RetryIntervalWan { get; init; } = TimeSpan.FromSeconds(30);
+    public TimeSpan RetryIntervalWan { get; init; } = KeyDefaults.Duration("retry_interval_wan");
 
     /// <summary>Maximum number of join attempts; 0 for unlimited.</summary>
     public int RetryMaxLan { get; init; }

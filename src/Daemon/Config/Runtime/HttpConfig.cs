@@ -1,4 +1,5 @@
 using System.Net;
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
@@ -12,14 +13,14 @@ internal sealed record HttpConfig
     /// <summary>Path prefixes that are rejected with 403.</summary>
     public IReadOnlyList<string> BlockEndpoints { get; init; } = [];
 
-    /// <summary>Maximum size of the request headers in bytes; 0 means 1 MiB.</summary>
+    /// <summary>Maximum size of the request headers in bytes; 0 if unset, which selects the default.</summary>
     public int MaxHeaderBytes { get; init; }
 
     /// <summary>Headers added to every response, sorted by name.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> ResponseHeaders { get; init; } = [];
 
     /// <summary>Whether <c>?cached</c> is honored.</summary>
-    public bool UseCache { get; init; } = true;
+    public bool UseCache { get; init; } = KeyDefaults.Flag("http_config.use_cache");
 
     /// <summary>Maximum staleness of discovery reads; zero disables stale reads by default.</summary>
     public TimeSpan DiscoveryMaxStale { get; init; }
@@ -50,7 +51,7 @@ internal sealed record UiConfig
     public string Dir { get; init; } = "";
 
     /// <summary>The URL path, with leading and trailing slashes.</summary>
-    public string ContentPath { get; init; } = "/ui/";
+    public string ContentPath { get; init; } = KeyDefaults.Text("ui_config.content_path");
 
     public UiMetricsConfig Metrics { get; init; } = UiMetricsConfig.None;
 

@@ -1,30 +1,32 @@
+using Consul.Fast.Daemon.Config.Schema;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>Resource limits per client or request.</summary>
 internal sealed record LimitConfig
 {
     /// <summary>Maximum connections per client address across all HTTP listeners; 0 for no limit.</summary>
-    public int HttpMaxConnectionsPerClient { get; init; } = 200;
+    public int HttpMaxConnectionsPerClient { get; init; } = KeyDefaults.Int("limits.http_max_conns_per_client");
 
-    public TimeSpan HttpsHandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan HttpsHandshakeTimeout { get; init; } = KeyDefaults.Duration("limits.https_handshake_timeout");
 
-    public TimeSpan RpcHandshakeTimeout { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan RpcHandshakeTimeout { get; init; } = KeyDefaults.Duration("limits.rpc_handshake_timeout");
 
-    public int RpcMaxConnectionsPerClient { get; init; } = 100;
+    public int RpcMaxConnectionsPerClient { get; init; } = KeyDefaults.Int("limits.rpc_max_conns_per_client");
 
     /// <summary>Client RPCs per second; zero or negative means unlimited.</summary>
-    public double RpcRate { get; init; } = -1;
+    public double RpcRate { get; init; } = KeyDefaults.Float("limits.rpc_rate");
 
-    public int RpcMaxBurst { get; init; } = 1000;
+    public int RpcMaxBurst { get; init; } = KeyDefaults.Int("limits.rpc_max_burst");
 
     /// <summary>Maximum size of a KV value in bytes.</summary>
-    public long KvMaxValueSize { get; init; } = 512 * 1024;
+    public long KvMaxValueSize { get; init; } = KeyDefaults.Int("limits.kv_max_value_size");
 
     /// <summary>Maximum size of a transaction request body in bytes.</summary>
-    public long TxnMaxRequestLength { get; init; } = 512 * 1024;
+    public long TxnMaxRequestLength { get; init; } = KeyDefaults.Int("limits.txn_max_req_len");
 
     /// <summary>Maximum fetches per second for each agent cache entry; infinity for no limit.</summary>
-    public double CacheEntryFetchRate { get; init; } = double.PositiveInfinity;
+    public double CacheEntryFetchRate { get; init; } = KeyDefaults.Float("cache.entry_fetch_rate");
 
-    public int CacheEntryFetchMaxBurst { get; init; } = 2;
+    public int CacheEntryFetchMaxBurst { get; init; } = KeyDefaults.Int("cache.entry_fetch_max_burst");
 }

@@ -1,17 +1,19 @@
+using Consul.Fast.Daemon.Config.Schema;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>Log level and destinations.</summary>
 internal sealed record LoggingConfig
 {
     /// <summary>The level as configured; validated when logging is set up.</summary>
-    public string Level { get; init; } = "INFO";
+    public string Level { get; init; } = KeyDefaults.Text("log_level");
 
     public bool Json { get; init; }
 
     /// <summary>The log file path; empty for none. A trailing slash means <c>consul.log</c> in that directory.</summary>
     public string File { get; init; } = "";
 
-    /// <summary>Zero means 24 hours.</summary>
+    /// <summary>Zero if unset, which selects the default.</summary>
     public TimeSpan RotateDuration { get; init; }
 
     /// <summary>0 for no limit.</summary>
@@ -22,5 +24,5 @@ internal sealed record LoggingConfig
 
     public bool Syslog { get; init; }
 
-    public string SyslogFacility { get; init; } = "LOCAL0";
+    public string SyslogFacility { get; init; } = KeyDefaults.Text("syslog_facility");
 }

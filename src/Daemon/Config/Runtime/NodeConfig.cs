@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
@@ -20,9 +21,9 @@ internal sealed record NodeConfig
     public SortedMap<string> Meta { get; init; } = SortedMap<string>.Empty;
 
     /// <summary>The datacenter name, in lowercase.</summary>
-    public string Datacenter { get; init; } = "dc1";
+    public string Datacenter { get; init; } = KeyDefaults.Text("datacenter");
 
-    public string PrimaryDatacenter { get; init; } = "dc1";
+    public string PrimaryDatacenter { get; init; } = KeyDefaults.Text("datacenter");
 
     /// <summary>Empty only in development mode.</summary>
     public string DataDir { get; init; } = "";
@@ -31,17 +32,17 @@ internal sealed record NodeConfig
     public string PidFile { get; init; } = "";
 
     /// <summary>Whether a new node ID is random instead of derived from the host.</summary>
-    public bool DisableHostNodeId { get; init; } = true;
+    public bool DisableHostNodeId { get; init; } = KeyDefaults.Flag("disable_host_node_id");
 
     /// <summary>Whether the agent leaves the cluster on SIGTERM.</summary>
-    public bool LeaveOnTerminate { get; init; } = true;
+    public bool LeaveOnTerminate { get; init; } = KeyDefaults.Flag("leave_on_terminate");
 
     /// <summary>Whether SIGINT stops the agent immediately, without leaving the cluster.</summary>
     public bool SkipLeaveOnInterrupt { get; init; }
 
     public bool EnableDebug { get; init; }
 
-    public bool DisableRemoteExec { get; init; } = true;
+    public bool DisableRemoteExec { get; init; } = KeyDefaults.Flag("disable_remote_exec");
 
     public bool DisableUpdateCheck { get; init; }
 
@@ -53,5 +54,5 @@ internal sealed record NodeConfig
     public bool TranslateWanAddresses { get; init; }
 
     /// <summary>RPC protocol version, 2 or 3.</summary>
-    public int Protocol { get; init; } = 2;
+    public int Protocol { get; init; } = KeyDefaults.Int("protocol");
 }

@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Config.Schema;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>Server settings.</summary>
@@ -13,25 +15,22 @@ internal sealed record ServerConfig
     public int BootstrapExpect { get; init; }
 
     /// <summary>Smallest session TTL accepted.</summary>
-    public TimeSpan SessionTtlMin { get; init; } = TimeSpan.FromSeconds(10);
+    public TimeSpan SessionTtlMin { get; init; } = KeyDefaults.Duration("session_ttl_min");
 
     /// <summary>How long a request waits for a leader.</summary>
-    public TimeSpan RpcHoldTimeout { get; init; } = TimeSpan.FromSeconds(7);
+    public TimeSpan RpcHoldTimeout { get; init; } = KeyDefaults.Duration("performance.rpc_hold_timeout");
 
     /// <summary>How long a leaving server keeps serving RPCs.</summary>
-    public TimeSpan LeaveDrainTime { get; init; } = TimeSpan.FromSeconds(5);
+    public TimeSpan LeaveDrainTime { get; init; } = KeyDefaults.Duration("performance.leave_drain_time");
 
     /// <summary>The wait time of a blocking query that specifies none.</summary>
-    public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);
+    public TimeSpan DefaultQueryTime { get; init; } = KeyDefaults.Duration("default_query_time");
 
     /// <summary>The maximum wait time of a blocking query.</summary>
-    public TimeSpan MaxQueryTime { get; init; } = TimeSpan.FromSeconds(600);
+    public TimeSpan MaxQueryTime { get; init; } = KeyDefaults.Duration("max_query_time");
 
     /// <summary>Whether the server serves event streams.</summary>
     public bool EnableStreaming { get; init; }
 
-    public bool UseStreamingBackend { get; init; } = true;
-
-    /// <summary>How often the leader checks the health of the servers.</summary>
-    public TimeSpan HealthInterval { get; init; } = TimeSpan.FromSeconds(2);
+    public bool UseStreamingBackend { get; init; } = KeyDefaults.Flag("use_streaming_backend");
 }

@@ -1,9 +1,11 @@
+using Consul.Fast.Daemon.Config.Schema;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>Metric names, filters and sinks. A sink's address is empty if the sink is disabled.</summary>
 internal sealed record TelemetryConfig
 {
-    public string MetricsPrefix { get; init; } = "consul";
+    public string MetricsPrefix { get; init; } = KeyDefaults.Text("telemetry.metrics_prefix");
 
     public bool DisableHostname { get; init; }
 
@@ -11,7 +13,7 @@ internal sealed record TelemetryConfig
     public bool DisableCompat19 { get; init; }
 
     /// <summary>Whether metrics that match no filter are allowed.</summary>
-    public bool FilterDefault { get; init; } = true;
+    public bool FilterDefault { get; init; } = KeyDefaults.Flag("telemetry.filter_default");
 
     /// <summary>Metric name prefixes to allow.</summary>
     public IReadOnlyList<string> AllowedPrefixes { get; init; } = [];

@@ -1,3 +1,5 @@
+using Consul.Fast.Daemon.Config.Schema;
+
 namespace Consul.Fast.Daemon.Config.Runtime;
 
 /// <summary>TLS certificates and verification settings. Paths are empty if not configured.</summary>
@@ -15,7 +17,7 @@ internal sealed record TlsConfig
     public string ServerName { get; init; } = "";
 
     /// <summary><c>tls10</c> to <c>tls13</c>.</summary>
-    public string MinVersion { get; init; } = "tls12";
+    public string MinVersion { get; init; } = KeyDefaults.Text("tls_min_version");
 
     /// <summary>Cipher suite names; empty for the defaults.</summary>
     public IReadOnlyList<string> CipherSuites { get; init; } = [];

@@ -27,14 +27,6 @@ internal enum KeyType
     Block,
 }
 
-/// <summary>When a key was introduced in Consul: the original core, later additions, or service mesh and Enterprise.</summary>
-internal enum KeyTier
-{
-    A,
-    B,
-    C,
-}
-
 /// <summary>The effect of setting a key.</summary>
 internal enum KeyEffect
 {
@@ -62,21 +54,39 @@ internal enum KeyEffect
     Refused,
 }
 
-/// <summary>A configuration key. A single table of all keys drives files, flags and environment variables.</summary>
+/// <summary>
+/// The definition of a configuration key. A single table of all keys drives files, flags, environment variables, defaults and the
+/// settings table in <c>docs/configuration.md</c>.
+/// </summary>
 /// <param name="Path">The dot-separated path; <c>[]</c> marks list items, and <c>&lt;name&gt;</c> an arbitrary name.</param>
-/// <param name="Tier">Null for keys derived from a record type.</param>
 /// <param name="Reloadable">
 /// Whether a reload applies a changed value; other keys keep their startup value. Applies to each key of a block individually.
 /// </param>
 /// <param name="Like">The path of another block whose keys this block shares.</param>
 /// <param name="Alias">An alternative name that files may use.</param>
 /// <param name="Replaces">The paths of the older keys that this key supersedes; they receive its value.</param>
+/// <param name="Default">
+/// The value of the key when no source sets it: a <c>bool</c>, an <c>int</c>, a <c>double</c>, or a string, which may be a duration.
+/// Without a default, an unset key reads as empty, zero or false.
+/// </param>
+/// <param name="DevDefault">Replaces the other defaults in dev mode.</param>
+/// <param name="ServerDefault">Replaces <paramref name="Default"/> on servers.</param>
+/// <param name="ComputedDefault">Describes, in Markdown, a default that is derived from the host or from other keys.</param>
+/// <param name="Description">The key's documentation, in Markdown. A key with <paramref name="Replaces"/> needs none.</param>
 internal sealed record ConfigKey(
-    string Path, KeyType Type, KeyTier? Tier, KeyEffect Effect, bool Reloadable = false, string? Like = null, string? Alias = null,
-    string[]? Replaces = null)
+    string Path, KeyType Type, KeyEffect Effect = KeyEffect.Effective, bool Reloadable = false, string? Like = null, string? Alias = null,
+    string[]? Replaces = null, object? Default = null, object? DevDefault = null, object? ServerDefault = null,
+    string? ComputedDefault = null, string? Description = null)
 {
     /// <summary>The last segment of the path.</summary>
     public string Name => Segments(Path)[^1];
+
+    /// <summary>Returns the default for an agent's mode and role, typed like a value from a decoded source; null if it has none.</summary>
+    public object? GetDefault(bool devMode, bool server)
+    {
+        object? value = (devMode ? DevDefault : null) ?? (server ? ServerDefault : null) ?? Default;
+        return value is int number ? (long)number : value;
+    }
 
     /// <summary>
     /// Splits a path into segments. A dot before a digit is part of a name (<c>disable_compat_1.9</c>), because no segment starts with a
@@ -84,16 +94,20 @@ internal sealed record ConfigKey(
     /// </summary>
     public static string[] Segments(string path)
     {
-        var result = new List<string>();
-        int start = 0;
+        int count = 1;
+        for (int i = 0; i < path.Length; i++) count += IsSeparator(path, i) ? 1 : 0;
+        string[] result = new string[count];
+        int start = 0, next = 0;
         for (int i = 0; i < path.Length; i++)
         {
-            if (path[i] != '.' || char.IsAsciiDigit(path[i + 1])) continue;
-            result.Add(path[start..i]);
+            if (!IsSeparator(path, i)) continue;
+            result[next++] = path[start..i];
             start = i + 1;
         }
 
-        result.Add(path[start..]);
-        return [.. result];
+        result[next] = path[start..];
+        return result;
     }
+
+    private static bool IsSeparator(string path, int index) => path[index] == '.' && !char.IsAsciiDigit(path[index + 1]);
 }

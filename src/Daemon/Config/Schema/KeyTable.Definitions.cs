@@ -9,10 +9,10 @@ internal static partial class KeyTable
     [
         .. new[]
         {
-            OfDefinition("check", KeyType.Block),
-            OfDefinition("checks", KeyType.BlockList, like: "check"),
-            OfDefinition("service", KeyType.Block),
-            OfDefinition("services", KeyType.BlockList, like: "service"),
+            OfDefinition("check", KeyType.Block) with { Description = "A check to register on this node." },
+            OfDefinition("checks", KeyType.BlockList, like: "check") with { Description = "A list of checks to register." },
+            OfDefinition("service", KeyType.Block) with { Description = "A service to register on this node." },
+            OfDefinition("services", KeyType.BlockList, like: "service") with { Description = "A list of services to register." },
 
             // Consul accepts this key but never reads it.
             OfDefinition("service.proxy.expose.port", KeyType.Int),
@@ -24,5 +24,5 @@ internal static partial class KeyTable
 
     /// <summary>Creates a definition key. All definition keys are reloadable.</summary>
     public static ConfigKey OfDefinition(string path, KeyType type, string? alias = null, string? like = null) =>
-        new(path, type, null, KeyEffect.Effective, Reloadable: true, like, alias);
+        new(path, type, Reloadable: true, Like: like, Alias: alias);
 }

@@ -7,34 +7,37 @@ internal static partial class KeyTable
 {
     private static readonly ConfigKey[] NewerKeys =
     [
-        new("acl.tokens.agent_recovery", KeyType.String, KeyTier.B, KeyEffect.Effective, Reloadable: true,
-            Replaces: ["acl.tokens.agent_master"]),
-        new("acl.tokens.initial_management", KeyType.String, KeyTier.B, KeyEffect.Effective, Replaces: ["acl.tokens.master"]),
-        new("tls", KeyType.Block, KeyTier.B, KeyEffect.Effective, Reloadable: true),
+        new("acl.tokens.agent_recovery", KeyType.String, Reloadable: true, Replaces: ["acl.tokens.agent_master"]),
+        new("acl.tokens.initial_management", KeyType.String, Replaces: ["acl.tokens.master"]),
+        new("tls", KeyType.Block, Reloadable: true, Description: "TLS settings per listener, as named in newer Consul versions."),
+        new("tls.defaults", KeyType.Block, Reloadable: true, Description: "TLS settings for all listeners."),
         .. Tls("defaults", KeyEffect.Effective, isShared: true, ["verify_incoming_rpc", "verify_incoming_https"]),
         .. Outgoing("defaults"),
+        new("tls.internal_rpc", KeyType.Block, Reloadable: true, Description: "TLS settings for RPC between agents."),
         .. Tls("internal_rpc", KeyEffect.Effective, isShared: true, ["verify_incoming_rpc"]),
         .. Outgoing("internal_rpc"),
+        new("tls.https", KeyType.Block, Reloadable: true, Description: "TLS settings for the HTTPS API only."),
         .. Tls("https", KeyEffect.Effective, isShared: false, ["verify_incoming_https"]),
-        new("tls.https.verify_outgoing", KeyType.Bool, KeyTier.B, KeyEffect.Effective, Reloadable: true),
+        new("tls.https.verify_outgoing", KeyType.Bool, Reloadable: true, ComputedDefault: "`verify_outgoing`",
+            Description: "Verifies the agent's own HTTPS certificate when its watches connect. Outgoing RPCs follow `tls.internal_rpc`."),
+        new("tls.grpc", KeyType.Block, KeyEffect.NotYet, Reloadable: true),
         .. Tls("grpc", KeyEffect.NotYet, isShared: false, null),
-        new("tls.grpc.use_auto_cert", KeyType.Bool, KeyTier.C, KeyEffect.NotYet, Reloadable: true),
+        new("tls.grpc.use_auto_cert", KeyType.Bool, KeyEffect.NotYet, Reloadable: true),
     ];
 
     /// <summary>Returns the keys common to every block under <c>tls</c>.</summary>
     /// <param name="isShared">Whether the block's file, version and cipher keys map to the top-level TLS settings.</param>
     private static IEnumerable<ConfigKey> Tls(string block, KeyEffect effect, bool isShared, string[]? verifies)
     {
-        yield return new($"tls.{block}", KeyType.Block, KeyTier.B, effect, Reloadable: true);
         foreach (string name in (string[])["ca_file", "ca_path", "cert_file", "key_file", "tls_cipher_suites", "tls_min_version"])
         {
-            string[]? replaces = isShared ? [name] : null;
-            yield return new($"tls.{block}.{name}", KeyType.String, KeyTier.B, effect, Reloadable: true, Replaces: replaces);
+            yield return new($"tls.{block}.{name}", KeyType.String, effect, Reloadable: true, Replaces: isShared ? [name] : null,
+                Description: isShared ? null : $"Overrides `{name}` for this listener.");
         }
 
-        yield return new($"tls.{block}.verify_incoming", KeyType.Bool, KeyTier.B, effect, Reloadable: true, Replaces: verifies);
+        yield return new($"tls.{block}.verify_incoming", KeyType.Bool, effect, Reloadable: true, Replaces: verifies);
     }
 
-    private static IEnumerable<ConfigKey> Outgoing(string block) => ((string[])["verify_outgoing", "verify_server_hostname"]).Select(name =>
-        new ConfigKey($"tls.{block}.{name}", KeyType.Bool, KeyTier.B, KeyEffect.Effective, Reloadable: true, Replaces: [name]));
+    private static IEnumerable<ConfigKey> Outgoing(string block) => ((string[])["verify_outgoing", "verify_server_hostname"])
+        .Select(name => new ConfigKey($"tls.{block}.{name}", KeyType.Bool, Reloadable: true, Replaces: [name]));
 }

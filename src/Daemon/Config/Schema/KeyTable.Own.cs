@@ -5,10 +5,15 @@ internal static partial class KeyTable
 {
     private static readonly ConfigKey[] OwnKeys =
     [
-        new("snapshot_schedule", KeyType.Block, KeyTier.B, KeyEffect.Effective, Reloadable: true),
-        new("snapshot_schedule.interval", KeyType.Duration, KeyTier.B, KeyEffect.Effective, Reloadable: true),
-        new("snapshot_schedule.path", KeyType.String, KeyTier.B, KeyEffect.Effective, Reloadable: true),
-        new("snapshot_schedule.retain", KeyType.Int, KeyTier.B, KeyEffect.Effective, Reloadable: true),
-        new("snapshot_schedule.retain_time", KeyType.Duration, KeyTier.B, KeyEffect.Effective, Reloadable: true),
+        new("snapshot_schedule", KeyType.Block, Reloadable: true,
+            Description: "Snapshots that a server saves automatically; see [backup](backup.md)."),
+        new("snapshot_schedule.interval", KeyType.Duration, Reloadable: true, Default: "1h",
+            Description: "The interval between snapshots. Must be at least `1s`."),
+        new("snapshot_schedule.path", KeyType.String, Reloadable: true,
+            Description: "The directory in which snapshots are saved. Setting it enables the schedule."),
+        new("snapshot_schedule.retain", KeyType.Int, Reloadable: true, Default: 24,
+            Description: "The number of snapshots to retain. Zero retains all snapshots."),
+        new("snapshot_schedule.retain_time", KeyType.Duration, Reloadable: true, Default: "0s",
+            Description: "How long snapshots are retained. Zero retains them indefinitely."),
     ];
 }

@@ -5,14 +5,18 @@ internal sealed class SchemaNode
 {
     private readonly Dictionary<string, SchemaNode> _children = new(StringComparer.OrdinalIgnoreCase);
 
-    private SchemaNode(ConfigKey key) => Key = key;
+    private SchemaNode(ConfigKey key)
+    {
+        Key = key;
+        Name = key.Name;
+    }
 
     /// <summary>The root of the configuration schema.</summary>
     public static SchemaNode Root { get; } = Build();
 
     public ConfigKey Key { get; }
 
-    public string Name => Key.Name;
+    public string Name { get; }
 
     /// <summary>The direct child keys, excluding aliases.</summary>
     public IEnumerable<SchemaNode> Children =>
@@ -31,9 +35,12 @@ internal sealed class SchemaNode
         return nodes;
     }
 
+    /// <summary>Returns the key at a path.</summary>
+    public ConfigKey KeyAt(string path) => PathTo(path)[^1].Key;
+
     private static SchemaNode Build()
     {
-        var root = new SchemaNode(new ConfigKey("", KeyType.Block, KeyTier.A, KeyEffect.Effective));
+        var root = new SchemaNode(new ConfigKey("", KeyType.Block));
         var byPath = new Dictionary<string, SchemaNode>(StringComparer.Ordinal) { [""] = root };
         IReadOnlyList<ConfigKey> keys = KeyTable.All();
         foreach (ConfigKey key in keys)
@@ -41,7 +48,7 @@ internal sealed class SchemaNode
             var node = new SchemaNode(key);
             byPath.Add(key.Path, node);
             SchemaNode parent = byPath[ParentPath(key.Path)];
-            parent._children.Add(key.Name, node);
+            parent._children.Add(node.Name, node);
             if (key.Alias is not null) parent._children.Add(key.Alias, node);
         }
 

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;
@@ -27,7 +28,7 @@ internal static class DebugConfigJson
         new("ACLDefaultPolicy", static c => c.Acl.DefaultPolicy),
         new("ACLDownPolicy", static c => c.Acl.DownPolicy),
         new("ACLDatacenter", static c => c.Node.PrimaryDatacenter),
-        new("ACLDisabledTTL", static _ => TimeSpan.FromMinutes(2)),
+        new("ACLDisabledTTL", static _ => KeyDefaults.Duration("acl.disabled_ttl")),
         new("ACLEnableKeyListPolicy", static c => c.Acl.EnableKeyListPolicy),
         new("ACLMasterToken", static _ => Hidden),
         new("ACLPolicyTTL", static c => c.Acl.PolicyTtl),
@@ -170,7 +171,7 @@ internal static class DebugConfigJson
         new("PidFile", static c => c.Node.PidFile),
         new("PrimaryDatacenter", static c => c.Node.PrimaryDatacenter),
         new("PrimaryGateways", static _ => None),
-        new("PrimaryGatewaysInterval", static _ => TimeSpan.FromSeconds(30)),
+        new("PrimaryGatewaysInterval", static _ => KeyDefaults.Duration("primary_gateways_interval")),
         new("RPCAdvertiseAddr", static c => $"tcp://{c.Addresses.RpcAdvertise}"),
         new("RPCBindAddr", static c => $"tcp://{c.Addresses.RpcBind}"),
         new("RPCConfig", static c => Group(("EnableStreaming", c.Server.EnableStreaming))),
@@ -195,9 +196,9 @@ internal static class DebugConfigJson
         new("RetryJoinMaxAttemptsWAN", static c => c.Join.RetryMaxWan),
         new("RetryJoinWAN", static c => c.Join.RetryWan.Select(Secrets.RedactJoinAddress)),
         new("Revision", static _ => ""),
-        new("SegmentLimit", static _ => 64),
+        new("SegmentLimit", static _ => KeyDefaults.Int("segment_limit")),
         new("SegmentName", static _ => ""),
-        new("SegmentNameLimit", static _ => 64),
+        new("SegmentNameLimit", static _ => KeyDefaults.Int("segment_name_limit")),
         new("Segments", static _ => None),
         new("SerfAdvertiseAddrLAN", static c => $"tcp://{c.Addresses.SerfLanAdvertise}"),
         new("SerfAdvertiseAddrWAN", static c => c.Addresses.SerfWanAdvertise is { } wan ? $"tcp://{wan}" : ""),
