@@ -70,11 +70,11 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
     {
         IEnumerable<string> candidates = among.Length == 0 ? ids : among;
         string? leader = null;
-        await SingleServer.UntilAsync(() =>
+        await Until.True(() =>
         {
             leader = candidates.FirstOrDefault(id => IsEstablished(_servers[id].Status));
             return leader is not null;
-        }, "no leader within 10 s");
+        }, "a leader");
         return leader!;
     }
 
@@ -92,9 +92,9 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
     public async Task ConvergeAsync(int count, params string[] among)
     {
         string[] of = among.Length == 0 ? [.. ids] : among;
-        await SingleServer.UntilAsync(
+        await Until.True(
             () => of.All(id => this[id].Machine.Applied.Count == count),
-            "not all have applied everything within 10 s");
+            "all servers to apply every command");
         Assert.All(of, id => Assert.Equal(this[of[0]].Machine.Applied, this[id].Machine.Applied));
     }
 

@@ -51,18 +51,8 @@ internal sealed class SingleServer : IAsyncDisposable
     {
         SingleServer server = new(log, snapshots, configure, machine, store);
         await server.Node.StartAsync(Alone);
-        await UntilAsync(() => server.Node.Status is { Role: RaftRole.Leader } status && status.AppliedIndex == status.LastLogIndex);
+        await Until.True(() => server.Node.Status is { Role: RaftRole.Leader } status && status.AppliedIndex == status.LastLogIndex);
         return server;
-    }
-
-    public static async Task UntilAsync(Func<bool> condition, string? what = null)
-    {
-        DateTime deadline = DateTime.UtcNow.AddSeconds(10);
-        while (!condition())
-        {
-            Assert.True(DateTime.UtcNow < deadline, what ?? "the condition was not met within 10 s");
-            await Task.Delay(2);
-        }
     }
 
     public static byte[] Command(string text) => Encoding.ASCII.GetBytes(text);

@@ -47,11 +47,11 @@ public class InstallTests
             return new HeldStream(state, 20, open.Task);
         };
         cluster.Network.Rejoin(behind);
-        await SingleServer.UntilAsync(() => Volatile.Read(ref attempts) == 2);
+        await Until.True(() => Volatile.Read(ref attempts) == 2);
         Assert.Contains(fault, cluster.Network.Errors);
         open.SetResult();
         await cluster.ConvergeAsync(200);
-        await SingleServer.UntilAsync(() => cluster[behind].Snapshots.List().Count == 1);
+        await Until.True(() => cluster[behind].Snapshots.List().Count == 1);
     }
 
     [Fact]
@@ -92,10 +92,10 @@ public class InstallTests
         HeldStream? held = null;
         cluster.Network.WrapSnapshot = state => held = new HeldStream(state, 20, open.Task);
         cluster.Network.Rejoin(behind);
-        await SingleServer.UntilAsync(() => held is { Reached.IsCompleted: true });
+        await Until.True(() => held is { Reached.IsCompleted: true });
         long later = TimeProvider.System.GetTimestamp() + (long)(3 * patience.TotalSeconds * TimeProvider.System.TimestampFrequency);
         // Wait for three heartbeat timeouts.
-        await SingleServer.UntilAsync(() => cluster[behind].Status.LastContact > later);
+        await Until.True(() => cluster[behind].Status.LastContact > later);
         await cluster.ProposeAsync(leader, 10, "meanwhile");
         RaftStatus status = cluster[behind].Status;
         Assert.Equal((term, RaftRole.Follower, leader), (status.Term, status.Role, status.LeaderId));
@@ -113,7 +113,7 @@ public class InstallTests
         // This stream never completes on its own.
         cluster.Network.WrapSnapshot = state => held ??= new HeldStream(state, 20, new TaskCompletionSource().Task);
         cluster.Network.Rejoin(behind);
-        await SingleServer.UntilAsync(() => held is { Reached.IsCompleted: true });
+        await Until.True(() => held is { Reached.IsCompleted: true });
         cluster.Network.WrapSnapshot = null;
         cluster.Network.CutOff(leader);
         string[] rest = [.. cluster.Ids.Where(id => id != leader)];
@@ -130,7 +130,7 @@ public class InstallTests
         HeldStream? held = null;
         cluster.Network.WrapSnapshot = state => held = new HeldStream(state, 20, new TaskCompletionSource().Task);
         cluster.Network.Rejoin(behind);
-        await SingleServer.UntilAsync(() => held is { Reached.IsCompleted: true });
+        await Until.True(() => held is { Reached.IsCompleted: true });
         await cluster.StopAsync(behind).WaitAsync(TimeSpan.FromSeconds(5));
         Assert.Empty(cluster[behind].Snapshots.List());
     }
@@ -146,11 +146,11 @@ public class InstallTests
         await cluster.ProposeAsync(leader, 100, "missed");
         foreach (string id in cluster.Ids.Where(id => id != behind))
         {
-            await SingleServer.UntilAsync(() => cluster[id].Machine.Applied.Count == 200);
+            await Until.True(() => cluster[id].Machine.Applied.Count == 200);
             Assert.Null((await cluster[id].Node.SnapshotAsync()).Error);
         }
 
-        await SingleServer.UntilAsync(() => cluster[leader].Log.FirstIndex is 0 or > 150);
+        await Until.True(() => cluster[leader].Log.FirstIndex is 0 or > 150);
         return (leader, behind);
     }
 }

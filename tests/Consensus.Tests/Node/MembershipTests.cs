@@ -28,7 +28,7 @@ public class MembershipTests
         Assert.Null((await node.ChangeConfigurationAsync(new(ConfigurationChangeKind.AddVoter, "c", "c:9300", before))).Error);
         await cluster.ProposeAsync(leader, 10, "moved");
         await cluster.ConvergeAsync(60);
-        await SingleServer.UntilAsync(() => cluster.Ids.All(
+        await Until.True(() => cluster.Ids.All(
             id => cluster[id].Node.Configuration.Configuration.Servers.Any(s => s.Address == "c:9300")));
         ProposalResult late = await node.ChangeConfigurationAsync(new(ConfigurationChangeKind.Remove, "c", PreviousIndex: before));
         Assert.Equal($"configuration changed since {before} (latest is {node.Configuration.Index})", late.Error);
@@ -39,7 +39,7 @@ public class MembershipTests
         await cluster.ConvergeAsync(70, "a", "b");
         // The removed server may not know of its removal; either way it must not disrupt the others.
         ulong term = cluster[leader].Status.Term;
-        await SingleServer.UntilAsync(() => cluster.Network.Sent.Count > sent + 60);
+        await Until.True(() => cluster.Network.Sent.Count > sent + 60);
         Assert.Equal((RaftRole.Leader, term), (cluster[leader].Status.Role, cluster[leader].Status.Term));
         Assert.DoesNotContain(cluster.Network.Sent.Skip(sent), s => s.To == "c" && s.Request is AppendRequest);
     }
@@ -51,7 +51,7 @@ public class MembershipTests
         string leader = await cluster.LeaderAsync();
         await cluster.ProposeAsync(leader, 10);
         Assert.Null((await cluster[leader].Node.ChangeConfigurationAsync(new(ConfigurationChangeKind.Remove, leader))).Error);
-        await SingleServer.UntilAsync(() => cluster[leader].Status.Role == RaftRole.Follower);
+        await Until.True(() => cluster[leader].Status.Role == RaftRole.Follower);
         string[] rest = [.. cluster.Ids.Where(id => id != leader)];
         string second = await cluster.LeaderAsync(rest);
         await cluster.ProposeAsync(second, 10, "second");

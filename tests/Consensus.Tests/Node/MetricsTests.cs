@@ -32,7 +32,7 @@ public class MetricsTests
         await using MemoryCluster cluster = new("a", "b", "c") { Configure = options => options with { Metrics = metrics[options.ServerId] } };
         await cluster.StartAllAsync();
         string leader = await cluster.LeaderAsync();
-        await SingleServer.UntilAsync(() => metrics[leader]["raft.leader.lastContact"] > 2, "contacts are measured");
+        await Until.True(() => metrics[leader]["raft.leader.lastContact"] > 2, "contacts are measured");
         string[] rest = [.. cluster.Ids.Where(id => id != leader)];
         cluster.Network.CutOff(leader);
         await cluster.LeaderAsync(rest);

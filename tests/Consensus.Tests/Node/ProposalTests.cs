@@ -45,7 +45,7 @@ public class ProposalTests
         int started = server.Log.SyncsStarted;
         server.Log.HoldSyncs();
         Task<ProposalResult> first = server.ProposeAsync("first");
-        await SingleServer.UntilAsync(() => server.Log.SyncsStarted == started + 1);
+        await Until.True(() => server.Log.SyncsStarted == started + 1);
         Task<ProposalResult>[] rest = [.. Enumerable.Range(0, 100).Select(i => server.ProposeAsync($"p{i}"))];
         server.Log.ReleaseSyncs();
         await Task.WhenAll([first, .. rest]);
@@ -63,7 +63,7 @@ public class ProposalTests
         server.Log.HoldSyncs();
         server.Log.SyncFault = "No space left on device";
         Task<ProposalResult> lost = server.ProposeAsync("lost");
-        await SingleServer.UntilAsync(() => server.Log.SyncsStarted == started + 1);
+        await Until.True(() => server.Log.SyncsStarted == started + 1);
         // Queued behind the failing sync, so its entry follows the one that fails.
         Task<ProposalResult> alsoLost = server.ProposeAsync("also lost");
         server.Log.ReleaseSyncs();
@@ -98,11 +98,11 @@ public class ProposalTests
         log.SyncFault = "No space left on device";
         await using SingleServer server = new(log);
         await server.Node.StartAsync(SingleServer.Alone);
-        await SingleServer.UntilAsync(() => log.SyncsStarted > 0);
+        await Until.True(() => log.SyncsStarted > 0);
         Assert.Equal(RaftErrors.NotLeader, (await server.ProposeAsync("early")).Error);
         Assert.NotEqual(RaftRole.Leader, server.Node.Status.Role);
         log.SyncFault = null;
-        await SingleServer.UntilAsync(() => server.Node.Status.Role == RaftRole.Leader);
+        await Until.True(() => server.Node.Status.Role == RaftRole.Leader);
         Assert.Equal("TWO", (await server.ProposeAsync("two")).Value);
         Assert.Equal(["one", "two"], server.Machine.Applied);
     }
@@ -216,7 +216,7 @@ public class ProposalTests
             told.Add(leads);
         };
         await server.Node.StartAsync(SingleServer.Alone);
-        await SingleServer.UntilAsync(() => told.Count == 1);
+        await Until.True(() => told.Count == 1);
         await server.DisposeAsync();
         Assert.Equal([true, false], told);
     }
@@ -227,6 +227,6 @@ public class ProposalTests
         await using SingleServer server = await SingleServer.StartAsync();
         server.Machine.ApplyFault = new InvalidOperationException("broken");
         Assert.Equal(RaftErrors.Shutdown, (await server.ProposeAsync("one")).Error);
-        await SingleServer.UntilAsync(() => server.Node.Status.Role == RaftRole.Shutdown);
+        await Until.True(() => server.Node.Status.Role == RaftRole.Shutdown);
     }
 }

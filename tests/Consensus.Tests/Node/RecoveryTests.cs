@@ -32,7 +32,7 @@ public class RecoveryTests
         {
             for (int i = 0; i < 10; i++) await first.ProposeAsync($"p{i}");
             await first.Node.SnapshotAsync();
-            await SingleServer.UntilAsync(() => first.Log.FirstIndex > 1);
+            await Until.True(() => first.Log.FirstIndex > 1);
             await first.ProposeAsync("after");
         }
 
@@ -126,7 +126,7 @@ public class RecoveryTests
         Assert.Equal(RaftErrors.NotLeader, (await server.ProposeAsync("one")).Error);
         Assert.Equal(RaftErrors.NotLeader, await server.Node.VerifyLeaderAsync());
         Assert.Null(await server.Node.BootstrapAsync(SingleServer.Alone));
-        await SingleServer.UntilAsync(() => server.Node.Status.Role == RaftRole.Leader);
+        await Until.True(() => server.Node.Status.Role == RaftRole.Leader);
         Assert.Equal("ONE", (await server.ProposeAsync("one")).Value);
     }
 
@@ -140,7 +140,7 @@ public class RecoveryTests
         // With a second voter the server cannot commit alone, so the change stays uncommitted. All earlier entries are committed.
         Task<ProposalResult> change = first.Node.ChangeConfigurationAsync(
             new ConfigurationChange(ConfigurationChangeKind.AddVoter, "b", "127.0.0.2:8300")).AsTask();
-        await SingleServer.UntilAsync(() => first.Log.DurableLastIndex == 4);
+        await Until.True(() => first.Log.DurableLastIndex == 4);
         FakeLogStore log = first.Log.Crash();
         await first.DisposeAsync();
         Assert.NotNull((await change).Error);

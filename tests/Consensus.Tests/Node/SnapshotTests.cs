@@ -15,7 +15,7 @@ public class SnapshotTests
         Assert.Null(error);
         Assert.Equal((3ul, 2ul, 1ul), (snapshot!.Index, snapshot.Term, snapshot.ConfigurationIndex));
         Assert.Equal(SingleServer.Alone.Servers, snapshot.Configuration.Servers);
-        await SingleServer.UntilAsync(() => server.Node.Status.LastSnapshotIndex == 3);
+        await Until.True(() => server.Node.Status.LastSnapshotIndex == 3);
         Assert.Equal("one", await ReadAsync(server.Snapshots.Open(snapshot)));
     }
 
@@ -40,9 +40,9 @@ public class SnapshotTests
         await using SingleServer server = await SingleServer.StartAsync(
             configure: o => o with { Snapshots = new SnapshotPolicy(TimeSpan.FromMilliseconds(20), 50, 10) });
         for (int i = 0; i < 60; i++) await server.ProposeAsync($"p{i}");
-        await SingleServer.UntilAsync(() => server.Node.Status.LastSnapshotIndex > 0);
+        await Until.True(() => server.Node.Status.LastSnapshotIndex > 0);
         ulong snapshot = server.Node.Status.LastSnapshotIndex;
-        await SingleServer.UntilAsync(() => server.Log.FirstIndex > 1);
+        await Until.True(() => server.Log.FirstIndex > 1);
         Assert.InRange(snapshot, 50ul, 62ul);
         Assert.InRange(server.Log.FirstIndex, 40ul, snapshot + 1);
     }
@@ -55,7 +55,7 @@ public class SnapshotTests
         for (int i = 0; i < 20; i++) await server.ProposeAsync($"p{i}");
         Assert.Equal(0ul, server.Node.Status.LastSnapshotIndex);
         server.Node.SnapshotPolicy = server.Node.SnapshotPolicy with { Threshold = 10 };
-        await SingleServer.UntilAsync(() => server.Node.Status.LastSnapshotIndex > 0);
+        await Until.True(() => server.Node.Status.LastSnapshotIndex > 0);
     }
 
     [Fact]

@@ -20,7 +20,7 @@ public class TimingTests
                 ProposalResult result = await cluster[leader].Node.ProposeAsync(SingleServer.Command($"{round}-{i}"));
                 if (result.Error is not null) break;
                 int beats = cluster.Network.Sent.Count;
-                await SingleServer.UntilAsync(() => cluster.Network.Sent.Count > beats + 2);
+                await Until.True(() => cluster.Network.Sent.Count > beats + 2);
             }
 
             if (cluster[leader].Status.Term == term && cluster[leader].Status.Role == RaftRole.Leader) return;

@@ -78,17 +78,17 @@ public class TransferTests
         ulong term = cluster[leader].Status.Term;
         string away = cluster.Ids.First(id => id != leader);
         cluster.Network.CutOff(away);
-        await SingleServer.UntilAsync(() => cluster[away].Status.LeaderAddress.Length == 0);
+        await Until.True(() => cluster[away].Status.LeaderAddress.Length == 0);
         await cluster.ProposeAsync(leader, 5);
         int asked = cluster.Network.Sent.Count;
-        await SingleServer.UntilAsync(() => cluster.Network.Sent.Skip(asked).Count(s => s.From == away) >= 6);
+        await Until.True(() => cluster.Network.Sent.Skip(asked).Count(s => s.From == away) >= 6);
         cluster.Network.Rejoin(away);
         await cluster.ConvergeAsync(5);
         await cluster.StopAsync(away);
         await cluster.ProposeAsync(leader, 5, "stopped");
         await cluster.StartAsync(away);
         await cluster.ConvergeAsync(10);
-        await SingleServer.UntilAsync(() => cluster[away].Status.LeaderId == leader);
+        await Until.True(() => cluster[away].Status.LeaderId == leader);
         Assert.Equal(term, cluster[leader].Status.Term);
         Assert.Equal(RaftRole.Leader, cluster[leader].Status.Role);
         Assert.DoesNotContain(cluster.Network.Sent.Skip(asked), s => s.Request is VoteRequest);
@@ -105,9 +105,9 @@ public class TransferTests
             cluster.Network.CutOff(leader);
             await cluster.LeaderAsync([.. cluster.Ids.Where(id => id != leader)]);
             Assert.True(Stopwatch.GetElapsedTime(start) <= TimeSpan.FromSeconds(2.5), $"{Stopwatch.GetElapsedTime(start)}");
-            await SingleServer.UntilAsync(() => cluster[leader].Status.Role != RaftRole.Leader);
+            await Until.True(() => cluster[leader].Status.Role != RaftRole.Leader);
             cluster.Network.Rejoin(leader);
-            await SingleServer.UntilAsync(() => cluster[leader].Status.LeaderAddress.Length > 0);
+            await Until.True(() => cluster[leader].Status.LeaderAddress.Length > 0);
         }
     }
 }

@@ -20,7 +20,7 @@ public class UserRestoreTests
         await cluster.ProposeAsync(leader, 10, "after");
         await cluster.ConvergeAsync(12);
         Assert.All(cluster.Ids, id => Assert.Equal(5001ul, cluster[id].Snapshots.List()[0].Index));
-        await SingleServer.UntilAsync(() => cluster.Ids.All(id => cluster[id].Status.AppliedIndex == 5012));
+        await Until.True(() => cluster.Ids.All(id => cluster[id].Status.AppliedIndex == 5012));
         Assert.All(cluster.Ids, id => Assert.Equal(5002ul, cluster[id].Log.FirstIndex));
     }
 
@@ -45,14 +45,14 @@ public class UserRestoreTests
         };
         if (whileStoring) open.SetResult();
         Task<string?> restore = Task.Run(() => cluster[leader].Node.RestoreAsync(meta, held).AsTask());
-        await (whileStoring ? SingleServer.UntilAsync(() => storing.IsSet) : held.Reached);
+        await (whileStoring ? Until.True(() => storing.IsSet) : held.Reached);
         cluster.Network.CutOff(leader);
         string[] rest = [.. cluster.Ids.Where(id => id != leader)];
         string second = await cluster.LeaderAsync(rest);
         await cluster.ProposeAsync(second, 20, "second");
-        await SingleServer.UntilAsync(() => cluster[leader].Status.Role != RaftRole.Leader);
+        await Until.True(() => cluster[leader].Status.Role != RaftRole.Leader);
         cluster.Network.Rejoin(leader);
-        await SingleServer.UntilAsync(() => cluster[leader].Status.CommitIndex >= 120);
+        await Until.True(() => cluster[leader].Status.CommitIndex >= 120);
         open.TrySetResult();
         store.Set();
         Assert.Equal(RaftErrors.LeadershipLost, await restore);
@@ -86,7 +86,7 @@ public class UserRestoreTests
         await cluster.ConvergeAsync(100);
         cluster.Network.Lose = (_, request) => request is InstallSnapshotRequest;
         Task<string?> restore = RestoreAsync(cluster, leader, 5000, "r1");
-        await SingleServer.UntilAsync(() => cluster[leader].Status.LastSnapshotIndex == 5001);
+        await Until.True(() => cluster[leader].Status.LastSnapshotIndex == 5001);
         Assert.False(restore.IsCompleted);
         cluster.Network.CutOff(leader);
         string[] rest = [.. cluster.Ids.Where(id => id != leader)];

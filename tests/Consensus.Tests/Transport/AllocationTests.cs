@@ -34,7 +34,7 @@ public sealed class AllocationTests
             if (i == 0) before = GC.GetTotalAllocatedBytes(precise: true);
             Task answered = sender.NextAsync();
             ((IRaftTransport)sending).Send(request);
-            await answered.WaitAsync(Eventually.Deadline);
+            await answered.WaitAsync(Until.Deadline);
         }
 
         long each = (GC.GetTotalAllocatedBytes(precise: true) - before) / Exchanges;

@@ -61,7 +61,7 @@ public sealed class GreetingTests : IDisposable
         ];
         if (passes) requests = requests[..1];
         foreach (RaftRequest request in requests) ((IRaftTransport)sending).Send(new PeerRequest(peer, request));
-        await Eventually.TrueAsync(
+        await Until.True(
             () => asking.Responses.Count + asking.Failures.Count == requests.Length,
             string.Create(CultureInfo.InvariantCulture, $"{requests.Length} outcomes"));
         Assert.Equal(passes ? 1 : 0, answering.Requests.Count);

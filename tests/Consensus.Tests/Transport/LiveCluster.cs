@@ -34,7 +34,7 @@ internal sealed class LiveCluster : IAsyncDisposable
     /// <summary>Waits for a leader that has committed in its term.</summary>
     public async Task<LiveServer> LeaderAsync()
     {
-        await Eventually.TrueAsync(
+        await Until.True(
             () => _servers.Values.Count(static server => server.Leads && server.Node.Status.CommitIndex >= 2) == 1, "a leader");
         return Leader;
     }
@@ -49,7 +49,7 @@ internal sealed class LiveCluster : IAsyncDisposable
 
     public async Task ConvergeAsync(int count)
     {
-        await Eventually.TrueAsync(
+        await Until.True(
             () => _servers.Values.All(server => server.Machine.Applied.Count == count),
             () => $"{count} applied everywhere: {Describe()}");
         IReadOnlyList<string> applied = _servers.Values.First().Machine.Applied;

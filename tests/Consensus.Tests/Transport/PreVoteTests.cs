@@ -73,14 +73,14 @@ public sealed class PreVoteTests : AsyncDisposableTest
     private async Task<RaftResponse> AskAsync(int answers)
     {
         Send();
-        await Eventually.TrueAsync(() => _inbox.Responses.Count == answers, "an answer");
+        await Until.True(() => _inbox.Responses.Count == answers, "an answer");
         return _inbox.Responses.Last().Response;
     }
 
     private async Task FailAsync(int failures)
     {
         Send();
-        await Eventually.TrueAsync(() => _inbox.Failures.Count == failures, "a failure");
+        await Until.True(() => _inbox.Failures.Count == failures, "a failure");
     }
 
     private async Task ServeAsKnownPeersDo(TcpConnection connection)

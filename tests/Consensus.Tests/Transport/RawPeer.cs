@@ -58,7 +58,7 @@ internal sealed class RawPeer : IDisposable
     private async Task<bool> ReceiveAsync()
     {
         byte[] buffer = new byte[4096];
-        using CancellationTokenSource limit = new(Eventually.Deadline);
+        using CancellationTokenSource limit = new(Until.Deadline);
         try
         {
             int count = await _socket.ReceiveAsync(buffer, limit.Token);

@@ -26,7 +26,7 @@ public sealed class RecordedRequestTests : IDisposable
         Recorded recorded = Recorded.Errors.Single(error => error.Name == name);
         await using LiveServer server = new("a", _timers);
         await server.Node.StartAsync(new ClusterConfiguration([server.Server]));
-        await Eventually.TrueAsync(() => server.Leads, "leadership");
+        await Until.True(() => server.Leads, "leadership");
         while (server.Node.Status.LastLogIndex < 8) await server.Node.BarrierAsync();
         Assert.Equal((2UL, 8UL), (server.Node.Status.Term, server.Node.Status.LastLogIndex));
 

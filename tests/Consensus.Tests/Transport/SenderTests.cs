@@ -69,7 +69,7 @@ public sealed class SenderTests : AsyncDisposableTest
     {
         _receiver.Answer = static _ => null;
         for (ulong i = 0; i < 50; i++) Send(Entries(i, 4));
-        await Eventually.TrueAsync(() => _receiver.Requests.Count == 50, "all requests to arrive before the first answer");
+        await Until.True(() => _receiver.Requests.Count == 50, "all requests to arrive before the first answer");
         // Even if the replies are produced out of order, they are sent in request order.
         foreach ((RaftRequest request, IRaftReply reply) in _receiver.Requests.Reverse())
         {
@@ -95,10 +95,10 @@ public sealed class SenderTests : AsyncDisposableTest
         Assert.Equal(8, ((AppendRequest)_receiver.Requests.Single().Request).Entries!.Count);
         // Reading fails beyond the end of the log, and after a newer leader has started writing.
         Send(Entries(4, 8) with { Entries = null });
-        await Eventually.TrueAsync(() => _sender.Failures.Count == 1, "what is not in the log to fail");
+        await Until.True(() => _sender.Failures.Count == 1, "what is not in the log to fail");
         _log.SetHardState(new HardState(2, 0, ""));
         Send(Entries(0, 8) with { Entries = null });
-        await Eventually.TrueAsync(() => _sender.Failures.Count == 2, "what is of another term to fail");
+        await Until.True(() => _sender.Failures.Count == 2, "what is of another term to fail");
         Assert.Single(_port.Connections);
     }
 
@@ -142,7 +142,7 @@ public sealed class SenderTests : AsyncDisposableTest
         foreach (AppendRequest request in sent) Send(request);
         Send(Heartbeat(1));
         await AnswersAsync(1);
-        await Eventually.TrueAsync(() => _sender.Failures.Count == sent.Length, "all to fail");
+        await Until.True(() => _sender.Failures.Count == sent.Length, "all to fail");
         Assert.Equal(sent, _sender.Failures.Select(static f => f.Request));
         Assert.Equal(CorePeer.MaxInflight, _receiver.Requests.Count(static r => r.Request is AppendRequest { Heartbeat: false }));
         // The next request uses a new connection.
@@ -157,11 +157,11 @@ public sealed class SenderTests : AsyncDisposableTest
         _receiver.Answer = static _ => null;
         for (ulong i = 0; i < 20; i++) Send(Entries(i, 1));
         Send(new VoteRequest(1, "a", 0, 0));
-        await Eventually.TrueAsync(() => _receiver.Requests.Count == 21, "the requests");
+        await Until.True(() => _receiver.Requests.Count == 21, "the requests");
         _port.Cut();
         // A vote request is retried once, because the connection may have been closed as stale.
-        await Eventually.TrueAsync(() => _sender.Failures.Count(static f => f.Request is AppendRequest) == 20, "the failures");
-        await Eventually.TrueAsync(() => _sender.Failures.Count == 21, "the failed vote");
+        await Until.True(() => _sender.Failures.Count(static f => f.Request is AppendRequest) == 20, "the failures");
+        await Until.True(() => _sender.Failures.Count == 21, "the failed vote");
         Assert.Empty(_sender.Responses);
     }
 
@@ -174,7 +174,7 @@ public sealed class SenderTests : AsyncDisposableTest
         _port.Serve = connection => Interlocked.Increment(ref connections) == 1 ? release.Task : _receiving.ServeAsync(connection);
         LogEntry[] large = [.. Enumerable.Range(1, 64).Select(i => new LogEntry((ulong)i, 1, EntryType.Command, new byte[512 * 1024]))];
         Send(new AppendRequest(1, "a", 0, 0, large, large.Length, 0));
-        await Eventually.TrueAsync(() => _port.Connections.Count == 1, "the connection of the entries");
+        await Until.True(() => _port.Connections.Count == 1, "the connection of the entries");
         for (int i = 1; i <= 5; i++)
         {
             Send(Heartbeat(1));
@@ -191,7 +191,7 @@ public sealed class SenderTests : AsyncDisposableTest
         Send(Heartbeat(1));
         Send(Entries(0, 1));
         await AnswersAsync(2);
-        await Eventually.TrueAsync(() => _port.Connections.All(static c => c.CloseReason is not null), "unused connections to close");
+        await Until.True(() => _port.Connections.All(static c => c.CloseReason is not null), "unused connections to close");
         Send(Entries(1, 1));
         Send(Heartbeat(1));
         await AnswersAsync(4);
@@ -211,7 +211,7 @@ public sealed class SenderTests : AsyncDisposableTest
         ((IRaftTransport)_sending).Send(new PeerRequest(gone, Heartbeat(1)));
         ((IRaftTransport)_sending).Send(new PeerRequest(gone, Entries(0, 1)));
         Send(Heartbeat(1));
-        await Eventually.TrueAsync(() => _sender.Failures.Count == 2 && _sender.Responses.Count == 1, "both dials to end");
+        await Until.True(() => _sender.Failures.Count == 2 && _sender.Responses.Count == 1, "both dials to end");
         Send(Entries(0, 1));
         await AnswersAsync(2);
     }
@@ -249,7 +249,7 @@ public sealed class SenderTests : AsyncDisposableTest
 
     private void Send(RaftRequest request) => ((IRaftTransport)_sending).Send(new PeerRequest(Peer, request));
 
-    private Task AnswersAsync(int count) => Eventually.TrueAsync(
+    private Task AnswersAsync(int count) => Until.True(
         () => _sender.Responses.Count == count, () => $"{count} answers: {_sender.Responses.Count} and {_sender.Failures.Count} failures");
 
     private RaftTransport NewSender(TimeSpan timeout, TimeSpan? idle = null)

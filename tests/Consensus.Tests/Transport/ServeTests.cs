@@ -64,7 +64,7 @@ public sealed class ServeTests : AsyncDisposableTest
             peers.Add(peer);
         }
 
-        await Eventually.TrueAsync(() => served._port.Connections.Count == 50, "the connections");
+        await Until.True(() => served._port.Connections.Count == 50, "the connections");
         Assert.InRange(OwnProcess.Held() - before, 0, 50 * 512 * 1024);
         foreach (RawPeer peer in peers) peer.Dispose();
     });
@@ -98,7 +98,7 @@ public sealed class ServeTests : AsyncDisposableTest
         using RawPeer peer = await RawPeer.DialAsync(_port.Port);
         byte[] many = [.. Enumerable.Range(0, 1000).SelectMany(_ => vote.Request)];
         await peer.SendAsync(many);
-        await Eventually.TrueAsync(() => _inbox.Requests.Count == 128, "as many as a pipeline holds");
+        await Until.True(() => _inbox.Requests.Count == 128, "as many as a pipeline holds");
         _inbox.Answer = static _ => new VoteResponse(2, Granted: false);
         foreach ((RaftRequest _, IRaftReply reply) in _inbox.Requests.ToArray()) reply.Reply(new VoteResponse(2, Granted: false));
         for (int i = 0; i < 1000; i++) Assert.NotNull(await peer.AnswerAsync());
@@ -131,10 +131,10 @@ public sealed class ServeTests : AsyncDisposableTest
         {
             await peer.SendAsync(Recorded.Exchange("install-snapshot").Request);
             await peer.SendAsync(new byte[5000]);
-            await Eventually.TrueAsync(() => !_inbox.Requests.IsEmpty, "the snapshot");
+            await Until.True(() => !_inbox.Requests.IsEmpty, "the snapshot");
         }
 
-        Assert.IsAssignableFrom<IOException>(await seen.Task.WaitAsync(Eventually.Deadline));
+        Assert.IsAssignableFrom<IOException>(await seen.Task.WaitAsync(Until.Deadline));
     }
 
     private static byte[] Bytes(RaftResponse response)

@@ -50,19 +50,19 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
             return new InstallSnapshotResponse(3, Success: true);
         };
         Send(request);
-        await Eventually.TrueAsync(() => !_receiver.Requests.IsEmpty, "the announcement");
+        await Until.True(() => !_receiver.Requests.IsEmpty, "the announcement");
         for (int i = 1; i <= 20; i++)
         {
             Send(new AppendRequest(3, "a", 0, 0, null, 0, 0, Heartbeat: true));
-            await Eventually.TrueAsync(() => _sender.Responses.Count == i, "a heartbeat");
+            await Until.True(() => _sender.Responses.Count == i, "a heartbeat");
         }
 
         goOn.SetResult();
-        Assert.Equal(SHA256.HashData(_state), await hash.Task.WaitAsync(Eventually.Deadline));
-        await Eventually.TrueAsync(() => _sender.Responses.Count == 21, "the answer");
+        Assert.Equal(SHA256.HashData(_state), await hash.Task.WaitAsync(Until.Deadline));
+        await Until.True(() => _sender.Responses.Count == 21, "the answer");
         Assert.Equal(new InstallSnapshotResponse(3, Success: true), _sender.Responses.Last().Response);
         // The snapshot's connection is not reused.
-        await Eventually.TrueAsync(() => _port.Open == 1, "the connection to close");
+        await Until.True(() => _port.Open == 1, "the connection to close");
     }
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
     {
         _receiver.Receive = static (_, _) => Task.FromResult<RaftResponse>(new InstallSnapshotResponse(9, Success: false));
         Send(await StoreAsync());
-        await Eventually.TrueAsync(() => _sender.Responses.Count == 1, "the answer");
+        await Until.True(() => _sender.Responses.Count == 1, "the answer");
         Assert.Equal(new InstallSnapshotResponse(9, Success: false), _sender.Responses.Single().Response);
     }
 
@@ -86,8 +86,8 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
             return new InstallSnapshotResponse(3, Success: false);
         };
         Send(await StoreAsync());
-        await Eventually.TrueAsync(() => _sender.Failures.Count == 1, "the failure");
-        Assert.IsAssignableFrom<IOException>(await seen.Task.WaitAsync(Eventually.Deadline));
+        await Until.True(() => _sender.Failures.Count == 1, "the failure");
+        Assert.IsAssignableFrom<IOException>(await seen.Task.WaitAsync(Until.Deadline));
         Assert.Empty(_sender.Responses);
     }
 
@@ -96,10 +96,10 @@ public sealed class SnapshotSendTests : AsyncDisposableTest
     {
         InstallSnapshotRequest request = await StoreAsync();
         Send(request with { LastLogIndex = 99 });
-        await Eventually.TrueAsync(() => _sender.Failures.Count == 1, "the missing one to fail");
+        await Until.True(() => _sender.Failures.Count == 1, "the missing one to fail");
         _store.Damaged.Add(_store.List()[0].Id);
         Send(request);
-        await Eventually.TrueAsync(() => _sender.Failures.Count == 2, "the damaged one to fail");
+        await Until.True(() => _sender.Failures.Count == 2, "the damaged one to fail");
         Assert.Empty(_receiver.Requests);
     }
 

@@ -38,7 +38,7 @@ public sealed class TlsTests : IDisposable
         LogEntry entry = new(1, 1, EntryType.Command, new byte[300_000]);
         ((IRaftTransport)sending).Send(new PeerRequest(peer, new VoteRequest(1, "a", 0, 0)));
         ((IRaftTransport)sending).Send(new PeerRequest(peer, new AppendRequest(1, "a", 0, 0, [entry], 1, 0)));
-        await Eventually.TrueAsync(() => inbox.Responses.Count + inbox.Failures.Count == 2, "both to end");
+        await Until.True(() => inbox.Responses.Count + inbox.Failures.Count == 2, "both to end");
         Assert.Equal(answered ? 2 : 0, inbox.Responses.Count);
         Assert.All(port.Connections, static connection => Assert.True(connection.Tls!.PeerVerified));
     }

@@ -8,7 +8,7 @@ public sealed class DeliveryAuthorizerTests
 {
     private static readonly ResolvedToken s_down = new() { Authorizer = Authorizer.DenyAll, IsFromDownPolicy = true };
 
-    private readonly SteppedTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly ScriptedResolver _tokens = new();
 
     [Fact]

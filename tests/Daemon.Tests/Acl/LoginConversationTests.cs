@@ -22,7 +22,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     private const string RecordedProvider = "http://127.0.170.5:8080";
     private const string RecordedNobody = "127.0.170.5:9";
 
-    private readonly WallClock _clock = new(new DateTimeOffset(2026, 12, 18, 15, 15, 58, TimeSpan.Zero));
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2026, 12, 18, 15, 15, 58, TimeSpan.Zero));
     private readonly TestAcl _acl = new();
     private readonly Accounts _accounts = new();
 

@@ -15,7 +15,7 @@ namespace Consul.Fast.Daemon.Tests.Acl;
 public sealed partial class RecordedConversationTests : IAsyncLifetime
 {
     private readonly string _directory = Directory.CreateTempSubdirectory().FullName;
-    private readonly WallClock _clock = new(new DateTimeOffset(2026, 12, 18, 15, 14, 24, TimeSpan.Zero));
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2026, 12, 18, 15, 14, 24, TimeSpan.Zero));
     private TestAcl _acl = null!;
     private TestServer _server = null!;
 
@@ -46,7 +46,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
         await ReplayAsync("policies.txt");
         await ReplayAsync("tokens.txt", async _ =>
         {
-            _clock.Now += TimeSpan.FromSeconds(61);
+            _clock.Advance(TimeSpan.FromSeconds(61));
             _server.Raft.LastIndex = 29;
             await new ExpiredTokens(_server.AclContext!, NullLogger.Instance).DeleteAsync(default);
         }, 63);
@@ -72,7 +72,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     {
         foreach (RecordedExchange recorded in RecordedExchange.Read(file))
         {
-            _clock.Now += TimeSpan.FromMilliseconds(1);
+            _clock.Advance(TimeSpan.FromMilliseconds(1));
             _acl.Ids.Clear();
             if (numbers.Contains(recorded.Number)) await before!(recorded.Number);
             // KV authorization is tested elsewhere.

@@ -15,7 +15,7 @@ public sealed class RemoteTokenResolverTests
     private const string Outage = "rpc error making call: EOF";
     private const string Reads = "key_prefix \"\" { policy = \"read\" }";
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly FakeSource _source = new();
 
     [Fact]

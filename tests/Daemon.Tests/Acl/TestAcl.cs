@@ -28,11 +28,3 @@ internal sealed class TestAcl
         return context;
     }
 }
-
-/// <summary>A clock that changes only when it is set.</summary>
-internal sealed class WallClock(DateTimeOffset now) : TimeProvider
-{
-    public DateTimeOffset Now { get; set; } = now;
-
-    public override DateTimeOffset GetUtcNow() => Now;
-}

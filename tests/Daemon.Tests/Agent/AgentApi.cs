@@ -27,7 +27,7 @@ internal sealed class AgentApi : IAgentControl, IAsyncDisposable
     {
         Agent = new AgentHarness(configure);
         // The clock is frozen, so that no metrics interval ends during a test.
-        Metrics = new MetricsRegistry(Agent.Config.Telemetry, "host", new SteppedTime());
+        Metrics = new MetricsRegistry(Agent.Config.Telemetry, "host", new FakeTimeProvider());
         var anyPort = new IPEndPoint(IPAddress.Loopback, 0);
         AgentConfig config = Agent.Config with
         {

@@ -33,7 +33,7 @@ internal sealed class AgentHarness : IAsyncDisposable
             Config, NodeId, tokens, OpenAccess.Instance, Catalog.Calls, TlsContext.None, static () => 1, Wheel, NoMetrics.Instance, NullLoggerFactory.Instance);
     }
 
-    public ManualTime Time { get; } = new();
+    public FakeTimeProvider Time { get; } = new();
 
     public AgentConfig Config { get; }
 

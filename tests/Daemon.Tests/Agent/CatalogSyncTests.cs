@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Tests.Agent;
 
 public sealed class CatalogSyncTests : IDisposable
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly TimerWheel _wheel;
     private readonly FakeCatalog _catalog = new();
     private readonly TokenStore _tokens = new() { User = "user", Agent = "agent" };
@@ -134,7 +134,7 @@ public sealed class CatalogSyncTests : IDisposable
         _state.SyncWanted = () => Interlocked.Increment(ref wanted);
         // The output is deferred for at most 1.5 update intervals.
         _time.Advance(TimeSpan.FromMinutes(8));
-        await Eventually.TrueAsync(() => Volatile.Read(ref wanted) > 0, "the deferred output is due");
+        await Until.True(() => Volatile.Read(ref wanted) > 0, "the deferred output is due");
         await ChangesAsync();
         Assert.Equal("two", _catalog.Checks["c1"].Output);
     }

@@ -51,8 +51,8 @@ public sealed class CentralSettingsTests
         Assert.Equal(200, (await api.PutAsync("/v1/agent/service/register", Web)).Status);
         Assert.Equal("http", Protocol(api));
         changed.SetResult();
-        await Eventually.TrueAsync(() => Protocol(api) == "grpc", "new settings");
-        await Eventually.TrueAsync(
+        await Until.True(() => Protocol(api) == "grpc", "new settings");
+        await Until.True(
             () => api.Agent.Catalog.Service("web-sidecar-proxy")?.Proxy.Config?.Pairs[0].Value is "grpc", "new settings in the catalog");
         string[] kept = [.. Directory.GetFiles(Path.Combine(api.Agent.DataDirectory, "services")).Select(File.ReadAllText)];
         Assert.DoesNotContain(kept, static text => text.Contains("grpc", StringComparison.Ordinal));

@@ -16,7 +16,7 @@ public sealed class CertificateWatchTests : IDisposable
     private readonly TestAuthority _authority = new();
     private readonly X509Certificate2 _first;
     private readonly TlsFiles _files;
-    private readonly SteppedTime _time = new();
+    private readonly FakeTimeProvider _time = new(DateTimeOffset.UtcNow);
     private readonly LogLines _log = new();
     private readonly Gauges _gauges = new();
     private int _takenOver;

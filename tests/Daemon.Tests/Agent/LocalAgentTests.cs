@@ -89,7 +89,7 @@ public sealed class LocalAgentTests
         agent.Time.Advance(TimeSpan.FromSeconds(29));
         await agent.Agent.UpdateTtlAsync("service:well", "passing", "");
         agent.Time.Advance(TimeSpan.FromSeconds(29));
-        await Eventually.TrueAsync(() => agent.Agent.State.Service("sick") is null, "the sick service goes");
+        await Until.True(() => agent.Agent.State.Service("sick") is null, "the sick service goes");
         Assert.NotNull(agent.Agent.State.Service("well"));
     }
 

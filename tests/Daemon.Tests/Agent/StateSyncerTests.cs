@@ -65,27 +65,27 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     public async Task Local_change_is_synced_immediately()
     {
         Start(Slow);
-        await Eventually.TrueAsync(() => _catalog.Node is not null, "the first full sync");
+        await Until.True(() => _catalog.Node is not null, "the first full sync");
         _state.AddService(new NodeService { Id = "web", Service = "web" }, "");
-        await Eventually.TrueAsync(() => _catalog.Service("web") is not null, "the change arrives");
+        await Until.True(() => _catalog.Service("web") is not null, "the change arrives");
     }
 
     [Fact]
     public async Task Paused_changes_wait_for_the_resume()
     {
         StateSyncer syncer = Start(Slow);
-        await Eventually.TrueAsync(() => _catalog.Node is not null, "the first full sync");
+        await Until.True(() => _catalog.Node is not null, "the first full sync");
         syncer.Pause();
         syncer.Pause();
         _state.AddService(new NodeService { Id = "web", Service = "web" }, "");
         syncer.Resume();
         // The second trigger is consumed only after the first has been fully handled.
-        await Eventually.TrueAsync(() => !syncer.IsChangeWaiting, "the change is looked at");
+        await Until.True(() => !syncer.IsChangeWaiting, "the change is looked at");
         syncer.TriggerChanges();
-        await Eventually.TrueAsync(() => !syncer.IsChangeWaiting, "the next look");
+        await Until.True(() => !syncer.IsChangeWaiting, "the next look");
         Assert.Null(_catalog.Service("web"));
         syncer.Resume();
-        await Eventually.TrueAsync(() => _catalog.Service("web") is not null, "the change arrives");
+        await Until.True(() => _catalog.Service("web") is not null, "the change arrives");
     }
 
     [Fact]
@@ -95,10 +95,10 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
         syncer.Pause();
         Run(syncer);
         syncer.TriggerChanges();
-        await Eventually.TrueAsync(() => !syncer.IsChangeWaiting, "the pause is noticed");
+        await Until.True(() => !syncer.IsChangeWaiting, "the pause is noticed");
         Assert.Null(_catalog.Node);
         syncer.Resume();
-        await Eventually.TrueAsync(() => _catalog.Node is not null, "the first full sync");
+        await Until.True(() => _catalog.Node is not null, "the first full sync");
     }
 
     [Fact]
@@ -107,12 +107,12 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
         bool fail = true;
         _catalog.FailRead = () => Interlocked.Increment(ref _reads) > 0 && Volatile.Read(ref fail) ? "No cluster leader" : null;
         Start(new SyncIntervals { Full = TimeSpan.FromMilliseconds(20), Retry = TimeSpan.FromMilliseconds(20), ServerUp = TimeSpan.Zero });
-        await Eventually.TrueAsync(() => Volatile.Read(ref _reads) > 3, "several tries");
+        await Until.True(() => Volatile.Read(ref _reads) > 3, "several tries");
         Assert.Null(_catalog.Node);
         Volatile.Write(ref fail, false);
-        await Eventually.TrueAsync(() => _catalog.Node is not null, "success");
+        await Until.True(() => _catalog.Node is not null, "success");
         int reads = Volatile.Read(ref _reads);
-        await Eventually.TrueAsync(() => Volatile.Read(ref _reads) > reads + 5, "further full syncs");
+        await Until.True(() => Volatile.Read(ref _reads) > reads + 5, "further full syncs");
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
         await Task.Delay(50);
         Volatile.Write(ref fail, false);
         syncer.TriggerFull();
-        await Eventually.TrueAsync(() => _catalog.Node is not null, "a full sync");
+        await Until.True(() => _catalog.Node is not null, "a full sync");
     }
 
     private StateSyncer Start(SyncIntervals intervals)

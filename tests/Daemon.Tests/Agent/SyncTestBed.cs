@@ -26,7 +26,7 @@ internal sealed class SyncTestBed : IDisposable
         };
     }
 
-    public ManualTime Time { get; } = new();
+    public FakeTimeProvider Time { get; } = new();
 
     public FakeCatalog Catalog { get; } = new();
 

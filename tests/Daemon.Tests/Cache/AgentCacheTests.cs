@@ -13,7 +13,7 @@ public sealed class AgentCacheTests : IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    private readonly SteppedTime _time = new();
+    private readonly TimerCountingTime _time = new();
     private readonly Catalog _catalog = new();
     private readonly AgentCache _cache;
 
@@ -86,9 +86,9 @@ public sealed class AgentCacheTests : IDisposable
         (await _catalog.NextAsync()).Answer(5, "web");
         await first.WaitAsync(Patience);
         await _catalog.NextAsync();
-        int timers = _time.Waiting;
+        int timers = _time.PendingTimers;
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(index: 5, wait: TimeSpan.FromSeconds(2)));
-        await UntilAsync(() => _time.Waiting > timers);
+        await Until.True(() => _time.PendingTimers > timers);
         _time.Advance(TimeSpan.FromSeconds(2));
         CacheResult<IReadOnlyList<ServiceTags>> answer = await waiting.WaitAsync(Patience);
         Assert.Equal((false, 5UL), (answer.IsHit, answer.Result.Meta.Index));
@@ -99,7 +99,7 @@ public sealed class AgentCacheTests : IDisposable
     {
         Task<CacheResult<IReadOnlyList<ServiceTags>>> waiting = GetAsync(Request(wait: TimeSpan.FromSeconds(2)));
         await _catalog.NextAsync();
-        await UntilAsync(() => _time.Waiting > 0);
+        await Until.True(() => _time.PendingTimers > 0);
         _time.Advance(TimeSpan.FromSeconds(2));
         Assert.Equal("no reply from the servers within 2s", (await waiting.WaitAsync(Patience)).Result.Error);
     }
@@ -146,7 +146,7 @@ public sealed class AgentCacheTests : IDisposable
         (await _catalog.NextAsync()).Answer(5, "web");
         await first.WaitAsync(Patience);
         (await _catalog.NextAsync()).Fail("rpc error making call: ACL not found");
-        await UntilAsync(() => _cache.Core.Count == 0);
+        await Until.True(() => _cache.Core.Count == 0);
         Task<CacheResult<IReadOnlyList<ServiceTags>>> second = GetAsync(Request());
         (await _catalog.NextAsync()).Fail("rpc error making call: ACL not found");
         Assert.Equal("rpc error making call: ACL not found", (await second.WaitAsync(Patience)).Result.Error);
@@ -196,12 +196,6 @@ public sealed class AgentCacheTests : IDisposable
 
     private static DcSpecificRequest Request(ulong index = 0, TimeSpan wait = default, string token = "") =>
         new() { MinQueryIndex = index, MaxQueryTime = wait, Token = token };
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(Patience);
-        while (!condition()) await Task.Delay(5, deadline.Token);
-    }
 
     private async Task<CacheResult<IReadOnlyList<ServiceTags>>> GetAsync(DcSpecificRequest request) =>
         _cache.TryGet(CacheTypes.CatalogListServices, request, out CacheResult<IReadOnlyList<ServiceTags>> answer)

@@ -29,7 +29,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
         [46] = TimeSpan.FromSeconds(1.5),
     };
 
-    private readonly SteppedTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly Servers _servers = new();
     private readonly AgentCache _cache;
     private readonly ServiceViews _views;

@@ -14,8 +14,9 @@ public sealed class ServiceViewTests : IDisposable
     private const string NotFound = "rpc error: code = Unknown desc = ACL not found";
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_step = TimeSpan.FromMilliseconds(100);
 
-    private readonly SteppedTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly ScriptedFeed _feed = new();
     private readonly ServiceViews _views;
 
@@ -53,7 +54,7 @@ public sealed class ServiceViewTests : IDisposable
         {
             (await _feed.NextAsync()).End(FeedEnd.Lost("gone"));
             // Skip the backoff before the third attempt.
-            if (i == 1) await AdvanceUntilAsync(() => _feed.Waiting > 0);
+            if (i == 1) await _time.AdvanceUntil(s_step, () => _feed.Waiting > 0);
         }
 
         Assert.Equal("gone", (await waiting.WaitAsync(s_patience)).Error);
@@ -152,11 +153,11 @@ public sealed class ServiceViewTests : IDisposable
     {
         Task<RpcResult<ServiceState>> unknown = AskAsync(wait: TimeSpan.FromSeconds(2));
         Subscription subscription = await _feed.NextAsync();
-        await AdvanceUntilAsync(() => unknown.IsCompleted);
+        await _time.AdvanceUntil(s_step, () => unknown.IsCompleted);
         Assert.Equal("no reply from the servers within 2s", (await unknown).Error);
         subscription.View.Replace(5, []);
         Task<RpcResult<ServiceState>> known = AskAsync(index: 5, wait: TimeSpan.FromSeconds(2));
-        await AdvanceUntilAsync(() => known.IsCompleted);
+        await _time.AdvanceUntil(s_step, () => known.IsCompleted);
         Assert.Equal(5UL, (await known).Value.Index);
     }
 
@@ -225,16 +226,6 @@ public sealed class ServiceViewTests : IDisposable
     {
         var request = new ServiceSpecificRequest { ServiceName = service, MinQueryIndex = index, MaxQueryTime = wait };
         return _views.WaitAsync(_views.Open(request, caller: null, out _), request).AsTask();
-    }
-
-    private async Task AdvanceUntilAsync(Func<bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(s_patience);
-        while (!condition())
-        {
-            _time.Advance(TimeSpan.FromMilliseconds(100));
-            await Task.Delay(1, deadline.Token);
-        }
     }
 
     /// <summary>A fake feed whose subscriptions the test updates and ends.</summary>

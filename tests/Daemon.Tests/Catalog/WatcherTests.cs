@@ -141,9 +141,5 @@ public sealed class WatcherTests : IAsyncLifetime
         Assert.Equal((200, "true"), (reply.Status, reply.Body));
     }
 
-    private async Task AsleepAsync()
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while (_server.Store.Watches.Sleeping == 0) await Task.Delay(5, deadline.Token);
-    }
+    private Task AsleepAsync() => Until.True(() => _server.Store.Watches.Sleeping > 0, "the query to be parked");
 }

@@ -72,10 +72,10 @@ public sealed class AliasCheckTests : IDisposable
         Start("b", node: "n1");
         Start("c", service: "api");
         Start("d", service: "web");
-        await Eventually.TrueAsync(() => "abcd".All(id => Last($"{id}")?.Status == "passing"), "all aliases recover");
+        await Until.True(() => "abcd".All(id => Last($"{id}")?.Status == "passing"), "all aliases recover");
         _harness.SetChecks([.. aliases, Check("w", "passing", "web"), Check("x", "critical", "api")]);
         const string Cause = "Aliased check \"name-x\" failing: out-x";
-        await Eventually.TrueAsync(() => "abcd".All(id => Last($"{id}")?.Output == Cause), "all aliases name the cause");
+        await Until.True(() => "abcd".All(id => Last($"{id}")?.Output == Cause), "all aliases name the cause");
     }
 
     [Fact]

@@ -73,7 +73,7 @@ internal sealed class CheckHarness : ICheckNotifier, IAliasSource, IDisposable
 
     public async Task<CheckResult> NextAsync(int index = 0)
     {
-        await Eventually.TrueAsync(() => _results.Count > index, $"result {index}");
+        await Until.True(() => _results.Count > index, $"result {index}");
         return Results[index];
     }
 

@@ -27,7 +27,7 @@ public sealed class CheckSetTests : IDisposable
         closed.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         CheckType check = Tcp("c", closed) with { FailuresBeforeCritical = 25, Status = "passing" };
         _checks.Start(check, "");
-        await Eventually.TrueAsync(
+        await Until.True(
             () =>
             {
                 _checks.DoubtAll();
@@ -47,13 +47,13 @@ public sealed class CheckSetTests : IDisposable
         open.Listen();
         _checks.Start(Tcp("kept", open), "");
         _checks.Start(Tcp("gone", open), "");
-        await Eventually.TrueAsync(() => Count("kept") > 0 && Count("gone") > 0, "both checks run");
+        await Until.True(() => Count("kept") > 0 && Count("gone") > 0, "both checks run");
         _checks.DoubtAll();
         _checks.Start(Tcp("kept", open), "");
         _checks.StopDoubtful();
         Assert.Equal(1, _checks.Monitors);
         int gone = Count("gone"), kept = Count("kept");
-        await Eventually.TrueAsync(() => Count("kept") > kept + 2, "the kept check runs on");
+        await Until.True(() => Count("kept") > kept + 2, "the kept check runs on");
         Assert.Equal(gone, Count("gone"));
     }
 

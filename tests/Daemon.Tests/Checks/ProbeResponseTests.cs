@@ -63,7 +63,7 @@ public sealed class ProbeResponseTests
         using var end = new CancellationTokenSource();
         var tail = new TailBuffer(8);
         Task filling = Task.Run(() => tail.FillAsync(endless, end.Token));
-        await Agent.Eventually.TrueAsync(() => tail.Total > 1 << 20, "a megabyte was read");
+        await Until.True(() => tail.Total > 1 << 20, "a megabyte was read");
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => filling.WaitAsync(TimeSpan.FromSeconds(10)));
         Assert.Equal("xxxxxxxx", tail.ToString());

@@ -47,7 +47,7 @@ public sealed class ScriptCheckTests : IDisposable
         CheckResult result = await _harness.RunOnceAsync(Create(TimeSpan.FromMilliseconds(300), "/bin/sh", "-c", script));
         Assert.Equal(new CheckResult("c", "critical", "Timed out (300ms) running check\n\nstarted\n"), result);
         int grandchild = int.Parse(await File.ReadAllTextAsync(mark));
-        await Eventually.TrueAsync(() => !IsRunning(grandchild), "the grandchild ends");
+        await Until.True(() => !IsRunning(grandchild), "the grandchild ends");
         File.Delete(mark);
     }
 
@@ -58,11 +58,11 @@ public sealed class ScriptCheckTests : IDisposable
         string script = $"sleep 300 & echo $! $$ > {mark}.new; mv {mark}.new {mark}; wait";
         ScriptCheck check = Create(TimeSpan.FromMinutes(5), "/bin/sh", "-c", script);
         check.Start();
-        await Eventually.TrueAsync(() => File.Exists(mark), "the script runs");
+        await Until.True(() => File.Exists(mark), "the script runs");
         int[] running = [.. (await File.ReadAllTextAsync(mark)).Split(' ').Select(int.Parse)];
         Assert.All(running, static pid => Assert.True(IsRunning(pid)));
         check.Stop();
-        await Eventually.TrueAsync(() => !running.Any(IsRunning), "the script and its child end");
+        await Until.True(() => !running.Any(IsRunning), "the script and its child end");
         File.Delete(mark);
         Assert.Empty(_harness.Results);
     }
@@ -77,7 +77,7 @@ public sealed class ScriptCheckTests : IDisposable
         ScriptCheck[] checks =
             [.. Enumerable.Range(0, 8).Select(i => Create(harness, $"{i}", TimeSpan.FromMilliseconds(900), "/bin/sh", "-c", script))];
         foreach (ScriptCheck check in checks) check.Start();
-        await Eventually.TrueAsync(
+        await Until.True(
             () => harness.Results.DistinctBy(static result => result.CheckId).Count() == checks.Length, "all have run");
         foreach (ScriptCheck check in checks) check.Stop();
         Assert.All(harness.Results, static result => Assert.Contains(result.Output, (string[])["1\n", "2\n"]));
@@ -99,7 +99,7 @@ public sealed class ScriptCheckTests : IDisposable
         ScriptCheck[] checks = [.. Enumerable.Range(0, 60).Select(_ => Create(TimeSpan.FromSeconds(20), "/bin/sleep", "1"))];
         foreach (ScriptCheck check in checks) check.Start();
         int most = 0;
-        await Eventually.TrueAsync(
+        await Until.True(
             () =>
             {
                 most = Math.Max(most, ThreadPool.ThreadCount);

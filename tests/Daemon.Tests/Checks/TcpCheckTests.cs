@@ -23,7 +23,7 @@ public sealed class TcpCheckTests : IDisposable
         Assert.Equal(new CheckResult("c", "passing", $"TCP connect {endpoint}: Success"), await _harness.NextAsync());
         listener.Stop();
         int seen = _harness.Results.Count;
-        await Agent.Eventually.TrueAsync(() => _harness.Results.Skip(seen).Any(static r => r.Status == "critical"), "the check notices");
+        await Until.True(() => _harness.Results.Skip(seen).Any(static r => r.Status == "critical"), "the check notices");
         check.Stop();
         Assert.Equal($"dial tcp {endpoint}: connect: connection refused", _harness.Results[^1].Output);
     }
@@ -56,7 +56,7 @@ public sealed class TcpCheckTests : IDisposable
         int seen = ResultsOf("c");
         TcpCheck other = Create(listener.LocalEndpoint.ToString()!, "other");
         other.Start();
-        await Agent.Eventually.TrueAsync(() => ResultsOf("other") > 4, "the other check has run five times");
+        await Until.True(() => ResultsOf("other") > 4, "the other check has run five times");
         other.Stop();
         Assert.Equal(seen, ResultsOf("c"));
         Assert.Equal(0, _harness.Wheel.Scheduled);

@@ -7,7 +7,7 @@ namespace Consul.Fast.Daemon.Tests.Checks;
 
 public sealed class TtlCheckTests : IDisposable
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly CheckHarness _harness;
 
     public TtlCheckTests() => _harness = new CheckHarness(_time, outputMaxSize: 10);

@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Tests.Datacenters;
 /// <summary>Tests how WAN pool events and ping replies update the routes.</summary>
 public sealed class DatacenterRoutesTests : AsyncDisposableTest
 {
-    private readonly SteppedTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly HashSet<string> _dead = [];
     private readonly DatacenterRoutes _routes;
 
@@ -45,10 +45,10 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
         Tell(MemberEventKind.Join, "s2", "dc2");
         _dead.UnionWith(["s1", "s2"]);
         _routes.NotifyFailed(_routes.Next("dc2").Server!);
-        await UntilAsync(() => NextOf("dc2") == (null, 2, RpcErrors.DatacenterUnreachable));
+        await _time.AdvanceUntil(TimeSpan.FromMilliseconds(10), () => NextOf("dc2") == (null, 2, RpcErrors.DatacenterUnreachable));
         _dead.Remove("s2");
-        await UntilAsync(() => NextOf("dc2") == ("s2", 2, null));
-        Assert.InRange(_time.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(10));
+        await _time.AdvanceUntil(TimeSpan.FromMilliseconds(10), () => NextOf("dc2") == ("s2", 2, null));
+        Assert.InRange(_time.GetUtcNow() - _time.Start, TimeSpan.Zero, TimeSpan.FromSeconds(10));
     }
 
     [Fact]
@@ -79,15 +79,4 @@ public sealed class DatacenterRoutesTests : AsyncDisposableTest
 
     private ValueTask<string?> PingAsync(RpcServerAddress server, CancellationToken cancellation) =>
         new(_dead.Contains(server.Node) ? "connection refused" : null);
-
-    /// <summary>Advances the clock until the condition holds. Checks run on other threads, but the clock advances only here.</summary>
-    private async Task UntilAsync(Func<bool> condition)
-    {
-        for (int i = 0; !condition(); i++)
-        {
-            Assert.InRange(i, 0, 2000);
-            _time.Advance(TimeSpan.FromMilliseconds(1));
-            await Task.Delay(1);
-        }
-    }
 }

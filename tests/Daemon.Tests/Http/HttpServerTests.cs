@@ -76,7 +76,7 @@ public sealed class HttpServerTests
         }
 
         first.Close();
-        await Eventually(async () =>
+        await Until.True(async () =>
         {
             using Socket again = await server.ConnectAsync();
             return (await RoundTripAsync(again)).Status == 200;
@@ -248,8 +248,8 @@ public sealed class HttpServerTests
             await asked.Task;
         }
 
-        await Eventually(() => Task.FromResult(
-            log.Lines.Any(static line => line.StartsWith("Information: Request cancelled: method=GET url=/v1/wait", StringComparison.Ordinal))));
+        await Until.True(() =>
+            log.Lines.Any(static line => line.StartsWith("Information: Request cancelled: method=GET url=/v1/wait", StringComparison.Ordinal)));
         Assert.DoesNotContain(log.Lines, static line => line.StartsWith("Error", StringComparison.Ordinal));
     }
 
@@ -434,16 +434,6 @@ public sealed class HttpServerTests
             read += more;
             string text = Encoding.ASCII.GetString(buffer, 0, read);
             if (more == 0 || text.EndsWith("Consul Agent", StringComparison.Ordinal)) return RawAnswer.Parse(buffer[..read]);
-        }
-    }
-
-    private static async Task Eventually(Func<Task<bool>> condition)
-    {
-        DateTime deadline = DateTime.UtcNow.AddSeconds(10);
-        while (!await condition())
-        {
-            Assert.True(DateTime.UtcNow < deadline, "the condition did not come true in time");
-            await Task.Delay(20);
         }
     }
 }

@@ -18,12 +18,10 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 
 /// <summary>
 /// An autopilot fixture with short intervals and a fake cluster. Server <c>1</c> is the leader, and server <c>n</c> has the address
-/// <c>10.0.0.n:8300</c>. The clock advances only manually.
+/// <c>10.0.0.n:8300</c>. The clock advances only manually, but the intervals pass in real time.
 /// </summary>
 internal sealed class AutopilotBed : IMembership, IAsyncDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
-
     private readonly TimerWheel _timers = new();
     private readonly List<string> _asked = [];
     private readonly Lock _gate = new();
@@ -41,13 +39,14 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
             Raft, Pool, Policies, static _ => default, ForceLeaveAsync, NullLogger.Instance, NullLogger.Instance);
         Loop = new AutopilotLoop(
             Raft, Pool, Policies, new ServerStatsFetcher(AskAsync, TimeProvider.System, NullLogger.Instance), Membership,
-            new AutopilotIntervals(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(30)), Time, Metrics, NullLogger.Instance);
+            new AutopilotIntervals(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(30)),
+            new SkewedTime(Time) { Timers = TimeProvider.System }, Metrics, NullLogger.Instance);
         Commands = commands;
         Join(1);
         Raft.Put(Suffrage.Voter, IdOf(1), AddressOf(1));
     }
 
-    public ManualTime Time { get; } = new();
+    public FakeTimeProvider Time { get; } = new();
 
     public MetricsRegistry Metrics { get; } = new(new TelemetryConfig(), "host");
 
@@ -150,14 +149,8 @@ internal sealed class AutopilotBed : IMembership, IAsyncDisposable
         for (int i = 0; i < 2; i++)
         {
             AutopilotState before = Loop.State;
-            await UntilAsync(() => !ReferenceEquals(Loop.State, before));
+            await Until.True(() => !ReferenceEquals(Loop.State, before));
         }
-    }
-
-    public static async Task UntilAsync(Func<bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(Deadline);
-        while (!condition()) await Task.Delay(2, deadline.Token);
     }
 
     public async ValueTask DisposeAsync()

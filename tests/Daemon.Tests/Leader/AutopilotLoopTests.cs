@@ -90,7 +90,7 @@ public sealed class AutopilotLoopTests
         await using var bed = new AutopilotBed();
         await bed.StartAsync();
         Assert.Null(await bed.AddAsync(bed.Join(2)));
-        await UntilAsync(() => bed.Raft.SuffrageOf(IdOf(2)) == Suffrage.Voter);
+        await Until.True(() => bed.Raft.SuffrageOf(IdOf(2)) == Suffrage.Voter);
         Assert.Equal([$"AddNonVoter {IdOf(2)} {AddressOf(2)}", $"AddVoter {IdOf(2)} {AddressOf(2)}"], bed.Raft.ChangesSoFar);
     }
 
@@ -108,7 +108,7 @@ public sealed class AutopilotLoopTests
         await bed.LookAsync();
         Assert.Equal(Suffrage.NonVoter, bed.Raft.SuffrageOf(IdOf(2)));
         bed.Time.Advance(TimeSpan.FromSeconds(0.1));
-        await UntilAsync(() => bed.Raft.SuffrageOf(IdOf(2)) == Suffrage.Voter);
+        await Until.True(() => bed.Raft.SuffrageOf(IdOf(2)) == Suffrage.Voter);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class AutopilotLoopTests
         await bed.StartAsync();
         bed.Forget(4);
         bed.Join(5, MemberStatus.Failed);
-        await UntilAsync(() => bed.Raft.SuffrageOf(IdOf(4)) is null && bed.Forced.Length > 0);
+        await Until.True(() => bed.Raft.SuffrageOf(IdOf(4)) is null && bed.Forced.Length > 0);
         Assert.Equal(["s5"], bed.Forced.Distinct());
         Assert.Equal([$"Remove {IdOf(4)}"], bed.Raft.ChangesSoFar);
     }
@@ -138,7 +138,7 @@ public sealed class AutopilotLoopTests
         Assert.Empty(bed.Raft.ChangesSoFar);
         var lower = new AutopilotRequest { Configuration = bed.Store.Current.Autopilot! with { MinQuorum = 3 } };
         Assert.Null((await bed.Commands.ProposeAsync(lower)).Error);
-        await UntilAsync(() => bed.Raft.SuffrageOf(IdOf(4)) is null && bed.Forced.Length > 0);
+        await Until.True(() => bed.Raft.SuffrageOf(IdOf(4)) is null && bed.Forced.Length > 0);
     }
 
     [Fact]
@@ -156,7 +156,7 @@ public sealed class AutopilotLoopTests
         await Task.Yield();
         Assert.Equal(asked, bed.Asked.Count);
         await bed.StartAsync();
-        await UntilAsync(() => bed.Raft.SuffrageOf(IdOf(3)) == Suffrage.Voter);
+        await Until.True(() => bed.Raft.SuffrageOf(IdOf(3)) == Suffrage.Voter);
     }
 
     [Fact]
@@ -167,7 +167,7 @@ public sealed class AutopilotLoopTests
         bed.Answer = static _ => null;
         using var leadership = new CancellationTokenSource();
         Assert.Null(await bed.Loop.StartAsync(leadership.Token));
-        await UntilAsync(() => bed.Asked.Count > 0);
+        await Until.True(() => bed.Asked.Count > 0);
         await leadership.CancelAsync();
         await bed.Loop.StopAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(10));
     }

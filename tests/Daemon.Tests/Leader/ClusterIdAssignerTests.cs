@@ -65,8 +65,7 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
     {
         _naming.Start();
         await StoreAsync(Other);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while (_identity.Id.Length == 0) await Task.Delay(5, deadline.Token);
+        await Until.True(() => _identity.Id.Length > 0);
         Assert.Equal((Other, Other), (_identity.Id, Open().Id));
     }
 
@@ -77,14 +76,13 @@ public sealed class ClusterIdAssignerTests : IAsyncLifetime, IDisposable
         _isComplete = false;
         _naming.Start();
         await StoreAsync(Other);
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
         int looks = _looks;
-        while (_looks < looks + 3) await Task.Delay(5, deadline.Token);
+        await Until.True(() => _looks >= looks + 3);
         Assert.Equal("", _identity.Id);
         string later = ClusterId.Create();
         await StoreAsync(later);
         _isComplete = true;
-        while (_identity.Id.Length == 0) await Task.Delay(5, deadline.Token);
+        await Until.True(() => _identity.Id.Length > 0);
         Assert.Equal(later, _identity.Id);
     }
 

@@ -15,10 +15,8 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 /// <summary>Tests gaining and losing leadership at every stage of the leader loop.</summary>
 public sealed class LeaderLoopTests : AsyncDisposableTest
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
-
     private readonly TimerWheel _timers = new();
-    private readonly HurriedTime _time = new();
+    private readonly SkewedTime _time = SkewedTime.Accelerated();
     private readonly StubConsensus _raft = new();
     private readonly FakePool _pool = new() { Members = [TestMembers.ServerMember("n1"), TestMembers.ServerMember("n2")] };
     private readonly RecordingMembership _membership = new();
@@ -55,13 +53,13 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         var barrier = new TaskCompletionSource();
         _raft.Barrier = barrier.Task;
         _raft.Lead(true);
-        await UntilAsync(() => _raft.Barriers == 1);
+        await Until.True(() => _raft.Barriers == 1);
         Assert.False(_first.Runs);
         barrier.SetResult();
-        await UntilAsync(() => _loop.ConsistentReadReady);
+        await Until.True(() => _loop.ConsistentReadReady);
         Assert.True(_first.Runs && _second.Runs);
         _raft.Lead(false);
-        await UntilAsync(() => !_first.Runs);
+        await Until.True(() => !_first.Runs);
         Assert.False(_second.Runs);
         Assert.False(_loop.ConsistentReadReady);
         Assert.True(_first.Leadership.IsCancellationRequested);
@@ -72,11 +70,11 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     {
         _raft.Barrier = new TaskCompletionSource().Task;
         _raft.Lead(true);
-        await UntilAsync(() => _raft.Barriers == 1);
+        await Until.True(() => _raft.Barriers == 1);
         _raft.Lead(false);
         _raft.Barrier = Task.CompletedTask;
         _raft.Lead(true);
-        await UntilAsync(() => _loop.ConsistentReadReady);
+        await Until.True(() => _loop.ConsistentReadReady);
         Assert.Equal(2, _raft.Barriers);
         Assert.Equal(1, _first.Starts);
     }
@@ -90,9 +88,9 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
             return null;
         };
         _raft.Lead(true);
-        await UntilAsync(() => _second.Starts == 1);
+        await Until.True(() => _second.Starts == 1);
         _raft.Lead(false);
-        await UntilAsync(() => !_first.Runs && !_second.Runs);
+        await Until.True(() => !_first.Runs && !_second.Runs);
         Assert.Equal(0, _raft.Transfers);
         Assert.False(_loop.ConsistentReadReady);
     }
@@ -106,7 +104,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
             return null;
         };
         _raft.Lead(true);
-        await UntilAsync(() => _membership.Calls.Count == 1 && !_first.Runs);
+        await Until.True(() => _membership.Calls.Count == 1 && !_first.Runs);
         Assert.Equal(["add n1"], _membership.Calls);
     }
 
@@ -115,12 +113,12 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     {
         _second.Start = static _ => Task.FromResult<string?>("no luck");
         _raft.Lead(true);
-        await UntilAsync(() => _raft.Transfers == 1 && !_first.Runs);
+        await Until.True(() => _raft.Transfers == 1 && !_first.Runs);
         Assert.False(_loop.ConsistentReadReady);
         Assert.Empty(_membership.Calls);
         _second.Start = static _ => Task.FromResult<string?>(null);
         _raft.Lead(true);
-        await UntilAsync(() => _loop.ConsistentReadReady);
+        await Until.True(() => _loop.ConsistentReadReady);
     }
 
     [Fact]
@@ -129,7 +127,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         _raft.TransferError = "cannot find peer";
         _first.Start = _ => Task.FromResult(_raft.Transfers == 0 ? "no luck" : null);
         _raft.Lead(true);
-        await UntilAsync(() => _loop.ConsistentReadReady);
+        await Until.True(() => _loop.ConsistentReadReady);
         Assert.Equal(3, _raft.Transfers);
         Assert.Equal(2, _first.Starts);
     }
@@ -139,7 +137,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     {
         _first.Start = _ => _first.Starts == 1 ? throw new InvalidOperationException("oops") : Task.FromResult<string?>(null);
         _raft.Lead(true);
-        await UntilAsync(() => _loop.ConsistentReadReady);
+        await Until.True(() => _loop.ConsistentReadReady);
         Assert.Equal(2, _first.Starts);
     }
 
@@ -147,14 +145,14 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     public async Task Servers_are_added_when_alive_and_removed_when_gone_but_never_the_leader()
     {
         _raft.Lead(true);
-        await UntilAsync(() => _membership.Calls.Count == 2);
+        await Until.True(() => _membership.Calls.Count == 2);
         Assert.Equal(["add n1", "add n2"], _membership.Calls);
         _loop.OnMemberChanged(TestMembers.ServerMember("n2") with { Status = MemberStatus.Left }, isReap: false);
         _loop.OnMemberChanged(TestMembers.ServerMember("n3") with { Status = MemberStatus.Failed }, isReap: true);
         _loop.OnMemberChanged(TestMembers.ServerMember("n1") with { Status = MemberStatus.Left }, isReap: false);
         _loop.OnMemberChanged(TestMembers.ClientMember("c1") with { Status = MemberStatus.Left }, isReap: false);
         _loop.OnMemberChanged(TestMembers.ServerMember("n4"), isReap: false);
-        await UntilAsync(() => _membership.Calls.Count == 5);
+        await Until.True(() => _membership.Calls.Count == 5);
         Assert.Equal(["remove n2", "remove n3", "add n4"], _membership.Calls[2..]);
     }
 
@@ -163,10 +161,10 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     {
         _servers.OnMemberEvent(new MemberEvent(MemberEventKind.Join, TestMembers.ServerMember("new", ("id", "same"))));
         _raft.Lead(true);
-        await UntilAsync(() => _membership.Calls.Count == 2);
+        await Until.True(() => _membership.Calls.Count == 2);
         _loop.OnMemberChanged(TestMembers.ServerMember("old", ("id", "same")) with { Status = MemberStatus.Failed }, isReap: true);
         _loop.OnMemberChanged(TestMembers.ServerMember("n2"), isReap: false);
-        await UntilAsync(() => _membership.Calls.Count == 3);
+        await Until.True(() => _membership.Calls.Count == 3);
         Assert.Equal("add n2", _membership.Calls[2]);
     }
 
@@ -174,7 +172,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     public async Task All_members_are_reconciled_every_minute()
     {
         _raft.Lead(true);
-        await UntilAsync(() => _membership.Calls.Count >= 4);
+        await Until.True(() => _membership.Calls.Count >= 4);
         Assert.True(_raft.Barriers >= 2);
         Assert.Equal(1, _first.Starts);
     }
@@ -183,28 +181,22 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     public async Task Setting_the_clock_back_does_not_stop_reconciliation()
     {
         _raft.Lead(true);
-        await UntilAsync(() => _membership.Calls.Count >= 2);
-        _time.Fault = TimeSpan.FromHours(-1);
-        await UntilAsync(() => _membership.Calls.Count >= 6);
+        await Until.True(() => _membership.Calls.Count >= 2);
+        _time.StepWallClock(TimeSpan.FromHours(-1));
+        await Until.True(() => _membership.Calls.Count >= 6);
     }
 
     [Fact]
     public async Task Reasserting_leadership_fails_when_it_is_lost_concurrently()
     {
         _raft.Lead(true);
-        await UntilAsync(() => _loop.ConsistentReadReady);
+        await Until.True(() => _loop.ConsistentReadReady);
         _raft.Barrier = new TaskCompletionSource().Task;
         Task<string?> retaking = _loop.RetakeAsync(CancellationToken.None).AsTask();
-        await UntilAsync(() => !_loop.ConsistentReadReady);
+        await Until.True(() => !_loop.ConsistentReadReady);
         _raft.Lead(false);
-        Assert.Equal(RaftErrors.NotLeader, await retaking.WaitAsync(Deadline));
-        Assert.Equal(RaftErrors.NotLeader, await _loop.RetakeAsync(CancellationToken.None).AsTask().WaitAsync(Deadline));
-    }
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(Deadline);
-        while (!condition()) await Task.Delay(5, deadline.Token);
+        Assert.Equal(RaftErrors.NotLeader, await retaking.WaitAsync(Until.Deadline));
+        Assert.Equal(RaftErrors.NotLeader, await _loop.RetakeAsync(CancellationToken.None).AsTask().WaitAsync(Until.Deadline));
     }
 
     private sealed class Duty : ILeaderRoutine

@@ -17,10 +17,8 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 
 public sealed class LeaderRoutineTests : IDisposable
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
-
     private readonly TimerWheel _timers = new();
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly StateStore _store;
     private readonly FakeConsensus _raft;
     private readonly CommandProposer _commands;
@@ -137,11 +135,11 @@ public sealed class LeaderRoutineTests : IDisposable
         int elected = 0;
         loop.Elected += () => elected++;
         loop.Start();
-        await UntilAsync(() => loop.ConsistentReadReady && _store.Current.FindNode("n1") is not null);
+        await Until.True(() => loop.ConsistentReadReady && _store.Current.FindNode("n1") is not null);
         loop.OnMemberChanged(Server("n2", MemberStatus.Alive), isReap: false);
-        await UntilAsync(() => _store.Current.FindNode("n2") is not null);
+        await Until.True(() => _store.Current.FindNode("n2") is not null);
         loop.OnMemberChanged(Server("n2", MemberStatus.Failed), isReap: true);
-        await UntilAsync(() => _store.Current.FindNode("n2") is null);
+        await Until.True(() => _store.Current.FindNode("n2") is null);
         Assert.Equal(1, elected);
     }
 
@@ -164,8 +162,8 @@ public sealed class LeaderRoutineTests : IDisposable
         Session forever = await CreateSessionAsync("00000000-0000-0000-0000-000000000003", "");
         sessions.Start();
         Assert.Equal(2, sessions.Count);
-        await UntilAsync(() => _store.Current.Session(renewed.Id, null).Value is null);
-        await UntilAsync(() => sessions.Count == 1);
+        await Until.True(() => _store.Current.Session(renewed.Id, null).Value is null);
+        await Until.True(() => sessions.Count == 1);
         Assert.NotNull(_store.Current.Session(kept.Id, null).Value);
         Assert.NotNull(_store.Current.Session(forever.Id, null).Value);
         sessions.Stop();
@@ -176,11 +174,12 @@ public sealed class LeaderRoutineTests : IDisposable
     [Fact]
     public async Task Tombstones_are_reaped_fifteen_minutes_after_their_deletion()
     {
-        var reaper = new TombstoneReaper(_store, _commands, _time, NullLogger.Instance);
+        var skewed = new SkewedTime(_time);
+        var reaper = new TombstoneReaper(_store, _commands, skewed, NullLogger.Instance);
         reaper.Start(0);
         await SetAndDeleteAsync("a");
         await reaper.RunAsync();
-        _time.Step(TimeSpan.FromHours(-1));
+        skewed.StepWallClock(TimeSpan.FromHours(-1));
         _time.Advance(TimeSpan.FromMinutes(14));
         await reaper.RunAsync();
         ulong marked = _store.Current.KvList("a"u8, null).Index;
@@ -196,14 +195,14 @@ public sealed class LeaderRoutineTests : IDisposable
     {
         await using LeaderLoop loop = Loop();
         loop.Start();
-        await UntilAsync(() => loop.ConsistentReadReady && _store.Current.FindNode("n1") is not null);
-        Assert.Null(await loop.RetakeAsync(default).AsTask().WaitAsync(Deadline));
+        await Until.True(() => loop.ConsistentReadReady && _store.Current.FindNode("n1") is not null);
+        Assert.Null(await loop.RetakeAsync(default).AsTask().WaitAsync(Until.Deadline));
         Assert.True(loop.ConsistentReadReady);
         _raft.Role = RaftRole.Follower;
-        await UntilAsync(() => !loop.ConsistentReadReady);
-        Assert.Equal(RaftErrors.NotLeader, await loop.RetakeAsync(default).AsTask().WaitAsync(Deadline));
+        await Until.True(() => !loop.ConsistentReadReady);
+        Assert.Equal(RaftErrors.NotLeader, await loop.RetakeAsync(default).AsTask().WaitAsync(Until.Deadline));
         _raft.Role = RaftRole.Leader;
-        await UntilAsync(() => loop.ConsistentReadReady);
+        await Until.True(() => loop.ConsistentReadReady);
     }
 
     private LeaderLoop Loop() => new(
@@ -223,12 +222,6 @@ public sealed class LeaderRoutineTests : IDisposable
             new("vsn", "2"),
         ],
         status);
-
-    private static async Task UntilAsync(Func<bool> condition)
-    {
-        using var deadline = new CancellationTokenSource(Deadline);
-        while (!condition()) await Task.Delay(5, deadline.Token);
-    }
 
     private MemberReconciler Reconciler(params Member[] members) => new(new Pool(members), _store, _commands, "dc1", NullLogger.Instance);
 

@@ -35,7 +35,7 @@ internal sealed class RunningServer : IAsyncDisposable
         _api = new HttpClient { BaseAddress = new Uri($"http://{ip}:8500") };
     }
 
-    public SteppedTime Time { get; } = new();
+    public SkewedTime Time { get; } = new(TimeProvider.System);
 
     /// <summary>Starts servers that bootstrap a cluster together.</summary>
     public static async Task<RunningServer[]> FoundAsync(int count)

@@ -9,6 +9,8 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 [StartsFirst]
 public sealed class SteppedClockTests
 {
+    private static readonly TimeSpan s_deadline = TimeSpan.FromSeconds(60);
+
     [Theory]
     // Larger than the last contact threshold for a healthy server.
     [InlineData(20)]
@@ -21,13 +23,13 @@ public sealed class SteppedClockTests
         RunningServer? late = null;
         try
         {
-            await Eventually.TrueAsync(async () => await ToleranceAsync(servers[0]) == 1, "three healthy voters");
-            foreach (RunningServer server in servers) server.Time.Step(step);
+            await Until.True(async () => await ToleranceAsync(servers[0]) == 1, "three healthy voters", s_deadline);
+            foreach (RunningServer server in servers) server.Time.StepWallClock(step);
             late = await RunningServer.StartAsync(4);
-            await Eventually.TrueAsync(async () => await IsInRaftAsync(servers[0], "s4"), "the new server is in the cluster");
-            late.Time.Step(-step);
-            await Eventually.TrueAsync(async () => await VotersAsync(servers[0]) == 4, "the new server has its vote");
-            await Eventually.TrueAsync(async () => await ToleranceAsync(servers[0]) == 1, "four healthy voters");
+            await Until.True(async () => await IsInRaftAsync(servers[0], "s4"), "the new server is in the cluster", s_deadline);
+            late.Time.StepWallClock(-step);
+            await Until.True(async () => await VotersAsync(servers[0]) == 4, "the new server has its vote", s_deadline);
+            await Until.True(async () => await ToleranceAsync(servers[0]) == 1, "four healthy voters", s_deadline);
         }
         finally
         {

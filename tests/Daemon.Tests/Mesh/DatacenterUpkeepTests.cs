@@ -27,7 +27,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var time = new HurriedTime();
+        var time = SkewedTime.Accelerated();
         _primary = await TestServer.StartAsync(time: time);
         _port = TestPort.Open(_primary);
         var place = new PrimaryRouting(isEnabled: false, "dc2", "dc1", static () => false) { HasMesh = true };
@@ -60,7 +60,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         {
             foreach (TestServer server in new[] { _primary, _other })
             {
-                await Eventually.TrueAsync(
+                await Until.True(
                     () => StatesOf(server).SelectMany(static state => state.MeshGateways ?? []).Select(static one => one.Node!.Name).Order().SequenceEqual(nodes),
                     $"{server.Datacenter} knows {string.Join(' ', nodes)}");
             }
@@ -77,7 +77,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
         using var leadership = new CancellationTokenSource();
         Assert.Null(await own.StartAsync(leadership.Token));
         Assert.Null(await other.StartAsync(leadership.Token));
-        await Eventually.TrueAsync(() => _primary.Store.Current.HasIntentionEntries(null), "the old table is left behind");
+        await Until.True(() => _primary.Store.Current.HasIntentionEntries(null), "the old table is left behind");
         var entry = Assert.IsType<ServiceIntentionsConfigEntry>(Entry(_primary));
         Assert.Equal(s_old.Order(), entry.Sources!.Select(static source => source.Name));
         Assert.All(entry.Sources!, static source => Assert.Equal(36, source.LegacyId.Length));
@@ -91,7 +91,7 @@ public sealed partial class DatacenterUpkeepTests : IAsyncLifetime
             Assert.Null(ProposalError.Of(await _other.Commands.ProposeAsync(copy, CommandCodec.Encode)));
         }
 
-        await Eventually.TrueAsync(() => _other.Store.Current.HasIntentionEntries(null), "the other datacenter follows");
+        await Until.True(() => _other.Store.Current.HasIntentionEntries(null), "the other datacenter follows");
         await own.StopAsync();
         await other.StopAsync();
     }

@@ -34,11 +34,11 @@ public sealed class DiscoveryChainConversationTests
         Assert.Equal("true", (await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web"}""")).Body.Trim());
         ulong index = (await server.GetAsync("/v1/discovery-chain/web")).Index;
         Task<Reply> watch = server.GetAsync($"/v1/discovery-chain/web?index={index}&wait=60s");
-        await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == 1, "the read waits");
+        await Until.True(() => server.Store.Watches.Sleeping == 1, "the read waits");
         await server.PutAsync("/v1/config", """{"Kind":"proxy-defaults","Name":"global","Config":{"x":1}}""");
         await server.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"web","Expose":{"Checks":true}}""");
         await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"other"}""");
-        await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == 1, "the read has looked and waits again");
+        await Until.True(() => server.Store.Watches.Sleeping == 1, "the read has looked and waits again");
         Assert.False(watch.IsCompleted);
         await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web","ConnectTimeout":"9s"}""");
         Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));

@@ -91,7 +91,7 @@ public sealed partial class IntentionConversationTests
                 waiting.Add(path, (now, server.Http.Client.GetAsync(RecordedWrite.Waiting(path, now.Index), over.Token)));
             }
 
-            await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == paths.Length, "all reads wait");
+            await Until.True(() => server.Store.Watches.Sleeping == paths.Length, "all reads wait");
             Reply written = await server.SendAsync(write.Method, write.Target, Encoding.UTF8.GetBytes(write.Body));
             Assert.Equal(200, written.Status);
             foreach (string path in paths)
@@ -99,14 +99,14 @@ public sealed partial class IntentionConversationTests
                 Reply now = await server.GetAsync(path);
                 // Removing a gateway wakes no query, because its index is removed with it.
                 if (now.Body != waiting[path].Before.Body && now.Index > waiting[path].Before.Index)
-                    await Eventually.TrueAsync(() => waiting[path].Next.IsCompleted, $"{name} wakes {path}");
+                    await Until.True(() => waiting[path].Next.IsCompleted, $"{name} wakes {path}");
             }
 
             // Consul wakes more queries: it also wakes those that watch adjacent entries.
             string[] woken = [.. waiting.Where(static pair => pair.Value.Next.IsCompleted).Select(static pair => pair.Key)];
             Assert.Equal((name, ""), (name, string.Join(' ', woken.Except(write.Woke))));
             await over.CancelAsync();
-            await Eventually.TrueAsync(() => server.Store.Watches.Sleeping == 0, "no read waits any more");
+            await Until.True(() => server.Store.Watches.Sleeping == 0, "no read waits any more");
         }
     }
 

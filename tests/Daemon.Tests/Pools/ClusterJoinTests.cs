@@ -35,7 +35,7 @@ public sealed class ClusterJoinTests
     {
         await using ClusterJoin join = Join("retry_join = [\"127.0.0.1:9\"]", "retry_interval = \"1ms\"", "retry_max = 1");
         join.StartRetrying();
-        await Eventually.TrueAsync(() => Volatile.Read(ref _exhausted) == 1, "the end of the agent");
+        await Until.True(() => Volatile.Read(ref _exhausted) == 1, "the end of the agent");
         Assert.Contains("Error: Retry join failed: error=agent: max join LAN retry exhausted, exiting", _log.Lines);
         Assert.Equal(2, _lan.Joins.Count);
     }
@@ -45,7 +45,7 @@ public sealed class ClusterJoinTests
     {
         await using ClusterJoin join = Join("retry_join = [\"127.0.0.1:1\"]", "retry_join_wan = [\"127.0.0.1:2\"]");
         join.StartRetrying();
-        await Eventually.TrueAsync(() => _log.Lines.Count(static line => line.Contains("Join cluster completed", StringComparison.Ordinal)) == 2, "two joins");
+        await Until.True(() => _log.Lines.Count(static line => line.Contains("Join cluster completed", StringComparison.Ordinal)) == 2, "two joins");
         Assert.Equal(0, _exhausted);
     }
 

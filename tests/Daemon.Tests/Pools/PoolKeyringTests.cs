@@ -151,7 +151,7 @@ public sealed class PoolKeyringTests : IDisposable
         Directory.Move(Path.Combine(_folder, "serf"), Path.Combine(_folder, "moved"));
         lan.Keys.Add(Convert.FromBase64String(Second));
         lan.Changed!(lan.Keys);
-        await Eventually.TrueAsync(() => _log.Lines.Any(static line => line.StartsWith("Error: Failed to write keyring file", StringComparison.Ordinal)), "a failed write");
+        await Until.True(() => _log.Lines.Any(static line => line.StartsWith("Error: Failed to write keyring file", StringComparison.Ordinal)), "a failed write");
         Directory.Move(Path.Combine(_folder, "moved"), Path.Combine(_folder, "serf"));
         await lan.DisposeAsync();
         Assert.Equal([First, Second], Keys(Load().Lan));

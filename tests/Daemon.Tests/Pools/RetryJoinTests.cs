@@ -70,7 +70,7 @@ public sealed class RetryJoinTests
     {
         using var cancel = new CancellationTokenSource();
         Task<string?> run = Retry(new RetryJoinOptions("LAN", ["a"], TimeSpan.FromHours(1), 0), failures: 99).RunAsync(cancel.Token);
-        await Eventually.TrueAsync(() => _log.Lines.Any(static line => line.Contains("will retry", StringComparison.Ordinal)), "a failed attempt");
+        await Until.True(() => _log.Lines.Any(static line => line.Contains("will retry", StringComparison.Ordinal)), "a failed attempt");
         await cancel.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run);
     }

@@ -139,13 +139,6 @@ public sealed class BlockingTests : IAsyncLifetime
         Assert.Equal(1, (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Json.GetArrayLength());
     }
 
-    private async Task AsleepAsync(int count)
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (_server.Store.Watches.Sleeping != count)
-        {
-            Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(20), $"{_server.Store.Watches.Sleeping} instead of {count} queries sleep");
-            await Task.Delay(10);
-        }
-    }
+    private Task AsleepAsync(int count) => Until.True(
+        () => _server.Store.Watches.Sleeping == count, () => $"{count} parked queries, not {_server.Store.Watches.Sleeping}");
 }

@@ -165,7 +165,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
     private Bootstrapper Start(bool isReadReplica = false)
     {
         _bootstrapper = new Bootstrapper(
-            new BootstrapSettings(3, "dc1", isReadReplica), _pool, () => _hasState, Ask, Found, new HurriedTime(), _log);
+            new BootstrapSettings(3, "dc1", isReadReplica), _pool, () => _hasState, Ask, Found, SkewedTime.Accelerated(), _log);
         _bootstrapper.Start();
         return _bootstrapper;
 
@@ -184,11 +184,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
 
     private Task<ClusterConfiguration> Founded() => _founded.Task.WaitAsync(TimeSpan.FromSeconds(10));
 
-    private async Task LoggedAsync(string message)
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while (!_log.Lines.Any(line => line.Contains(message))) await Task.Delay(5, deadline.Token);
-    }
+    private Task LoggedAsync(string message) => Until.True(() => _log.Lines.Any(line => line.Contains(message)), message);
 
     /// <summary>Yields several times to give an unwanted bootstrap a chance to happen, and asserts that it did not.</summary>
     private async Task NothingHappensAsync()

@@ -191,13 +191,5 @@ public sealed class CoordinateTests : IAsyncLifetime
             .Select(static node => node.ValueKind == JsonValueKind.String ? node.GetString()! : node.GetProperty("Node").GetString()!)];
     }
 
-    private async Task SleepingAsync(int count)
-    {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
-        while (_server.Store.Watches.Sleeping < count)
-        {
-            deadline.Token.ThrowIfCancellationRequested();
-            await Task.Yield();
-        }
-    }
+    private Task SleepingAsync(int count) => Until.True(() => _server.Store.Watches.Sleeping >= count, $"{count} parked queries");
 }

@@ -217,13 +217,5 @@ public sealed class RpcReadTests : IAsyncLifetime
         return (found.Value.Nodes ?? []).Select(static i => i.Service.Service);
     }
 
-    private async Task AsleepAsync()
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (_server.Store.Watches.Sleeping != 1)
-        {
-            Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(20), "the query does not sleep");
-            await Task.Delay(10);
-        }
-    }
+    private Task AsleepAsync() => Until.True(() => _server.Store.Watches.Sleeping == 1, "the query to be parked");
 }

@@ -65,7 +65,7 @@ public sealed class SnapshotTests : IAsyncLifetime
         byte[] archive = await SaveAsync();
         ulong index = (await _server.GetAsync("/v1/kv/watched")).Index;
         Task<Reply> watch = _server.GetAsync($"/v1/kv/watched?index={index}&wait=60s");
-        while (_server.Store.Watches.Sleeping == 0) await Task.Delay(10);
+        await Until.True(() => _server.Store.Watches.Sleeping > 0);
         await _server.PutAsync("/v1/snapshot", archive);
         Assert.Equal(200, (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Status);
     }

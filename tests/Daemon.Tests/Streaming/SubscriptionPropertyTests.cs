@@ -54,8 +54,7 @@ public sealed class SubscriptionPropertyTests
                 ? store.Current.CheckServiceNodes(view.Service, null).Value
                 : store.Current.CheckConnectServiceNodes(view.Service, null).Value;
             string wanted = SubscribedView.Describe(expected);
-            for (int i = 0; i < 3000 && view.Text != wanted; i++) await Task.Delay(10);
-            Assert.Equal(wanted, view.Text);
+            await Until.True(() => view.Text == wanted, () => $"the view to be\n{wanted}\ninstead of\n{view.Text}");
         }
 
         await stop.CancelAsync();

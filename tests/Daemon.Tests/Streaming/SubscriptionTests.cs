@@ -172,8 +172,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
         foreach (Subscriber subscriber in subscribers) await subscriber.NextAsync();
         Assert.Equal(11, _port.Server.Services);
         foreach (Subscriber subscriber in subscribers) subscriber.Dispose();
-        for (int i = 0; i < 1000 && _port.Server.Services > 0; i++) await Task.Delay(10);
-        Assert.Equal(0, _port.Server.Services);
+        await Until.True(() => _port.Server.Services == 0);
     }
 
     [Fact]

@@ -11,7 +11,7 @@ namespace Consul.Fast.Daemon.Tests.Telemetry;
 public sealed class LogFileTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-log-").FullName;
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero));
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 

@@ -22,7 +22,7 @@ public sealed class LogPumpTests
         var logging = new AgentLogging(LogLevel.Information, false, [hanging, sound]);
         logging.Start();
         Write(logging, "a line");
-        await Eventually.TrueAsync(() => sound.Text.Contains("a line", StringComparison.Ordinal), "the line gets to the other output");
+        await Until.True(() => sound.Text.Contains("a line", StringComparison.Ordinal), "the line gets to the other output");
         await Task.Run(logging.Dispose).WaitAsync(Deadline);
         Assert.Equal("", hanging.Text);
         hanging.Hangs = false;
@@ -42,9 +42,9 @@ public sealed class LogPumpTests
         reports.Report();
         Assert.Equal(5, metrics.All().Single(static series => series.Name == "consul.telemetry.dropped").ReadTotals().Total);
         logging.Start();
-        await Eventually.TrueAsync(() => sink.IsFlowing, "the lines leave");
+        await Until.True(() => sink.IsFlowing, "the lines leave");
         for (int i = 0; i < 3; i++) reports.Report();
-        await Eventually.TrueAsync(
+        await Until.True(
             () => output.Text.EndsWith("some lines were dropped: sink=out lines=5\n", StringComparison.Ordinal), "the log tells of the loss");
         Assert.Equal(1, Count(output.Text, "some lines were dropped"));
         Assert.Equal(LogPump.LinesMax, Count(output.Text, "a line"));
@@ -58,10 +58,10 @@ public sealed class LogPumpTests
         await using var logging = new AgentLogging(LogLevel.Information, false, [failing, sound]);
         logging.Start();
         for (int i = 0; i < 10; i++) Write(logging, $"line {i}");
-        await Eventually.TrueAsync(() => failing.Attempts > 3, "it tries again and again");
+        await Until.True(() => failing.Attempts > 3, "it tries again and again");
         Assert.Equal(1, Count(sound.Text, "sink=failing error=\"no room\""));
         failing.Fault = null;
-        await Eventually.TrueAsync(() => failing.Text.Contains("line 9", StringComparison.Ordinal), "all lines arrive");
+        await Until.True(() => failing.Text.Contains("line 9", StringComparison.Ordinal), "all lines arrive");
         int[] places = [.. Enumerable.Range(0, 10).Select(i => failing.Text.IndexOf($"line {i}\n", StringComparison.Ordinal))];
         Assert.Equal(places.Order(), places);
         Assert.DoesNotContain(-1, places);
@@ -80,7 +80,7 @@ public sealed class LogPumpTests
             writer.Dispose();
         }).WaitAsync(Deadline);
         reader.Set();
-        await Eventually.TrueAsync(() => target.Lines == 100, "the lines arrive once somebody reads");
+        await Until.True(() => target.Lines == 100, "the lines arrive once somebody reads");
     }
 
     private static int Count(string text, string part) => text.Split(part).Length - 1;

@@ -137,7 +137,7 @@ public sealed class MeasuredPartsTests
         using var gauges = new ServerGauges(
             server, new SessionTimers(server.Store, server.Commands, timers, NullLogger.Instance), members, log, metrics);
         gauges.Start();
-        await Eventually.TrueAsync(() => Gauge("consul.consul.members.servers") == 1, "the gauges are set");
+        await Until.True(() => Gauge("consul.consul.members.servers") == 1, "the gauges are set");
         Assert.Equal(
             (2.0, 1.0, 2.0, 1.0),
             (Gauge("consul.consul.state.nodes"), Gauge("consul.consul.state.services"), Gauge("consul.consul.state.service_instances"),

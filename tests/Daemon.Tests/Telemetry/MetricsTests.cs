@@ -10,7 +10,7 @@ namespace Consul.Fast.Daemon.Tests.Telemetry;
 
 public sealed class MetricsTests
 {
-    private readonly Clock _clock = new();
+    private readonly FakeTimeProvider _clock = new(new DateTimeOffset(2026, 11, 23, 2, 53, 31, TimeSpan.Zero));
 
     [Fact]
     public void Last_complete_interval_is_shown_aggregated()
@@ -152,9 +152,10 @@ public sealed class MetricsTests
     [Fact]
     public void Wall_clock_step_hides_no_metrics()
     {
-        var metrics = new MetricsRegistry(new TelemetryConfig(), "h", _clock);
+        var skewed = new SkewedTime(_clock);
+        var metrics = new MetricsRegistry(new TelemetryConfig(), "h", skewed);
         metrics.IncrCounter("before");
-        _clock.Set(TimeSpan.FromHours(-1));
+        skewed.StepWallClock(TimeSpan.FromHours(-1));
         _clock.Advance(TimeSpan.FromSeconds(20));
         metrics.IncrCounter("after");
         _clock.Advance(TimeSpan.FromSeconds(10));
@@ -197,26 +198,5 @@ public sealed class MetricsTests
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream)) snapshot.WriteJson(writer);
         return JsonDocument.Parse(Encoding.UTF8.GetString(stream.ToArray())).RootElement;
-    }
-
-    private sealed class Clock : TimeProvider
-    {
-        private DateTimeOffset _now = new(2026, 11, 23, 2, 53, 31, TimeSpan.Zero);
-        private long _passed;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override DateTimeOffset GetUtcNow() => _now;
-
-        public override long GetTimestamp() => _passed;
-
-        public void Advance(TimeSpan time)
-        {
-            _now += time;
-            _passed += time.Ticks;
-        }
-
-        /// <summary>Steps the wall clock, as an operator might, without advancing monotonic time.</summary>
-        public void Set(TimeSpan change) => _now += change;
     }
 }

@@ -33,7 +33,7 @@ public sealed class StatsdTests
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);
         server.Start();
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using StatsdSink sink = Sink(((IPEndPoint)server.LocalEndpoint).Port, tcp: true, time: time);
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", TimeProvider.System, sink);
         for (int i = 0; i < 2; i++)
@@ -73,7 +73,7 @@ public sealed class StatsdTests
         StatsdSink sink = Sink(((IPEndPoint)server.LocalEndpoint).Port, tcp: true);
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", TimeProvider.System, sink);
         long recorded = 0, sent = -1, since = 0;
-        await Eventually.TrueAsync(
+        await Until.True(
             () =>
             {
                 for (long dropped = sink.Dropped; sink.Dropped == dropped; recorded++) metrics.IncrCounter("raft.apply");
@@ -89,12 +89,12 @@ public sealed class StatsdTests
     {
         using UdpClient first = Listen("127.0.0.1", 0), second = Listen("127.0.0.2", Port(first));
         NameAnswer answer = new([], "no such host");
-        var time = new ManualTime();
+        var time = new FakeTimeProvider();
         await using StatsdSink sink = Sink(
             Port(first), tcp: false, (_, _) => ValueTask.FromResult(answer), time);
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", TimeProvider.System, sink);
         metrics.IncrCounter("raft.apply");
-        await Eventually.TrueAsync(() => sink is { Dropped: 1, IsFlowing: false }, "the name is not found");
+        await Until.True(() => sink is { Dropped: 1, IsFlowing: false }, "the name is not found");
         answer = new NameAnswer([IPAddress.Loopback], null);
         time.Advance(TimeSpan.FromSeconds(5));
         await ReceiveWhileRecordingAsync(first);
@@ -102,7 +102,7 @@ public sealed class StatsdTests
         time.Advance(TimeSpan.FromSeconds(30));
         await ReceiveWhileRecordingAsync(second);
 
-        async Task ReceiveWhileRecordingAsync(UdpClient server) => await Eventually.TrueAsync(
+        async Task ReceiveWhileRecordingAsync(UdpClient server) => await Until.True(
             () =>
             {
                 metrics.IncrCounter("raft.apply");
@@ -117,7 +117,7 @@ public sealed class StatsdTests
         await using StatsdSink sink = Sink(1, tcp: true);
         var metrics = new MetricsRegistry(new TelemetryConfig(), "host", TimeProvider.System, sink);
         metrics.IncrCounter("raft.apply");
-        await Eventually.TrueAsync(() => sink.Dropped == 1, "the loss is counted");
+        await Until.True(() => sink.Dropped == 1, "the loss is counted");
     }
 
     [Fact]
@@ -129,8 +129,9 @@ public sealed class StatsdTests
             Assert.Throws<ConfigException>(() => new MetricSinks(config, "h", NullLogger.Instance)).Message);
     }
 
-    private static StatsdSink Sink(int port, bool tcp, ResolveName? resolve = null, TimeProvider? time = null) =>
-        new("statsd", resolve is null ? "127.0.0.1" : "metrics.test", port, tcp, StatsdLine.Plain, NullLogger.Instance, resolve, time);
+    private static StatsdSink Sink(int port, bool tcp, ResolveName? resolve = null, TimeProvider? time = null) => new(
+        "statsd", resolve is null ? "127.0.0.1" : "metrics.test", port, tcp, StatsdLine.Plain, NullLogger.Instance, resolve,
+        time is null ? null : new SkewedTime(time) { Timers = TimeProvider.System });
 
     private static UdpClient Listen(string address, int port) => new(new IPEndPoint(IPAddress.Parse(address), port));
 

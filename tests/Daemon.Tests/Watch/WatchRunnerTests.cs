@@ -101,7 +101,7 @@ public sealed class WatchRunnerTests : IDisposable
     private static async Task<T> Next<T>(Channel<T> channel) =>
         await channel.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
 
-    private Task Run(string type, params (string Name, object Value)[] parameters) => Run(type, new HurriedTime(), parameters);
+    private Task Run(string type, params (string Name, object Value)[] parameters) => Run(type, SkewedTime.Accelerated(), parameters);
 
     private async Task Run(string type, TimeProvider time, params (string Name, object Value)[] parameters)
     {

@@ -75,10 +75,10 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     {
         GossipNode[] nodes = await _bed.PoolAsync(3);
         await nodes[2].DisposeAsync();
-        await NodeBed.TrueAsync(() => NodeBed.StatusOf(nodes[0], "c") == MemberStatus.Failed, "failure seen by a");
-        await NodeBed.TrueAsync(() => NodeBed.StatusOf(nodes[1], "c") == MemberStatus.Failed, "failure seen by b");
+        await Until.True(() => NodeBed.StatusOf(nodes[0], "c") == MemberStatus.Failed, "failure seen by a");
+        await Until.True(() => NodeBed.StatusOf(nodes[1], "c") == MemberStatus.Failed, "failure seen by b");
         Assert.True(await NodeBed.InTime(nodes[0].ForceLeaveAsync("c", prune: true), "ForceLeaveAsync"));
-        await NodeBed.TrueAsync(() => NodeBed.StatusOf(nodes[1], "c") == MemberStatus.None, "pruned");
+        await Until.True(() => NodeBed.StatusOf(nodes[1], "c") == MemberStatus.None, "pruned");
     }
 
     [Fact]
@@ -87,8 +87,8 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
         GossipNode[] nodes = await _bed.PoolAsync(3);
         Assert.True(await NodeBed.InTime(nodes[1].LeaveAsync(), "LeaveAsync"));
         await nodes[1].DisposeAsync();
-        await NodeBed.TrueAsync(() => NodeBed.StatusOf(nodes[0], "b") == MemberStatus.Left, "left at a");
-        await NodeBed.TrueAsync(() => NodeBed.StatusOf(nodes[2], "b") == MemberStatus.Left, "left at c");
+        await Until.True(() => NodeBed.StatusOf(nodes[0], "b") == MemberStatus.Left, "left at a");
+        await Until.True(() => NodeBed.StatusOf(nodes[2], "b") == MemberStatus.Left, "left at c");
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     {
         GossipNode[] nodes = await _bed.PoolAsync(2);
         Assert.True(await NodeBed.InTime(nodes[0].UpdateTagsAsync([new("zone", "moved")]), "UpdateTagsAsync"));
-        await NodeBed.TrueAsync(() => nodes[1].Members[0].Tag("zone") == "moved", "new tags");
+        await Until.True(() => nodes[1].Members[0].Tag("zone") == "moved", "new tags");
         Assert.False(await NodeBed.InTime(nodes[0].UpdateTagsAsync([new("zone", new string('x', 600))]), "UpdateTagsAsync"));
     }
 
@@ -126,11 +126,11 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
             GossipNode first = await _bed.StartAsync(NodeBed.Options("a"));
             GossipNode second = await _bed.StartAsync(NodeBed.Options("b") with { SnapshotPath = path });
             Assert.Equal(1, (await NodeBed.JoinAsync(second, first)).Joined);
-            await NodeBed.TrueAsync(() => second.Members.Count == 2, "joined");
+            await Until.True(() => second.Members.Count == 2, "joined");
             await second.DisposeAsync();
             GossipNode again = await _bed.StartAsync(NodeBed.Options("b") with { SnapshotPath = path, Bind = second.Bound });
-            await NodeBed.TrueAsync(() => NodeBed.StatusOf(again, "a") == MemberStatus.Alive, "rejoined");
-            await NodeBed.TrueAsync(() => NodeBed.StatusOf(first, "b") == MemberStatus.Alive, "seen again");
+            await Until.True(() => NodeBed.StatusOf(again, "a") == MemberStatus.Alive, "rejoined");
+            await Until.True(() => NodeBed.StatusOf(first, "b") == MemberStatus.Alive, "seen again");
 
             Assert.True(await NodeBed.InTime(again.LeaveAsync(), "LeaveAsync"));
             await again.DisposeAsync();

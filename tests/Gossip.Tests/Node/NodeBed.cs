@@ -47,7 +47,7 @@ internal sealed class NodeBed(ITestOutputHelper output)
 
         foreach (GossipNode node in _nodes)
         {
-            await TrueAsync(() => node.Members.Count(static m => m.Status == MemberStatus.Alive) == count, "all members alive");
+            await Until.True(() => node.Members.Count(static m => m.Status == MemberStatus.Alive) == count, "all members alive");
         }
 
         return [.. _nodes];
@@ -67,18 +67,8 @@ internal sealed class NodeBed(ITestOutputHelper output)
     public static MemberStatus StatusOf(GossipNode node, string name) =>
         node.Members.FirstOrDefault(member => member.Name == name)?.Status ?? MemberStatus.None;
 
-    public static async Task TrueAsync(Func<bool> condition, string what)
-    {
-        var clock = Stopwatch.StartNew();
-        while (!condition())
-        {
-            Assert.True(clock.Elapsed < s_limit, what);
-            await Task.Delay(10);
-        }
-    }
-
     /// <summary>Waits until a node has logged a line with the given prefix and suffix, which surround a variable address.</summary>
-    public Task LoggedAsync(string start, string end = "") => TrueAsync(
+    public Task LoggedAsync(string start, string end = "") => Until.True(
         () => _log.Lines.Any(line => line.StartsWith(start, StringComparison.Ordinal) && line.TrimEnd().EndsWith(end, StringComparison.Ordinal)),
         $"logged: {start}");
 

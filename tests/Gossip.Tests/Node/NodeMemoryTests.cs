@@ -26,7 +26,7 @@ public sealed class NodeMemoryTests
         // Use a null logger, so that retained log lines are not counted.
         await using GossipNode node = await GossipNode.StartAsync(NodeBed.Options("a") with { EventsMax = 16 }, NullLogger.Instance);
         await SendStateAsync(node);
-        await NodeBed.TrueAsync(() => node.Members.Count == Members + 1, "all members");
+        await Until.True(() => node.Members.Count == Members + 1, "all members");
         Assert.Equal(Members + 1, node.Members.Select(static member => member.Name).Distinct().Count());
         long used = OwnProcess.Held() - before;
         Assert.True(used < BytesMax + BuffersMax, $"{used} bytes");

@@ -15,7 +15,7 @@ public sealed class SaturatedPoolTests
         await NodeBed.JoinAsync(b, a);
         await NodeBed.JoinAsync(c, a);
         await NodeBed.JoinAsync(c, b);
-        await NodeBed.TrueAsync(() => new[] { a, b, c }.All(static node => node.Members.Count == 3), "all members known");
+        await Until.True(() => new[] { a, b, c }.All(static node => node.Members.Count == 3), "all members known");
 
         await SaturatedPool.RunAsync(() =>
         {

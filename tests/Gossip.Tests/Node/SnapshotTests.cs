@@ -6,13 +6,14 @@ using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
-/// <summary>Tests the Serf snapshot file across node restarts, with a manually fired timer.</summary>
+/// <summary>Tests the Serf snapshot file across node restarts, with a fake clock.</summary>
 public sealed class SnapshotTests : IDisposable
 {
     private static readonly IPEndPoint s_a = new(IPAddress.Parse("10.0.0.1"), 7946);
     private static readonly IPEndPoint s_b = new(IPAddress.Parse("fd00::2"), 8301);
+    private static readonly TimeSpan s_writeInterval = TimeSpan.FromMilliseconds(500);
     private readonly string _folder = Directory.CreateTempSubdirectory("gossip-snapshot-").FullName;
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly ILogger _log;
 
     public SnapshotTests(ITestOutputHelper output) => _log = new TestLog(output).For("snapshot");
@@ -139,7 +140,8 @@ public sealed class SnapshotTests : IDisposable
         snapshot.Alive("b", s_b);
         await FireAsync(snapshot);
         Directory.Delete(File1 + ".compact");
-        _time.Advance(TimeSpan.FromSeconds(29));
+        // With the two write intervals, 29 s pass after the failure.
+        _time.Advance(TimeSpan.FromSeconds(28));
         await FireAsync(snapshot);
         Assert.Equal(before, Text);
         _time.Advance(TimeSpan.FromSeconds(2));
@@ -162,54 +164,9 @@ public sealed class SnapshotTests : IDisposable
 
     private Task FireAsync(Snapshot snapshot)
     {
-        _time.Fire();
+        _time.Advance(s_writeInterval);
         return snapshot.WaitForWritesAsync();
     }
 
     private Snapshot Open() => Snapshot.Open(File1, rejoinAfterLeave: false, _log, _time);
-
-    /// <summary>A manual clock whose timers fire only on demand.</summary>
-    private sealed class ManualTime : TimeProvider
-    {
-        private readonly List<ManualTimer> _timers = [];
-        private long _now;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => _now;
-
-        public void Advance(TimeSpan span) => _now += span.Ticks;
-
-        public void Fire()
-        {
-            foreach (ManualTimer timer in _timers) timer.Fire();
-        }
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            ManualTimer timer = new(callback, state);
-            _timers.Add(timer);
-            return timer;
-        }
-    }
-
-    private sealed class ManualTimer(TimerCallback callback, object? state) : ITimer
-    {
-        private bool _isDisposed;
-
-        public void Fire()
-        {
-            if (!_isDisposed) callback(state);
-        }
-
-        public bool Change(TimeSpan dueTime, TimeSpan period) => true;
-
-        public void Dispose() => _isDisposed = true;
-
-        public ValueTask DisposeAsync()
-        {
-            Dispose();
-            return default;
-        }
-    }
 }

@@ -31,7 +31,7 @@ public sealed class StartTests
             await loop.StartAsync();
             return true;
         }), "start");
-        await NodeBed.TrueAsync(() => loop.Members.Count == 2, "two members");
+        await Until.True(() => loop.Members.Count == 2, "two members");
         Assert.Equal(["other", "self"], loop.Members.Keys.Order(StringComparer.Ordinal));
     }
 

@@ -3,13 +3,11 @@ using Consul.Fast.Net.Buffers;
 
 namespace Consul.Fast.Net.Tests.Buffers;
 
-public sealed class PinnedBlockPoolTests : IDisposable
+public sealed class PinnedBlockPoolTests
 {
     private const int Kept = 2;
 
-    private readonly SteppedTime _time = new();
-
-    public void Dispose() => _time.Dispose();
+    private readonly TimerCountingTime _time = new();
 
     [Fact]
     public void Burst_blocks_are_retained_while_they_are_reused()
@@ -18,7 +16,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
         for (int i = 0; i < 4; i++)
         {
             Burst(pool, 10);
-            _time.Step();
+            _time.Advance(PinnedBlockPool.TrimInterval);
         }
 
         Assert.Equal(10, pool.Retained);
@@ -30,15 +28,15 @@ public sealed class PinnedBlockPoolTests : IDisposable
     {
         PinnedBlockPool pool = NewPool();
         Burst(pool, 10);
-        _time.Step();
+        _time.Advance(PinnedBlockPool.TrimInterval);
         Burst(pool, 4);
-        _time.Step();
+        _time.Advance(PinnedBlockPool.TrimInterval);
         Assert.Equal(6, pool.Retained);
-        _time.Step();
+        _time.Advance(PinnedBlockPool.TrimInterval);
         Assert.Equal(Kept, pool.Retained);
-        Assert.False(_time.IsArmed);
+        Assert.Equal(0, _time.PendingTimers);
         Burst(pool, 10);
-        Assert.True(_time.IsArmed);
+        Assert.Equal(1, _time.PendingTimers);
     }
 
     [Fact]
@@ -56,7 +54,7 @@ public sealed class PinnedBlockPoolTests : IDisposable
     {
         PinnedBlockPool pool = NewPool();
         Burst(pool, Kept);
-        Assert.False(_time.IsArmed);
+        Assert.Equal(0, _time.PendingTimers);
         Assert.Equal(Kept, pool.Retained);
     }
 
@@ -70,13 +68,13 @@ public sealed class PinnedBlockPoolTests : IDisposable
             {
                 IMemoryOwner<byte>[] rented = [.. Enumerable.Range(0, 1 + (i % 5)).Select(_ => pool.Rent())];
                 foreach (IMemoryOwner<byte> block in rented) block.Memory.Span.Fill((byte)worker);
-                if (worker == 0) _time.Step();
+                if (worker == 0) _time.Advance(PinnedBlockPool.TrimInterval);
                 Assert.All(rented, block => Assert.Equal(-1, block.Memory.Span.IndexOfAnyExcept((byte)worker)));
                 foreach (IMemoryOwner<byte> block in rented) block.Dispose();
             }
         });
         Assert.Equal(0, pool.Outstanding);
-        for (int i = 0; i < 2; i++) _time.Step();
+        for (int i = 0; i < 2; i++) _time.Advance(PinnedBlockPool.TrimInterval);
         Assert.InRange(pool.Retained, 0, Kept);
     }
 
@@ -103,38 +101,5 @@ public sealed class PinnedBlockPoolTests : IDisposable
     {
         IMemoryOwner<byte>[] rented = [.. Enumerable.Range(0, blocks).Select(_ => pool.Rent())];
         foreach (IMemoryOwner<byte> block in rented) block.Dispose();
-    }
-
-    /// <summary>A fake clock with a single timer, which fires on each step.</summary>
-    private sealed class SteppedTime : TimeProvider, ITimer
-    {
-        private TimerCallback? _callback;
-        private object? _state;
-        private int _armed;
-
-        public bool IsArmed => Volatile.Read(ref _armed) != 0;
-
-        public void Step()
-        {
-            if (Interlocked.Exchange(ref _armed, 0) != 0) _callback!(_state);
-        }
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            (_callback, _state) = (callback, state);
-            return this;
-        }
-
-        public bool Change(TimeSpan dueTime, TimeSpan period)
-        {
-            Volatile.Write(ref _armed, 1);
-            return true;
-        }
-
-        public void Dispose()
-        {
-        }
-
-        public ValueTask DisposeAsync() => default;
     }
 }

@@ -19,7 +19,7 @@ public sealed class NameResolverTests : IDisposable
     private readonly NameResolver _resolver;
 
     public NameResolverTests() =>
-        _resolver = new NameResolver("test", Threads, Find) { SlowAfter = Eventually.Limit, Limit = Eventually.Limit };
+        _resolver = new NameResolver("test", Threads, Find) { SlowAfter = Until.Deadline, Limit = Until.Deadline };
 
     public void Dispose() => _answers.Set();
 
@@ -58,14 +58,14 @@ public sealed class NameResolverTests : IDisposable
     public async Task Slow_names_use_at_most_half_of_the_threads()
     {
         // Every previously resolved name is classified as slow.
-        var resolver = new NameResolver("test", Threads, Find) { SlowAfter = TimeSpan.Zero, Limit = Eventually.Limit };
+        var resolver = new NameResolver("test", Threads, Find) { SlowAfter = TimeSpan.Zero, Limit = Until.Deadline };
         _answers.Set();
         await DeadAsync();
         _answers.Reset();
         _asked.Clear();
         Task dead = DeadAsync();
         for (int i = 0; i < 20; i++) Assert.Null((await resolver.ResolveAsync($"new{i}", default)).Fault);
-        await Eventually.TrueAsync(() => Dead() == Threads / 2, "the slow names have fewer threads than they may");
+        await Until.True(() => Dead() == Threads / 2, "the slow names have fewer threads than they may");
         _answers.Set();
         await dead;
 

@@ -40,7 +40,7 @@ internal sealed class LoopbackServer : IAsyncDisposable
         await UnderTest.DisposeAsync();
         Kill();
         await _port.DisposeAsync();
-        await Eventually.TrueAsync(() => UnderTest.Blocks.Outstanding == 0, "all blocks go back");
+        await Until.True(() => UnderTest.Blocks.Outstanding == 0, "all blocks go back");
         Assert.Equal(0, UnderTest.Server.Sessions);
         Assert.Equal(0, UnderTest.Server.Channels);
     }

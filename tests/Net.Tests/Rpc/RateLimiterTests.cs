@@ -4,7 +4,7 @@ namespace Consul.Fast.Net.Tests.Rpc;
 
 public sealed class RateLimiterTests
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public void A_bucket_allows_its_burst_then_refills_at_its_rate()

@@ -38,7 +38,7 @@ public sealed class RpcAbandonedCallTests
     {
         await using var server = new ServerUnderTest(null, Counted());
         (MemoryEnd peer, Task served) = await CallAllAsync(server);
-        await Eventually.TrueAsync(() => server.Server.InFlight == Calls, "all calls run");
+        await Until.True(() => server.Server.InFlight == Calls, "all calls run");
         await EndAsync(peer, served);
         _gate.SetResult();
         await ExpectNothingLeftAsync(server);
@@ -51,7 +51,7 @@ public sealed class RpcAbandonedCallTests
         _gate.SetResult();
         await using var server = new ServerUnderTest(new RpcServerSettings { HeldReplyBytesMax = 8 * AnswerBytes }, Counted());
         (MemoryEnd peer, Task served) = await CallAllAsync(server);
-        await Eventually.TrueAsync(() => _encoded >= 2 && server.Server.InFlight + _encoded == Calls, "the others wait for room");
+        await Until.True(() => _encoded >= 2 && server.Server.InFlight + _encoded == Calls, "the others wait for room");
         int encoded = _encoded;
         Assert.InRange(encoded, 2, Calls / 2);
         await EndAsync(peer, served);
@@ -121,8 +121,8 @@ public sealed class RpcAbandonedCallTests
 
     private static async Task ExpectNothingLeftAsync(ServerUnderTest server)
     {
-        await Eventually.TrueAsync(() => server.Server.Channels == 0, "all streams end");
+        await Until.True(() => server.Server.Channels == 0, "all streams end");
         Assert.Equal(0, server.Server.InFlight);
-        await Eventually.TrueAsync(() => server.Blocks.Outstanding == 0, "all blocks go back");
+        await Until.True(() => server.Blocks.Outstanding == 0, "all blocks go back");
     }
 }

@@ -36,7 +36,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         _gate.TrySetResult();
         await _pool.DisposeAsync();
         await _server.DisposeAsync();
-        await Eventually.TrueAsync(() => _blocks.Outstanding == 0, "all blocks go back");
+        await Until.True(() => _blocks.Outstanding == 0, "all blocks go back");
         Assert.Equal(0, _timers.Scheduled);
         _timers.Dispose();
     }
@@ -47,7 +47,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         Task[] callers = [.. Enumerable.Range(0, 64).Select(CallManyAsync)];
         await Task.WhenAll(callers).WaitAsync(TimeSpan.FromSeconds(60));
         Assert.Equal(1, _server.Accepted);
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.Channels <= 32, "surplus streams close");
+        await Until.True(() => _server.UnderTest.Server.Channels <= 32, "surplus streams close");
         Assert.Equal(0, _server.UnderTest.Server.InFlight);
     }
 
@@ -77,7 +77,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
 
         await PingAsync();
         Assert.Equal(1, _server.Accepted);
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.Channels <= 32, "streams of calls given up close");
+        await Until.True(() => _server.UnderTest.Server.Channels <= 32, "streams of calls given up close");
     }
 
     [Fact]
@@ -90,13 +90,13 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         await over.CancelAsync();
         await breaking;
         // The client may not have noticed yet that the last connection was aborted. The next connection is healthy.
-        await Eventually.TrueAsync(() => _pool.Connections == 0 || _server.Open == 1, "broken connections leave the pool");
+        await Until.True(() => _pool.Connections == 0 || _server.Open == 1, "broken connections leave the pool");
         await PingAsync();
         Assert.True(outcomes[(int)RpcOutcome.Success] > 0);
         Assert.True(outcomes[(int)RpcOutcome.Canceled] > 0);
         Assert.DoesNotContain(_logger.Lines, static line => line.Level == LogLevel.Error);
         Assert.DoesNotContain(_server.UnderTest.Logger.Lines, static line => line.Level == LogLevel.Error);
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.InFlight == 0, "all calls end at the server");
+        await Until.True(() => _server.UnderTest.Server.InFlight == 0, "all calls end at the server");
     }
 
     [Fact]
@@ -104,7 +104,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> call = _pool.CallAsync(_server.Address, _gated, []).AsTask();
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
+        await Until.True(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
         _server.Kill();
         RpcResponse<byte[]> response = await call.InTimeAsync();
         Assert.Equal("rpc error making call: EOF", response.Error);
@@ -117,10 +117,10 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     {
         await PingAsync();
         Task<RpcResponse<byte[]>> running = _pool.CallAsync(_server.Address, _gated, [1]).AsTask();
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
+        await Until.True(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
         Task drain = _server.UnderTest.Server.DrainAsync(TimeSpan.FromSeconds(30));
         RpcResponse<byte[]>? refused = null;
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.Channels == 1, "free streams close");
+        await Until.True(() => _server.UnderTest.Server.Channels == 1, "free streams close");
         refused = await _pool.CallAsync(_server.Address, TestMethods.EchoCall, []).InTimeAsync();
         Assert.False(refused.Value.IsSuccess);
         Assert.False(drain.IsCompleted);
@@ -134,10 +134,10 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     public async Task Drain_aborts_calls_that_exceed_its_timeout()
     {
         Task<RpcResponse<byte[]>> running = _pool.CallAsync(_server.Address, _gated, [1]).AsTask();
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
+        await Until.True(() => _server.UnderTest.Server.InFlight == 1, "the call runs");
         await _server.UnderTest.Server.DrainAsync(TimeSpan.FromMilliseconds(50)).InTimeAsync();
         Assert.Equal("rpc error making call: EOF", (await running.InTimeAsync()).Error);
-        await Eventually.TrueAsync(() => _server.UnderTest.Server.InFlight == 0, "the call sees its cancellation");
+        await Until.True(() => _server.UnderTest.Server.InFlight == 0, "the call sees its cancellation");
         Assert.DoesNotContain(_server.UnderTest.Logger.Lines, static line => line.Id == 6201);
     }
 

@@ -9,7 +9,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
 {
     private static readonly RpcServerAddress s_address = MemoryConnector.Address;
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
     private readonly TimerWheel _timers;
     private readonly ServerUnderTest _server;
     private readonly MemoryConnector _connector;
@@ -79,7 +79,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         for (int calls = 1; calls <= 35; calls++)
         {
             waiting.Add(pool.CallAsync(s_address, _gated, []).AsTask());
-            await Eventually.TrueAsync(() => _connector.Sessions.Sum(static session => session.Callers.Count) == calls, "its stream");
+            await Until.True(() => _connector.Sessions.Sum(static session => session.Callers.Count) == calls, "its stream");
         }
 
         Assert.Equal([5, 10, 10, 10], _connector.Sessions.Select(static session => session.Callers.Count).Order());
@@ -96,7 +96,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         Task<RpcResponse<byte[]>>[] parallel = [.. Enumerable.Range(0, 7).Select(_ => _pool.CallAsync(s_address, _gated, []).AsTask())];
         _gate.SetResult();
         await Task.WhenAll(parallel).InTimeAsync();
-        await Eventually.TrueAsync(() => First.Callers.Count(static stream => stream.IsReleased) == 3, "surplus streams close");
+        await Until.True(() => First.Callers.Count(static stream => stream.IsReleased) == 3, "surplus streams close");
         Assert.Equal(4, First.Callers.Count(static stream => !stream.IsClosed));
     }
 
@@ -109,7 +109,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         _gate.SetResult();
         await waiting.InTimeAsync();
         await PingAsync();
-        await Eventually.TrueAsync(() => First.Callers.Count == 2, "two streams");
+        await Until.True(() => First.Callers.Count == 2, "two streams");
         First.Servers[1].Close();
         await PingAsync();
         Assert.Equal(2, First.Callers.Count);
@@ -303,7 +303,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         await TickAsync(TimeSpan.FromSeconds(110));
         Assert.Equal(1, _pool.Connections);
         for (int i = 0; i < 5 && _pool.Connections > 0; i++) await TickAsync(TimeSpan.FromSeconds(3));
-        await Eventually.TrueAsync(() => _pool.Connections == 0, "the connection is reaped");
+        await Until.True(() => _pool.Connections == 0, "the connection is reaped");
         await First.Completion.InTimeAsync();
         Assert.Equal(0, _timers.Scheduled);
         await PingAsync();
@@ -352,7 +352,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         Task<RpcResponse<byte[]>> call = pool.CallAsync(s_address, TestMethods.EchoCall, new byte[5000], cancel.Token).AsTask();
         await cancel.CancelAsync();
         Assert.Equal(RpcOutcome.Canceled, (await call.InTimeAsync()).Outcome);
-        await Eventually.TrueAsync(() => session.Callers[1].IsReleased, "the stream goes back");
+        await Until.True(() => session.Callers[1].IsReleased, "the stream goes back");
         session.Kill("over");
         await first.InTimeAsync();
     }
@@ -388,7 +388,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
             for (int i = random.Next(1, 6); i > 0; i--) bytes[random.Next(bytes.Length)] = (byte)random.Next(256);
             int streams = connector.Sessions.Sum(static session => session.Servers.Count);
             Task<RpcResponse<byte[]>> call = pool.CallAsync(s_address, TestMethods.EchoCall, []).AsTask();
-            await Eventually.TrueAsync(() => connector.Sessions.Sum(static session => session.Servers.Count) > streams, "a stream");
+            await Until.True(() => connector.Sessions.Sum(static session => session.Servers.Count) > streams, "a stream");
             MemoryRpcStream stream = connector.Sessions.Last().Servers[^1];
             int split = random.Next(bytes.Length);
             await stream.Output.WriteAsync(bytes.AsMemory(0, split));
@@ -460,7 +460,7 @@ public sealed class RpcPoolTests : AsyncDisposableTest
     /// <summary>Waits until a stream is open and returns the first session.</summary>
     private static async Task<MemorySession> SessionOfAsync(MemoryConnector connector)
     {
-        await Eventually.TrueAsync(() => connector.Sessions.Any(static session => session.Servers.Count > 0), "a stream");
+        await Until.True(() => connector.Sessions.Any(static session => session.Servers.Count > 0), "a stream");
         return connector.Sessions.First();
     }
 
@@ -473,10 +473,10 @@ public sealed class RpcPoolTests : AsyncDisposableTest
         var probe = new Probe(() => Interlocked.Increment(ref ticks));
         _timers.Schedule(probe, TimeSpan.FromMilliseconds(1));
         _time.Advance(TimeSpan.FromSeconds(1.1));
-        await Eventually.TrueAsync(() => Volatile.Read(ref ticks) > 0, "the wheel turns");
+        await Until.True(() => Volatile.Read(ref ticks) > 0, "the wheel turns");
         _timers.Schedule(probe, TimeSpan.FromMilliseconds(1));
         _time.Advance(TimeSpan.FromMilliseconds(100));
-        await Eventually.TrueAsync(() => Volatile.Read(ref ticks) > 1, "the wheel turns again");
+        await Until.True(() => Volatile.Read(ref ticks) > 1, "the wheel turns again");
     }
 
     private sealed class Probe(Action action) : TimerEntry

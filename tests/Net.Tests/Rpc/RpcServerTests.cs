@@ -50,7 +50,7 @@ public sealed class RpcServerTests
         }));
         var stream = new ServedStream(server);
         await stream.SendAsync(TestMethods.Request(1, Gated, 0xa0));
-        await Eventually.TrueAsync(() => seen.CanBeCanceled, "the call has begun");
+        await Until.True(() => seen.CanBeCanceled, "the call has begun");
         stream.Reset();
         Assert.False(seen.IsCancellationRequested);
         Assert.False(stream.Served.IsCompleted);

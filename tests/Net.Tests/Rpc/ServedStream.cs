@@ -30,7 +30,7 @@ internal sealed class ServedStream
     /// <summary>Reads exactly the given number of bytes.</summary>
     public async Task<byte[]> ReceiveAsync(int count)
     {
-        ReadResult result = await _caller.Input.ReadAtLeastAsync(count).AsTask().WaitAsync(Eventually.Limit);
+        ReadResult result = await _caller.Input.ReadAtLeastAsync(count).AsTask().WaitAsync(Until.Deadline);
         Assert.True(result.Buffer.Length >= count, $"{result.Buffer.Length} bytes, then the end");
         byte[] bytes = new byte[count];
         System.Buffers.BuffersExtensions.CopyTo(result.Buffer.Slice(0, count), bytes);
@@ -45,7 +45,7 @@ internal sealed class ServedStream
     public async Task ExpectEndAsync()
     {
         await Served.InTimeAsync();
-        ReadResult result = await _caller.Input.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
+        ReadResult result = await _caller.Input.ReadAsync().AsTask().WaitAsync(Until.Deadline);
         Assert.True(result.IsCompleted);
         Assert.Equal(0, result.Buffer.Length);
         _caller.Input.AdvanceTo(result.Buffer.End);

@@ -115,26 +115,14 @@ internal sealed class ListLogger : ILogger
         _lines.Enqueue((logLevel, eventId.Id, formatter(state, exception)));
 }
 
-/// <summary>A clock that advances only manually. System timers still run.</summary>
-internal sealed class ManualTime : TimeProvider
-{
-    private long _ticks = TimeSpan.TicksPerDay;
-
-    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-    public override long GetTimestamp() => Volatile.Read(ref _ticks);
-
-    public void Advance(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
-}
-
 /// <summary>Extension methods that await with a timeout.</summary>
 internal static class Timely
 {
-    public static Task<T> InTimeAsync<T>(this ValueTask<T> task) => task.AsTask().WaitAsync(Eventually.Limit);
+    public static Task<T> InTimeAsync<T>(this ValueTask<T> task) => task.AsTask().WaitAsync(Until.Deadline);
 
-    public static Task<T> InTimeAsync<T>(this Task<T> task) => task.WaitAsync(Eventually.Limit);
+    public static Task<T> InTimeAsync<T>(this Task<T> task) => task.WaitAsync(Until.Deadline);
 
-    public static Task InTimeAsync(this Task task) => task.WaitAsync(Eventually.Limit);
+    public static Task InTimeAsync(this Task task) => task.WaitAsync(Until.Deadline);
 }
 
 /// <summary>An RPC server for a single test.</summary>

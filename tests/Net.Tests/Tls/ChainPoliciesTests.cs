@@ -57,7 +57,7 @@ public sealed class ChainPoliciesTests : IDisposable
         // Control: with its default policy the framework does fetch, which shows that this test can detect a fetch.
         using X509Certificate2 control = Addressed("control");
         using var chain = new X509Chain();
-        await Task.Run(() => chain.Build(control)).WaitAsync(Eventually.Limit);
+        await Task.Run(() => chain.Build(control)).WaitAsync(Until.Deadline);
         Assert.NotEmpty(_asked);
         Assert.All(_asked, static request => Assert.StartsWith("GET /control", request, StringComparison.Ordinal));
     }
@@ -80,8 +80,8 @@ public sealed class ChainPoliciesTests : IDisposable
     {
         (Stream near, Stream far) = await LoopbackStreams.CreateAsync();
         Task<TlsOutcome> accepting = server.ForUpgrade().RunAsync(far, CancellationToken.None).AsTask();
-        await client(near).WaitAsync(Eventually.Limit);
-        TlsOutcome outcome = await accepting.WaitAsync(Eventually.Limit);
+        await client(near).WaitAsync(Until.Deadline);
+        TlsOutcome outcome = await accepting.WaitAsync(Until.Deadline);
         Assert.NotNull(outcome.Stream);
         await outcome.Stream.DisposeAsync();
     }

@@ -12,7 +12,7 @@ internal static class Meeting
         (Stream near, Stream far) = await LoopbackStreams.CreateAsync();
         Task<TlsOutcome> accepting = server.RunAsync(far, CancellationToken.None).AsTask();
         TlsOutcome outcome = await client.RunAsync(near, CancellationToken.None);
-        TlsOutcome other = await accepting.WaitAsync(Eventually.Limit);
+        TlsOutcome other = await accepting.WaitAsync(Until.Deadline);
         if (other.Stream is not null) await other.Stream.DisposeAsync();
         return outcome;
     }

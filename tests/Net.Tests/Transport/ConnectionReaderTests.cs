@@ -47,7 +47,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
 
         await _far.SendAsync("abc"u8.ToArray());
         signals.Give();
-        ReadResult read = await waiting.WaitAsync(Eventually.Limit);
+        ReadResult read = await waiting.WaitAsync(Until.Deadline);
         Assert.Equal("abc"u8.ToArray(), read.Buffer.ToArray());
         input.AdvanceTo(read.Buffer.End);
         await input.CompleteAsync();
@@ -63,7 +63,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
         Task<ReadResult> waiting = Input.ReadAsync().AsTask();
         Assert.False(waiting.IsCompleted);
         await _far.SendAsync("tail"u8.ToArray());
-        read = await waiting.WaitAsync(Eventually.Limit);
+        read = await waiting.WaitAsync(Until.Deadline);
         Assert.Equal("eadtail"u8.ToArray(), read.Buffer.ToArray());
         Input.AdvanceTo(read.Buffer.GetPosition(3), read.Buffer.GetPosition(3));
         Assert.True(Input.TryRead(out read));
@@ -80,7 +80,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
         ReadResult read;
         do
         {
-            read = await Input.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
+            read = await Input.ReadAsync().AsTask().WaitAsync(Until.Deadline);
             if (!read.IsCompleted) Input.AdvanceTo(read.Buffer.Start, read.Buffer.End);
         }
         while (!read.IsCompleted);
@@ -101,7 +101,7 @@ public sealed class ConnectionReaderTests : IAsyncLifetime
             await cancel.CancelAsync();
             await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
             await _far.SendAsync(new byte[] { (byte)round });
-            ReadResult read = await Input.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
+            ReadResult read = await Input.ReadAsync().AsTask().WaitAsync(Until.Deadline);
             Assert.Equal(round, read.Buffer.FirstSpan[0]);
             Input.AdvanceTo(read.Buffer.End);
         }

@@ -35,7 +35,7 @@ public sealed class OpenFilesTests
         await using var port = new TestPort(files: _files);
         using Socket socket = await port.ConnectAsync((byte)ProtocolMode.Raft);
         int asked = _table.Asked;
-        await Eventually.TrueAsync(() => _table.Asked > asked + 3, "the acceptor looks for room");
+        await Until.True(() => _table.Asked > asked + 3, "the acceptor looks for room");
         Assert.Equal(0, port.Acceptor.Connections);
         Assert.Single(port.Logger.Lines, static line => line.Contains("Open file limit almost reached"));
         _table.Next = 10;

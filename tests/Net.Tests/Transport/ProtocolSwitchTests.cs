@@ -30,7 +30,7 @@ public sealed class ProtocolSwitchTests
         Assert.Null(connection.Tls);
         Assert.Equal(socket.LocalEndPoint, connection.RemoteEndPoint);
         Assert.Equal(port.EndPoint, connection.LocalEndPoint);
-        Assert.Equal([7, 8, 9], await received.Task.WaitAsync(Eventually.Limit));
+        Assert.Equal([7, 8, 9], await received.Task.WaitAsync(Until.Deadline));
         await TestPort.ClosedAsync(socket);
     }
 
@@ -65,7 +65,7 @@ public sealed class ProtocolSwitchTests
         await using var port = new TestPort(handshake: TimeSpan.FromMilliseconds(60));
         using Socket socket = await port.ConnectAsync();
         Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(TimeSpan.FromSeconds(10)));
-        await Eventually.TrueAsync(() => port.Logger.Lines.Any(static l => l.Contains("reason=handshake timeout")), "logged");
+        await Until.True(() => port.Logger.Lines.Any(static l => l.Contains("reason=handshake timeout")), "logged");
     }
 
     [Fact]
@@ -73,7 +73,7 @@ public sealed class ProtocolSwitchTests
     {
         await using var port = new TestPort();
         using Socket quiet = await port.ConnectAsync();
-        await Eventually.TrueAsync(() => port.Timers.Scheduled == 1, "the deadline runs");
+        await Until.True(() => port.Timers.Scheduled == 1, "the deadline runs");
         await quiet.SendAsync(new byte[] { 4 });
         (_, TcpConnection connection) = await port.Handlers.NextAsync();
         Assert.Null(connection.CloseReason);
@@ -87,7 +87,7 @@ public sealed class ProtocolSwitchTests
     {
         await using var port = new TestPort(handshake: TimeSpan.Zero);
         using Socket socket = await port.ConnectAsync();
-        await Eventually.TrueAsync(() => port.Switch.Connections == 1, "taken");
+        await Until.True(() => port.Switch.Connections == 1, "taken");
         await socket.SendAsync(new byte[] { 0 });
         Assert.Equal(ProtocolMode.Rpc, (await port.Handlers.NextAsync()).Mode);
     }
@@ -99,10 +99,10 @@ public sealed class ProtocolSwitchTests
     {
         await using var port = new TestPort();
         using Socket socket = await port.ConnectAsync();
-        await Eventually.TrueAsync(() => port.Switch.Connections == 1, "taken");
+        await Until.True(() => port.Switch.Connections == 1, "taken");
         if (reset) socket.Close(0);
         else socket.Close();
-        await Eventually.TrueAsync(() => port.Acceptor.Connections == 0, "forgotten");
+        await Until.True(() => port.Acceptor.Connections == 0, "forgotten");
         Assert.DoesNotContain(port.Logger.Lines, static line => line.StartsWith("Warning", StringComparison.Ordinal));
     }
 
@@ -122,9 +122,9 @@ public sealed class ProtocolSwitchTests
         };
         using Socket socket = await port.ConnectAsync(0, 1, 2);
         await port.Handlers.NextAsync();
-        await Eventually.TrueAsync(() => port.Pool.Outstanding == 1, "half a message is held");
+        await Until.True(() => port.Pool.Outstanding == 1, "half a message is held");
         socket.Close(0);
-        await Eventually.TrueAsync(() => port.Acceptor.Connections == 0 && port.Pool.Outstanding == 0, "ended");
+        await Until.True(() => port.Acceptor.Connections == 0 && port.Pool.Outstanding == 0, "ended");
         Assert.Contains(port.Logger.Lines, static line => line.StartsWith("Debug: Connection ended", StringComparison.Ordinal));
     }
 
@@ -138,7 +138,7 @@ public sealed class ProtocolSwitchTests
         port.Handlers.Serve = static _ => Task.FromException(new InvalidDataException("another bug"));
         using Socket second = await port.ConnectAsync(0);
         await TestPort.ClosedAsync(second);
-        await Eventually.TrueAsync(() => port.Logger.Lines.Count(static l => l.StartsWith("Error: Connection handler", StringComparison.Ordinal)) == 2, "logged");
+        await Until.True(() => port.Logger.Lines.Count(static l => l.StartsWith("Error: Connection handler", StringComparison.Ordinal)) == 2, "logged");
     }
 
     [Fact]

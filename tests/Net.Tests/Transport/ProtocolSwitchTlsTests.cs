@@ -122,7 +122,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
         };
         await using var port = new TestPort(_files.Load(static s => s with { VerifyIncoming = true }));
         await FailsAsync(port, first: 3, certificate);
-        await Eventually.TrueAsync(() => port.Logger.Lines.Any(l => l.Contains("TLS handshake failed") && l.Contains(reason)), "logged");
+        await Until.True(() => port.Logger.Lines.Any(l => l.Contains("TLS handshake failed") && l.Contains(reason)), "logged");
     }
 
     [Theory]
@@ -204,7 +204,7 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
         await using var port = new TestPort(_files.Load(), handshake: TimeSpan.FromMilliseconds(60));
         using Socket socket = await port.ConnectAsync(first);
         await TestPort.ClosedAsync(socket);
-        await Eventually.TrueAsync(() => port.Logger.Lines.Any(static l => l.Contains("reason=handshake timeout")), "logged");
+        await Until.True(() => port.Logger.Lines.Any(static l => l.Contains("reason=handshake timeout")), "logged");
     }
 
     [Fact]

@@ -23,7 +23,7 @@ internal sealed class RecordingHandlers : IProtocolHandlers
     }
 
     public async Task<(ProtocolMode Mode, TcpConnection Connection)> NextAsync() =>
-        await _seen.Reader.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
+        await _seen.Reader.ReadAsync().AsTask().WaitAsync(Until.Deadline);
 
     public Task OnRpcAsync(TcpConnection connection) => Take(ProtocolMode.Rpc, connection);
 

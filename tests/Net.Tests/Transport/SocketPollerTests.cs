@@ -39,18 +39,18 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
         for (int at = 0, length; at < sent.Length; at += length)
             await _far.WriteAsync(sent.AsMemory(at, length = Math.Min(random.Next(1, 3 * room), sent.Length - at)));
         _far.Socket.Shutdown(SocketShutdown.Send);
-        Assert.Equal(sent, await received.WaitAsync(Eventually.Limit));
+        Assert.Equal(sent, await received.WaitAsync(Until.Deadline));
     }
 
     [Fact]
     public async Task Posted_work_runs_on_the_poller_and_is_not_lost_on_dispose()
     {
         Assert.Null(SocketPoller.Current);
-        for (int i = 0; i < 100; i++) Assert.Same(_poller, await Post().WaitAsync(Eventually.Limit));
+        for (int i = 0; i < 100; i++) Assert.Same(_poller, await Post().WaitAsync(Until.Deadline));
         Task<SocketPoller?>[] last = [.. Enumerable.Range(0, 100).Select(_ => Post())];
         _poller.Dispose();
-        Assert.Null(await Post().WaitAsync(Eventually.Limit));
-        Assert.All(await Task.WhenAll(last).WaitAsync(Eventually.Limit), poller => Assert.Same(_poller, poller));
+        Assert.Null(await Post().WaitAsync(Until.Deadline));
+        Assert.All(await Task.WhenAll(last).WaitAsync(Until.Deadline), poller => Assert.Same(_poller, poller));
 
         Task<SocketPoller?> Post()
         {
@@ -67,8 +67,8 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
         _far.Socket.Shutdown(SocketShutdown.Send);
         await _polled.WaitAsync();
         Assert.False(_polled.Gone.IsCancellationRequested);
-        Assert.Equal("last"u8.ToArray(), await ReadToEndAsync(100).WaitAsync(Eventually.Limit));
-        await Eventually.TrueAsync(() => _polled.Gone.IsCancellationRequested, "the peer is gone");
+        Assert.Equal("last"u8.ToArray(), await ReadToEndAsync(100).WaitAsync(Until.Deadline));
+        await Until.True(() => _polled.Gone.IsCancellationRequested, "the peer is gone");
     }
 
     [Theory]
@@ -90,7 +90,7 @@ public sealed class SocketPollerTests : IAsyncLifetime, IDisposable
             _polled.OnClosed();
         }
 
-        await told.Task.WaitAsync(Eventually.Limit);
+        await told.Task.WaitAsync(Until.Deadline);
         Assert.False(isEarlierTold);
     }
 

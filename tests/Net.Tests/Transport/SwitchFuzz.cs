@@ -28,7 +28,7 @@ internal static class SwitchFuzz
             }
         }
 
-        await Eventually.TrueAsync(() => port.Acceptor.Connections == 0, $"seed {seed}: a connection is left");
+        await Until.True(() => port.Acceptor.Connections == 0, $"seed {seed}: a connection is left");
         Assert.DoesNotContain(port.Logger.Lines, static line => line.StartsWith("Error", StringComparison.Ordinal));
         Assert.Equal(0, port.Pool.Outstanding);
     }

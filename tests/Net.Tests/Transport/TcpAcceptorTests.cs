@@ -25,7 +25,7 @@ public sealed class TcpAcceptorTests
         first.Close();
         second.Close();
         fourth.Close();
-        await Eventually.TrueAsync(() => port.Limiter.Sources == 0, "counted down");
+        await Until.True(() => port.Limiter.Sources == 0, "counted down");
         using Socket fifth = await port.ConnectAsync(0);
         await port.Handlers.NextAsync();
     }
@@ -66,7 +66,7 @@ public sealed class TcpAcceptorTests
         await using var port = new TestPort();
         using Socket socket = await port.ConnectAsync(0);
         await port.Handlers.NextAsync();
-        Task<bool> draining = port.Acceptor.DrainAsync(Eventually.Limit);
+        Task<bool> draining = port.Acceptor.DrainAsync(Until.Deadline);
         await Assert.ThrowsAnyAsync<SocketException>(() => port.ConnectAsync());
         Assert.False(draining.IsCompleted);
         socket.Close();
@@ -80,7 +80,7 @@ public sealed class TcpAcceptorTests
         using Socket serving = await port.ConnectAsync(4);
         using Socket silent = await port.ConnectAsync();
         (_, TcpConnection connection) = await port.Handlers.NextAsync();
-        await Eventually.TrueAsync(() => port.Switch.Connections == 2, "both taken");
+        await Until.True(() => port.Switch.Connections == 2, "both taken");
         Assert.False(await port.Acceptor.DrainAsync(TimeSpan.FromMilliseconds(20)));
         Assert.Same(CloseReason.Shutdown, connection.CloseReason);
         await TestPort.ClosedAsync(serving);

@@ -34,7 +34,7 @@ public sealed class TcpConnectionTests : IDisposable
             Assert.Equal(0, _pool.Outstanding);
             near.Output.Write("hello"u8);
             await near.Output.FlushAsync();
-            ReadResult read = await waiting.WaitAsync(Eventually.Limit);
+            ReadResult read = await waiting.WaitAsync(Until.Deadline);
             Assert.Equal("hello"u8.ToArray(), read.Buffer.ToArray());
             Assert.Equal(1, _pool.Outstanding);
             far.Input.AdvanceTo(read.Buffer.End);
@@ -90,8 +90,8 @@ public sealed class TcpConnectionTests : IDisposable
         var reason = new CloseReason(CloseKind.Protocol, "frame too large");
         near.Abort(reason);
         near.Abort(CloseReason.Shutdown);
-        Assert.True(CloseReason.IsLoss((await Record.ExceptionAsync(() => reading.WaitAsync(Eventually.Limit)))!));
-        Assert.True(CloseReason.IsLoss((await Record.ExceptionAsync(() => writing.WaitAsync(Eventually.Limit)))!));
+        Assert.True(CloseReason.IsLoss((await Record.ExceptionAsync(() => reading.WaitAsync(Until.Deadline)))!));
+        Assert.True(CloseReason.IsLoss((await Record.ExceptionAsync(() => writing.WaitAsync(Until.Deadline)))!));
         await near.ShutdownSendAsync();
         await near.DisposeAsync();
         Assert.Same(reason, near.CloseReason);
@@ -110,7 +110,7 @@ public sealed class TcpConnectionTests : IDisposable
     {
         (TcpConnection near, TcpConnection far) = await PairAsync(tls, static c => c.CloseLimit = TimeSpan.FromMilliseconds(50));
         near.Output.Write(new byte[32 * 1024 * 1024]);
-        await near.DisposeAsync().AsTask().WaitAsync(Eventually.Limit);
+        await near.DisposeAsync().AsTask().WaitAsync(Until.Deadline);
         Assert.Equal(CloseReason.CloseTimeout, near.CloseReason);
         await far.DisposeAsync();
     }
@@ -152,7 +152,7 @@ public sealed class TcpConnectionTests : IDisposable
         var all = new ArrayBufferWriter<byte>();
         while (true)
         {
-            ReadResult read = await connection.Input.ReadAsync().AsTask().WaitAsync(Eventually.Limit);
+            ReadResult read = await connection.Input.ReadAsync().AsTask().WaitAsync(Until.Deadline);
             foreach (ReadOnlyMemory<byte> part in read.Buffer) all.Write(part.Span);
             connection.Input.AdvanceTo(read.Buffer.End);
             if (read.IsCompleted) return all.WrittenSpan.ToArray();

@@ -17,7 +17,7 @@ internal sealed class TestPort : IAsyncDisposable
         Limiter = new ConnectionLimiter(limit);
         Switch = new ProtocolSwitch(handlers ?? Handlers, tls, Timers, Logger, Pool)
         {
-            HandshakeTimeout = handshake ?? Eventually.Limit,
+            HandshakeTimeout = handshake ?? Until.Deadline,
             Files = files ?? OpenFiles.OfProcess,
         };
         Acceptor = TcpAcceptor.Listen(new IPEndPoint(IPAddress.Loopback, 0), Switch, Limiter, Logger, files);
@@ -58,7 +58,7 @@ internal sealed class TestPort : IAsyncDisposable
             RemoteCertificateValidationCallback = AnyCertificate,
             ClientCertificateContext = certificate is null ? null : SslStreamCertificateContext.Create(certificate, null, offline: true),
             ApplicationProtocols = alpn.Length == 0 ? null : [.. alpn.Select(static name => new SslApplicationProtocol(name))],
-        }).WaitAsync(Eventually.Limit);
+        }).WaitAsync(Until.Deadline);
         return tls;
     }
 
@@ -72,7 +72,7 @@ internal sealed class TestPort : IAsyncDisposable
         try
         {
             byte[] buffer = new byte[1];
-            Assert.Equal(0, await socket.ReceiveAsync(buffer.AsMemory()).AsTask().WaitAsync(Eventually.Limit));
+            Assert.Equal(0, await socket.ReceiveAsync(buffer.AsMemory()).AsTask().WaitAsync(Until.Deadline));
         }
         catch (SocketException)
         {
@@ -86,7 +86,7 @@ internal sealed class TestPort : IAsyncDisposable
         try
         {
             byte[] buffer = new byte[1];
-            Assert.Equal(0, await stream.ReadAsync(buffer).AsTask().WaitAsync(Eventually.Limit));
+            Assert.Equal(0, await stream.ReadAsync(buffer).AsTask().WaitAsync(Until.Deadline));
         }
         catch (IOException)
         {
@@ -96,7 +96,7 @@ internal sealed class TestPort : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await Acceptor.DisposeAsync().AsTask().WaitAsync(Eventually.Limit);
+        await Acceptor.DisposeAsync().AsTask().WaitAsync(Until.Deadline);
         Assert.Equal(0, Acceptor.Connections);
         Assert.Equal(0, Switch.Connections);
         Assert.Equal(0, Limiter.Sources);

@@ -46,7 +46,7 @@ public sealed class WorkBatchTests
         var isPool = new TaskCompletionSource<bool>();
         var thread = new Thread(() => WorkBatch.Schedule(new WorkItem(() => isPool.SetResult(Thread.CurrentThread.IsThreadPoolThread))));
         thread.Start();
-        Assert.True(await isPool.Task.WaitAsync(Eventually.Limit));
+        Assert.True(await isPool.Task.WaitAsync(Until.Deadline));
     }
 
     private WorkItem Note(string what) => new(() => _done.Add(what));

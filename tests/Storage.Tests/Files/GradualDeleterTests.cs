@@ -143,8 +143,7 @@ public sealed class GradualDeleterTests : IDisposable
         Assert.Equal(5, HeldFiles.In(_directory.Path).Length);
 
         foreach (SafeFileHandle reader in readers) reader.Dispose();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
-        while (HeldFiles.In(_directory.Path).Length > 0) await Task.Delay(20, deadline.Token);
+        await Until.True(() => HeldFiles.In(_directory.Path).Length == 0, deadline: TimeSpan.FromSeconds(60));
     }
 
     private static async Task SaveAsync(FileSnapshotStore store, ulong index)

@@ -57,7 +57,8 @@ public sealed class FileSnapshotStoreTests : IDisposable
     [Fact]
     public async Task Snapshots_with_the_same_timestamp_have_different_IDs()
     {
-        var store = new FileSnapshotStore(_directory.Path, new FixedTime(), _logger);
+        var time = new FakeTimeProvider(DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000));
+        var store = new FileSnapshotStore(_directory.Path, time, _logger);
         var first = await SaveAsync(store, 5, 1);
         var second = await SaveAsync(store, 5, 1);
 
@@ -242,11 +243,6 @@ public sealed class FileSnapshotStoreTests : IDisposable
         if (compressible) for (var i = 0; i < size; i++) state[i] = (byte)(i / 97);
         else new Random(size).NextBytes(state);
         return state;
-    }
-
-    private sealed class FixedTime : TimeProvider
-    {
-        public override DateTimeOffset GetUtcNow() => DateTimeOffset.FromUnixTimeMilliseconds(1_700_000_000_000);
     }
 
     private sealed class ListLogger : ILogger

@@ -22,7 +22,7 @@ internal sealed class StateTestBed : IDisposable
         Store = new StateStore(new WatchHub(_timers), Time);
     }
 
-    public ManualTime Time { get; } = new();
+    public FakeTimeProvider Time { get; } = new();
 
     public StateStore Store { get; }
 
@@ -105,18 +105,4 @@ internal sealed class StateTestBed : IDisposable
         encode(output);
         return ApplyRaw(output.WrittenSpan.ToArray());
     }
-}
-
-/// <summary>A clock that advances only manually.</summary>
-internal sealed class ManualTime : TimeProvider
-{
-    private long _ticks = TimeSpan.TicksPerDay;
-
-    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-    public override long GetTimestamp() => Volatile.Read(ref _ticks);
-
-    public override DateTimeOffset GetUtcNow() => new(Volatile.Read(ref _ticks), TimeSpan.Zero);
-
-    public void Advance(TimeSpan by) => Interlocked.Add(ref _ticks, by.Ticks);
 }

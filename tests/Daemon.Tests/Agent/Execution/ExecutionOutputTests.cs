@@ -23,7 +23,7 @@ public sealed class ExecutionOutputTests
     {
         Task<bool> sending = Send(TimeSpan.FromHours(1));
         await _pipe.Writer.WriteAsync(new byte[3]);
-        await Eventually.TrueAsync(() => _pieces.Count == 1, "the first piece");
+        await Until.True(() => _pieces.Count == 1, "the first piece");
         await _pipe.Writer.WriteAsync(new byte[5000]);
         await _pipe.Writer.CompleteAsync();
         Assert.True(await sending);
@@ -39,7 +39,7 @@ public sealed class ExecutionOutputTests
     {
         long start = Environment.TickCount64;
         Task<bool> sending = Send(TimeSpan.FromMilliseconds(milliseconds));
-        await Eventually.TrueAsync(() => _pieces.Count >= 5, "signs of life");
+        await Until.True(() => _pieces.Count >= 5, "signs of life");
         await _pipe.Writer.CompleteAsync();
         Assert.True(await sending);
         Assert.All(_pieces, static length => Assert.Equal(0, length));

@@ -32,7 +32,7 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
     {
         _keys["p/s/job"] = job;
         Fire("""{"Prefix":"p","Session":"s"}""");
-        await Eventually.TrueAsync(() => _keys.Written.Any(static written => written.Key == "p/s/n1/exit"), "an exit code");
+        await Until.True(() => _keys.Written.Any(static written => written.Key == "p/s/n1/exit"), "an exit code");
         (string, string)[] expected = output is null ? [] : [("p/s/n1/out/00000", output)];
         Assert.Equal([("p/s/n1/ack", ""), .. expected, ("p/s/n1/exit", code)], _keys.Written);
     }
@@ -45,7 +45,7 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
     {
         _keys["broken/s/job"] = "";
         Fire(order);
-        await Eventually.TrueAsync(() => _log.Lines.Any(logged => logged.Replace("\"", "") == line.Replace("\"", "")), line);
+        await Until.True(() => _log.Lines.Any(logged => logged.Replace("\"", "") == line.Replace("\"", "")), line);
         Assert.Empty(_keys.Written);
     }
 
@@ -55,11 +55,11 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         _keys["p/s/job"] = $$"""{"Command":"sleep 300 & echo $! $$ > {{mark}}.new; mv {{mark}}.new {{mark}}; wait","Wait":20000000}""";
         Fire("""{"Prefix":"p","Session":"s"}""");
-        await Eventually.TrueAsync(() => File.Exists(mark), "the command runs");
-        await Eventually.TrueAsync(() => _keys.Written.Contains(("p/s/n1/out/00001", "")), "signs of life");
+        await Until.True(() => File.Exists(mark), "the command runs");
+        await Until.True(() => _keys.Written.Contains(("p/s/n1/out/00001", "")), "signs of life");
         string[] running = (await File.ReadAllTextAsync(mark)).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
         await _execution.DisposeAsync();
-        await Eventually.TrueAsync(() => !running.Any(IsRunning), "the command and its child end");
+        await Until.True(() => !running.Any(IsRunning), "the command and its child end");
         File.Delete(mark);
         Assert.DoesNotContain(_keys.Written, static written => written.Key == "p/s/n1/exit");
     }
@@ -70,11 +70,11 @@ public sealed class RemoteExecutionTests : AsyncDisposableTest
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
         _keys["p/s/job"] = $$"""{"Command":"while [ ! -e {{mark}} ]; do sleep 0.01; done; head -c 200000 /dev/zero; rm {{mark}}","Wait":20000000}""";
         Fire("""{"Prefix":"p","Session":"s"}""");
-        await Eventually.TrueAsync(() => _keys.Written.Count > 1, "a sign of life");
+        await Until.True(() => _keys.Written.Count > 1, "a sign of life");
         _keys.Open = false;
-        await Eventually.TrueAsync(() => _log.Lines.Any(static line => line.Contains("failed to write exit code")), "the end of the session");
+        await Until.True(() => _log.Lines.Any(static line => line.Contains("failed to write exit code")), "the end of the session");
         await File.WriteAllTextAsync(mark, "");
-        await Eventually.TrueAsync(() => !File.Exists(mark), "the command ends by itself");
+        await Until.True(() => !File.Exists(mark), "the command ends by itself");
     }
 
     private void Fire(string order) => _execution.Take(new ConsulEventPayload("id", "_rexec", Encoding.UTF8.GetBytes(order)));

@@ -58,7 +58,7 @@ public sealed class LeafTests : IAsyncLifetime
         Reply before = await _server.GetAsync(Web);
         await RotateAsync();
         // The agent watches the roots, so it takes a moment to notice the rotation.
-        await Eventually(async () => (await _server.GetAsync(Web)).Index > before.Index);
+        await Until.True(async () => (await _server.GetAsync(Web)).Index > before.Index);
         Assert.Equal(2, (await _server.GetAsync(Web)).Json.GetProperty("CertPEM").GetString()!.Split("-----BEGIN").Length - 1);
     }
 
@@ -67,7 +67,7 @@ public sealed class LeafTests : IAsyncLifetime
     {
         Reply first = await _server.GetAsync(Web);
         Task<Reply> waiting = _server.GetAsync($"{Web}?index={first.Index}&wait=3s");
-        await Eventually(async () => (await _server.GetAsync(Web)).Header("X-Cache") == "HIT");
+        await Until.True(async () => (await _server.GetAsync(Web)).Header("X-Cache") == "HIT");
         Assert.Equal("0", (await _server.GetAsync(Web)).Header("Age"));
         await waiting;
     }
@@ -91,16 +91,6 @@ public sealed class LeafTests : IAsyncLifetime
         Reply again = await _server.GetAsync("/v1/agent/connect/ca/roots");
         Assert.Equal((reply.Body, "HIT", "0"), (again.Body, again.Header("X-Cache"), again.Header("Age")));
         Assert.Equal((await _server.GetAsync("/v1/connect/ca/roots")).Body, again.Body);
-    }
-
-    private static async Task Eventually(Func<Task<bool>> condition)
-    {
-        long start = Stopwatch.GetTimestamp();
-        while (!await condition())
-        {
-            Assert.True(Stopwatch.GetElapsedTime(start) < TimeSpan.FromSeconds(20));
-            await Task.Delay(10);
-        }
     }
 
     private async Task RotateAsync()

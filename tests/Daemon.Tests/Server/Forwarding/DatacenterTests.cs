@@ -64,7 +64,7 @@ public sealed class DatacenterTests : IAsyncLifetime
         await _there.PutAsync("/v1/kv/a", "1");
         ulong index = (await _here.GetAsync("/v1/kv/a?dc=dc2")).Index;
         Task<Reply> waiting = _here.GetAsync($"/v1/kv/a?dc=dc2&raw&index={index}&wait=60s");
-        while (_port.InFlight == 0) await Task.Delay(5);
+        await Until.True(() => _port.InFlight > 0);
         await _there.PutAsync("/v1/kv/a", "2");
         Assert.Equal("2", (await waiting.WaitAsync(TimeSpan.FromSeconds(30))).Body);
     }

@@ -198,7 +198,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         await _follower.PutAsync("/v1/kv/a", "1");
         ulong index = (await _follower.GetAsync("/v1/kv/a")).Index;
         Task<Reply> watch = _follower.GetAsync($"/v1/kv/a?raw&index={index}&wait=60s");
-        await Eventually.TrueAsync(() => _leader.Store.Watches.Sleeping == 1, "the watch sleeps at the leader");
+        await Until.True(() => _leader.Store.Watches.Sleeping == 1, "the watch sleeps at the leader");
         await _follower.PutAsync("/v1/kv/a", "2");
         Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal("2", woken.Body);
@@ -213,19 +213,19 @@ public sealed class ForwardingTests : IAsyncLifetime
         using (Socket socket = await _follower.Http.ConnectAsync())
         {
             await socket.SendAsync(Encoding.ASCII.GetBytes($"GET /v1/kv/a?index={index} HTTP/1.1\r\nHost: x\r\n\r\n"));
-            await Eventually.TrueAsync(() => _leader.Store.Watches.Sleeping == 1, "the watch sleeps at the leader");
+            await Until.True(() => _leader.Store.Watches.Sleeping == 1, "the watch sleeps at the leader");
         }
 
         using var gone = new CancellationTokenSource();
         var request = new KeyRequest { Key = "a"u8.ToArray(), MinQueryIndex = index, Cancellation = gone.Token };
         ValueTask<RpcResult<DirEntry?>> watch = _follower.Services.CallAsync(KvsMethods.Get, request);
-        await Eventually.TrueAsync(() => _leader.Store.Watches.Sleeping == 2, "the second watch sleeps at the leader");
+        await Until.True(() => _leader.Store.Watches.Sleeping == 2, "the second watch sleeps at the leader");
         await gone.CancelAsync();
         RpcResult<DirEntry?> ended = await watch.AsTask().WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal("rpc error making call: context canceled", ended.Error);
         // As in Consul, the leader notices only when the watches fire. It does not reply on a closed stream.
         await _follower.PutAsync("/v1/kv/a", "2");
-        await Eventually.TrueAsync(() => _leader.Store.Watches.Sleeping == 0 && _port.InFlight == 0, "the watches are over");
+        await Until.True(() => _leader.Store.Watches.Sleeping == 0 && _port.InFlight == 0, "the watches are over");
         Assert.Equal("2", (await _follower.GetAsync("/v1/kv/a?raw")).Body);
     }
 

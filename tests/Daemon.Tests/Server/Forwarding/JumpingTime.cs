@@ -1,6 +1,9 @@
 namespace Consul.Fast.Daemon.Tests.Server.Forwarding;
 
-/// <summary>A fake clock that skips to the end of every delay, so that backoffs take no real time.</summary>
+/// <summary>
+/// A fake clock that skips to the end of every delay, so that backoffs take no real time. <see cref="FakeTimeProvider"/> would need a
+/// second task to advance it, which cannot tell when a delay begins.
+/// </summary>
 internal sealed class JumpingTime : TimeProvider
 {
     private long _ticks;

@@ -25,7 +25,7 @@ public sealed class JwtValidatorTests : IAsyncLifetime
     private const string Discovered = """{"OIDCDiscoveryURL":"@URL"}""";
     private const string NotSigned = "failed to verify id token signature";
 
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new(new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero));
     private Provider _provider = null!;
 
     private long Now => _time.GetUtcNow().ToUnixTimeSeconds();

@@ -72,7 +72,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
     {
         Assert.Null(await _fixture.ReplicateAsync(Entries));
         Task<ReplicationError?> round = Entries.ReplicateAsync(_fixture.Reader, default).AsTask();
-        await Eventually.TrueAsync(() => _fixture.Primary.Store.Watches.Sleeping > 0, "the query is parked");
+        await Until.True(() => _fixture.Primary.Store.Watches.Sleeping > 0, "the query is parked");
         await _fixture.SetRulesAsync("");
         await _fixture.PutAsync("/v1/config", """{"Kind":"service-defaults","Name":"other"}""");
         Assert.Equal((ServiceRead, 2), ((await round)?.Summary, EntryCount));
@@ -138,7 +138,7 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
         var migration = new IntentionMigration(
             Secondary, Secondary.Commands, Secondary.OtherDatacenters, static () => true, () => _fixture.Token, log);
         Assert.Null(await migration.StartAsync(default));
-        await Eventually.TrueAsync(() => !log.Lines.IsEmpty, "the first attempt ends");
+        await Until.True(() => !log.Lines.IsEmpty, "the first attempt ends");
         await migration.StopAsync();
         Assert.Contains(IntentionRead, log.Lines.First(), StringComparison.Ordinal);
         Assert.Single(State.OldIntentions(watches: null).Value);
@@ -153,10 +153,10 @@ public sealed class ReplicationPermissionTests : IAsyncLifetime
         var entries = new ConfigEntryReplication(
             Secondary, Secondary.Commands, Secondary.OtherDatacenters, () => _fixture.Token, acls.Failures, NullLogger.Instance);
         Assert.Null(await acls.StartAsync(default) ?? await entries.StartAsync(default));
-        await Eventually.TrueAsync(() => acls.Status.LastErrorMessage == $"config-entries: {ServiceRead}", "the failure is reported");
+        await Until.True(() => acls.Status.LastErrorMessage == $"config-entries: {ServiceRead}", "the failure is reported");
         Assert.False(acls.Status.LastError.IsZero);
         await _fixture.SetRulesAsync(ReplicationFixture.DocumentedRules);
-        await Eventually.TrueAsync(() => acls.Status.LastErrorMessage.Length == 0, "replication recovers");
+        await Until.True(() => acls.Status.LastErrorMessage.Length == 0, "replication recovers");
         await entries.StopAsync();
         await acls.StopAsync();
     }
