@@ -18,7 +18,7 @@ public sealed class TimerWheelTests : IDisposable
         var entry = new Probe();
         var watch = Stopwatch.StartNew();
         _wheel.Schedule(entry, TimeSpan.FromMilliseconds(milliseconds));
-        await entry.Fired.WaitAsync(TimeSpan.FromSeconds(10));
+        await entry.Fired.WaitAsync(Until.Deadline);
         Assert.True(watch.ElapsedMilliseconds >= milliseconds, $"after {watch.ElapsedMilliseconds} ms");
         Assert.Equal(1, entry.Count);
         Assert.Equal(0, _wheel.Scheduled);
@@ -27,25 +27,33 @@ public sealed class TimerWheelTests : IDisposable
     [Fact]
     public async Task Cancelled_entry_never_fires()
     {
+        var time = new FakeTimeProvider();
+        using var wheel = new TimerWheel(time);
         var cancelled = new Probe();
         var later = new Probe();
-        _wheel.Schedule(cancelled, TimeSpan.FromMilliseconds(40));
-        _wheel.Schedule(later, TimeSpan.FromMilliseconds(120));
-        Assert.True(_wheel.Cancel(cancelled));
-        Assert.False(_wheel.Cancel(cancelled));
-        await later.Fired.WaitAsync(TimeSpan.FromSeconds(10));
+        wheel.Schedule(cancelled, TimeSpan.FromMilliseconds(40));
+        wheel.Schedule(later, TimeSpan.FromMilliseconds(120));
+        Assert.True(wheel.Cancel(cancelled));
+        Assert.False(wheel.Cancel(cancelled));
+        time.Advance(TimeSpan.FromMilliseconds(120));
+        await later.Fired.WaitAsync(Until.Deadline);
         Assert.Equal(0, cancelled.Count);
     }
 
     [Fact]
     public async Task Rescheduling_moves_the_deadline()
     {
-        var entry = new Probe();
-        var watch = Stopwatch.StartNew();
-        _wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
-        _wheel.Schedule(entry, TimeSpan.FromMilliseconds(200));
-        await entry.Fired.WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.True(watch.ElapsedMilliseconds >= 200);
+        var time = new FakeTimeProvider();
+        using var wheel = new TimerWheel(time);
+        Probe entry = new(), earlier = new();
+        wheel.Schedule(entry, TimeSpan.FromMilliseconds(20));
+        wheel.Schedule(entry, TimeSpan.FromMilliseconds(200));
+        wheel.Schedule(earlier, TimeSpan.FromMilliseconds(180));
+        time.Advance(TimeSpan.FromMilliseconds(199));
+        await earlier.Fired.WaitAsync(Until.Deadline);
+        Assert.Equal((0, 1), (entry.Count, wheel.Scheduled));
+        time.Advance(TimeSpan.FromMilliseconds(1));
+        await entry.Fired.WaitAsync(Until.Deadline);
         Assert.Equal(1, entry.Count);
     }
 
@@ -56,7 +64,7 @@ public sealed class TimerWheelTests : IDisposable
         var far = new Probe();
         _wheel.Schedule(far, TimerWheel.Resolution * 600);
         _wheel.Schedule(near, TimerWheel.Resolution * 88);
-        await near.Fired.WaitAsync(TimeSpan.FromSeconds(10));
+        await near.Fired.WaitAsync(Until.Deadline);
         Assert.Equal(0, far.Count);
         Assert.Equal(1, _wheel.Scheduled);
         Assert.True(_wheel.Cancel(far));
@@ -67,7 +75,7 @@ public sealed class TimerWheelTests : IDisposable
     {
         var entry = new Repeater(_wheel, 5);
         _wheel.Schedule(entry, TimeSpan.Zero);
-        await entry.Done.WaitAsync(TimeSpan.FromSeconds(10));
+        await entry.Done.WaitAsync(Until.Deadline);
     }
 
     private sealed class Probe : TimerEntry

@@ -12,7 +12,7 @@ internal sealed class SkewedTime(TimeProvider source) : TimeProvider
     /// <summary>The factor by which monotonic time and timers run faster than those of the source.</summary>
     public int Speed { get; init; } = 1;
 
-    /// <summary>Creates the timers instead of the source, for example to keep a periodic loop running while a fake clock is stopped.</summary>
+    /// <summary>Creates the timers instead of the source, for example to keep a loop running while a fake clock is stopped.</summary>
     public TimeProvider? Timers { get; init; }
 
     public override long TimestampFrequency => source.TimestampFrequency;

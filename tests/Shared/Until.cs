@@ -11,7 +11,8 @@ internal static class Until
     /// <summary>A timeout that only a failing test reaches, even on a loaded machine.</summary>
     public static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
 
-    public static Task True(Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "", TimeSpan? deadline = null) =>
+    public static Task True(
+        Func<bool> condition, [CallerArgumentExpression(nameof(condition))] string what = "", TimeSpan? deadline = null) =>
         True(condition, () => what, deadline);
 
     /// <param name="what">Evaluated at the deadline, so it can describe the last state.</param>

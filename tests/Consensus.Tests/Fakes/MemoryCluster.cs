@@ -14,7 +14,8 @@ internal sealed class MemoryCluster(params string[] ids) : IAsyncDisposable
 
     public IReadOnlyList<string> Ids => ids;
 
-    public RaftTimings Timings { get; init; } = RaftTimings.ForMultiplier(1);
+    /// <summary>By default, the lease is the longest permitted, so that a short stall of the machine does not depose the leader.</summary>
+    public RaftTimings Timings { get; init; } = RaftTimings.ForMultiplier(1) with { LeaderLease = TimeSpan.FromSeconds(1) };
 
     public SnapshotPolicy Snapshots { get; init; } = new(TimeSpan.FromHours(1), 1_000_000, 0);
 

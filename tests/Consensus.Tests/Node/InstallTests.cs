@@ -131,7 +131,7 @@ public class InstallTests
         cluster.Network.WrapSnapshot = state => held = new HeldStream(state, 20, new TaskCompletionSource().Task);
         cluster.Network.Rejoin(behind);
         await Until.True(() => held is { Reached.IsCompleted: true });
-        await cluster.StopAsync(behind).WaitAsync(TimeSpan.FromSeconds(5));
+        await cluster.StopAsync(behind).WaitAsync(Until.Deadline);
         Assert.Empty(cluster[behind].Snapshots.List());
     }
 

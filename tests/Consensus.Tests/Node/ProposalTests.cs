@@ -7,9 +7,10 @@ public class ProposalTests
     [Fact]
     public async Task A_single_server_becomes_leader_immediately_and_applies_in_order()
     {
-        long started = TimeProvider.System.GetTimestamp();
-        await using SingleServer server = await SingleServer.StartAsync();
-        Assert.True(TimeProvider.System.GetElapsedTime(started) < TimeSpan.FromSeconds(2));
+        // A server that waited for any of these timeouts would not start in time.
+        TimeSpan hour = TimeSpan.FromHours(1);
+        await using SingleServer server = await SingleServer.StartAsync(
+            configure: o => o with { Timings = o.Timings with { Heartbeat = hour, Election = hour, LeaderLease = hour } });
         Assert.Equal(2ul, server.Node.Status.Term);
         Assert.Equal("127.0.0.1:8300", server.Node.Status.LeaderAddress);
         Assert.Equal("a", server.Node.Status.LeaderId);

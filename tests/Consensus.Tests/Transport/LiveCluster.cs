@@ -8,6 +8,10 @@ namespace Consul.Fast.Consensus.Tests.Transport;
 internal sealed class LiveCluster : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, LiveServer> _servers = new();
+    private readonly RaftTimings _timings;
+
+    /// <summary>Uses the longest permitted lease, so that a stall of the machine does not depose the leader.</summary>
+    private LiveCluster(RaftTimings timings) => _timings = timings with { LeaderLease = timings.Heartbeat };
 
     public TimerWheel Timers { get; } = new();
 
@@ -15,12 +19,17 @@ internal sealed class LiveCluster : IAsyncDisposable
 
     public LiveServer Leader => _servers.Values.Single(static server => server.Leads);
 
-    public static Task<LiveCluster> StartAsync(params string[] ids) => StartAsync(1, ids);
+    public static Task<LiveCluster> StartAsync(params string[] ids) => StartAsync(2, ids);
 
     public static async Task<LiveCluster> StartAsync(int multiplier, params string[] ids)
     {
-        LiveCluster cluster = new();
-        foreach (string id in ids) cluster._servers[id] = new LiveServer(id, cluster.Timers, cluster.AddressOf, multiplier: multiplier);
+        LiveCluster cluster = new(RaftTimings.ForMultiplier(multiplier));
+        foreach (string id in ids)
+        {
+            cluster._servers[id] = new LiveServer(
+                id, cluster.Timers, cluster.AddressOf, timings: cluster._timings, ip: Loopback.PrivateAddress());
+        }
+
         ClusterConfiguration configuration = new([.. cluster._servers.Values.Select(static server => server.Server)]);
         foreach (LiveServer server in cluster._servers.Values) await server.Node.StartAsync(configuration);
         await cluster.LeaderAsync();
@@ -66,7 +75,8 @@ internal sealed class LiveCluster : IAsyncDisposable
     public async Task<LiveServer> RestartAsync(LiveServer stopped, bool wiped = false, bool elsewhere = false)
     {
         LiveServer server = new(
-            stopped.Id, Timers, AddressOf, wiped ? null : stopped.Log, wiped ? null : stopped.Snapshots, elsewhere ? 0 : stopped.Port.Port);
+            stopped.Id, Timers, AddressOf, wiped ? null : stopped.Log, wiped ? null : stopped.Snapshots, elsewhere ? 0 : stopped.Port.Port,
+            timings: _timings, ip: elsewhere ? Loopback.PrivateAddress() : stopped.Port.Ip);
         _servers[server.Id] = server;
         await server.Node.StartAsync();
         return server;

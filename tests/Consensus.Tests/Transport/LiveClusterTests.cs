@@ -52,7 +52,7 @@ public sealed class LiveClusterTests
         await cluster.StopAsync(moving);
         await cluster.WriteAsync(0, 10);
         LiveServer moved = await cluster.RestartAsync(moving, elsewhere: true);
-        Assert.NotEqual(moving.Port.Port, moved.Port.Port);
+        Assert.NotEqual(moving.Port.Address, moved.Port.Address);
         await cluster.ConvergeAsync(10);
     }
 

@@ -1,3 +1,4 @@
+using System.Net;
 using Consul.Fast.Consensus.Node;
 using Consul.Fast.Consensus.Tests.Fakes;
 using Consul.Fast.Consensus.Transport;
@@ -15,20 +16,21 @@ internal sealed class LiveServer : IAsyncDisposable
     private readonly TimerWheel _timers;
     private readonly ILogger _logger;
     private readonly RaftPort _port;
-    private readonly int _multiplier;
+    private readonly RaftTimings _timings;
 
     /// <param name="port">The port of a previous server, or 0 for any free port.</param>
     public LiveServer(
         string id, TimerWheel timers, Func<string, string?>? addressOf = null,
-        MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null, int multiplier = 1)
+        MemoryRaftLog? log = null, FakeSnapshotStore? snapshots = null, int port = 0, ILogger? logger = null,
+        RaftTimings? timings = null, IPAddress? ip = null)
     {
-        _multiplier = multiplier;
+        _timings = timings ?? RaftTimings.ForMultiplier(1);
         Id = id;
         _timers = timers;
         _logger = logger ?? NullLogger.Instance;
         Log = log ?? new MemoryRaftLog();
         Snapshots = snapshots ?? new FakeSnapshotStore();
-        _port = new RaftPort(timers, port: port);
+        _port = new RaftPort(timers, port: port, ip: ip);
         Transport = new RaftTransport(new RaftTransportSettings
         {
             Log = Log,
@@ -66,7 +68,7 @@ internal sealed class LiveServer : IAsyncDisposable
     {
         ServerId = Id,
         ServerAddress = _port.Address,
-        Timings = RaftTimings.ForMultiplier(_multiplier),
+        Timings = _timings,
         StopTimeout = TimeSpan.FromMilliseconds(200),
         Seed = Id[0],
         Snapshots = new SnapshotPolicy(TimeSpan.FromHours(1), 1_000_000, 4),

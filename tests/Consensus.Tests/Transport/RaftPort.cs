@@ -12,14 +12,18 @@ internal sealed class RaftPort : IProtocolHandlers, IAsyncDisposable
 {
     private readonly TcpAcceptor _acceptor;
 
-    public RaftPort(TimerWheel timers, Func<TcpConnection, Task>? serve = null, int port = 0, TlsContext? tls = null)
+    public RaftPort(
+        TimerWheel timers, Func<TcpConnection, Task>? serve = null, int port = 0, TlsContext? tls = null, IPAddress? ip = null)
     {
         Serve = serve ?? (static _ => Task.CompletedTask);
         ProtocolSwitch gate = new(this, tls, timers, NullLogger.Instance);
-        _acceptor = TcpAcceptor.Listen(new IPEndPoint(IPAddress.Loopback, port), gate, new ConnectionLimiter(1000), NullLogger.Instance);
+        IPEndPoint local = new(ip ?? IPAddress.Loopback, port);
+        _acceptor = TcpAcceptor.Listen(local, gate, new ConnectionLimiter(1000), NullLogger.Instance);
     }
 
     public Func<TcpConnection, Task> Serve { get; set; }
+
+    public IPAddress Ip => _acceptor.LocalEndPoint.Address;
 
     public int Port => _acceptor.LocalEndPoint.Port;
 

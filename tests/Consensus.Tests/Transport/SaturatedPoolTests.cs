@@ -17,7 +17,9 @@ public sealed class SaturatedPoolTests
         await SaturatedPool.RunAsync(() =>
         {
             // Longer than the lease and the longest heartbeat timeout.
-            Thread.Sleep(RaftTimings.ForMultiplier(Multiplier).Heartbeat * 2.5);
+            TimeSpan span = RaftTimings.ForMultiplier(Multiplier).Heartbeat * 2.5;
+            long later = TimeProvider.System.GetTimestamp() + (long)(span.TotalSeconds * TimeProvider.System.TimestampFrequency);
+            SaturatedPool.WaitUntil(() => cluster.Others(leader).All(server => server.Node.Status.LastContact > later), "later heartbeats");
             _ = leader.Node.ProposeAsync(SingleServer.Command("saturated")).AsTask();
             SaturatedPool.WaitUntil(() => leader.Node.Status.CommitIndex > before.CommitIndex, "a commit");
             Assert.True(leader.Leads);

@@ -136,13 +136,17 @@ public sealed class SenderTests : AsyncDisposableTest
     [Fact]
     public async Task Unresponsive_peer_fails_every_request_once()
     {
-        await RestartAsync(Short);
+        // The sender checks its deadlines only when its timer wheel fires, so nothing times out while this clock is stopped.
+        FakeTimeProvider time = new();
+        using TimerWheel timers = new(time);
+        await RestartAsync(Short, timers: timers);
         _receiver.Answer = static request => request is AppendRequest { Heartbeat: true } ? new AppendResponse(1, 0, Success: true) : null;
         AppendRequest[] sent = [.. Enumerable.Range(0, 200).Select(i => Entries((ulong)i, 1))];
         foreach (AppendRequest request in sent) Send(request);
         Send(Heartbeat(1));
         await AnswersAsync(1);
-        await Until.True(() => _sender.Failures.Count == sent.Length, "all to fail");
+        await Until.True(() => _receiver.Requests.Count > CorePeer.MaxInflight, "a full pipeline and the heartbeat");
+        await time.AdvanceUntil(Short, () => _sender.Failures.Count == sent.Length, "all to fail");
         Assert.Equal(sent, _sender.Failures.Select(static f => f.Request));
         Assert.Equal(CorePeer.MaxInflight, _receiver.Requests.Count(static r => r.Request is AppendRequest { Heartbeat: false }));
         // The next request uses a new connection.
@@ -252,16 +256,16 @@ public sealed class SenderTests : AsyncDisposableTest
     private Task AnswersAsync(int count) => Until.True(
         () => _sender.Responses.Count == count, () => $"{count} answers: {_sender.Responses.Count} and {_sender.Failures.Count} failures");
 
-    private RaftTransport NewSender(TimeSpan timeout, TimeSpan? idle = null)
+    private RaftTransport NewSender(TimeSpan timeout, TimeSpan? idle = null, TimerWheel? timers = null)
     {
-        RaftTransport transport = Transports.New(_timers, _log, _snapshots, timeout, idle);
+        RaftTransport transport = Transports.New(timers ?? _timers, _log, _snapshots, timeout, idle);
         ((IRaftTransport)transport).Start(_sender);
         return transport;
     }
 
-    private async Task RestartAsync(TimeSpan timeout, TimeSpan? idle = null)
+    private async Task RestartAsync(TimeSpan timeout, TimeSpan? idle = null, TimerWheel? timers = null)
     {
         await _sending.DisposeAsync();
-        _sending = NewSender(timeout, idle);
+        _sending = NewSender(timeout, idle, timers);
     }
 }

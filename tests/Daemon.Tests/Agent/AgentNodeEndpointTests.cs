@@ -180,7 +180,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     private static async Task ReadUntilAsync(Socket socket, StringBuilder seen, string text)
     {
         var buffer = new byte[4096];
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var deadline = new CancellationTokenSource(Until.Deadline);
         while (!seen.ToString().Contains(text, StringComparison.Ordinal))
         {
             int read = await socket.ReceiveAsync(buffer, deadline.Token);

@@ -77,6 +77,9 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
         await Until.True(() => _catalog.Node is not null, "the first full sync");
         syncer.Pause();
         syncer.Pause();
+        // The first full sync may still be running, and would include the service.
+        syncer.TriggerChanges();
+        await Until.True(() => !syncer.IsChangeWaiting, "the first full sync to end");
         _state.AddService(new NodeService { Id = "web", Service = "web" }, "");
         syncer.Resume();
         // The second trigger is consumed only after the first has been fully handled.
@@ -118,11 +121,9 @@ public sealed class StateSyncerTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task New_server_triggers_a_full_sync_even_after_a_failure()
     {
-        bool fail = true;
-        _catalog.FailRead = () => Volatile.Read(ref fail) ? "No cluster leader" : null;
+        _catalog.FailRead = () => Interlocked.Increment(ref _reads) == 1 ? "No cluster leader" : null;
         StateSyncer syncer = Start(Slow);
-        await Task.Delay(50);
-        Volatile.Write(ref fail, false);
+        await Until.True(() => Volatile.Read(ref _reads) > 0, "the first full sync to fail");
         syncer.TriggerFull();
         await Until.True(() => _catalog.Node is not null, "a full sync");
     }

@@ -68,11 +68,8 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
             if (s_pauses.TryGetValue(recorded.Number, out TimeSpan pause)) _time.Advance(pause);
             if (recorded.Headers.TryGetValue("X-Consul-Index", out string? index)) _servers.Index = ulong.Parse(index);
             Task<RawAnswer> asked = _agent.GetRawAsync(recorded.Target, recorded.Sent);
-            while (recorded.Target.Contains("wait=", StringComparison.Ordinal) && !asked.IsCompleted)
-            {
-                _time.Advance(TimeSpan.FromMilliseconds(100));
-                await Task.Delay(1);
-            }
+            if (recorded.Target.Contains("wait=", StringComparison.Ordinal))
+                await _time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => asked.IsCompleted);
 
             // Here one view serves all filters, whereas Consul creates a separate view.
             if (recorded.Number == 8) (recorded.Headers["X-Cache"], recorded.Headers["Age"]) = ("HIT", "0");

@@ -98,7 +98,8 @@ public sealed class SubscriptionFeedTests : IDisposable
     [Fact]
     public async Task Unreachable_server_returns_Consuls_error_text()
     {
-        _listener.Stop();
+        _servers.Remove("s1");
+        _servers.Add(new RpcServerAddress("dc1", "gone", Loopback.ClosedPort(), 2));
         string error = (await AskAsync(0).WaitAsync(s_patience)).Error!;
         Assert.StartsWith(
             "rpc error: code = Unavailable desc = all SubConns are in TransientFailure, latest connection error: connection error: "

@@ -61,7 +61,7 @@ public sealed class WatcherTests : IAsyncLifetime
             "/v1/catalog/register",
             $$"""{"Node":"e1","Address":"10.0.0.1","Service":{"ID":"x","Service":"{{changed}}"},"Check":{"Name":"n","ServiceID":"x","Status":"passing"} }""");
         Assert.Equal(200, registered.Status);
-        Reply woken = await waiting.WaitAsync(TimeSpan.FromSeconds(10));
+        Reply woken = await waiting.WaitAsync(Until.Deadline);
         Assert.True(woken.Index > first.Index);
         Assert.NotEqual(first.Body, woken.Body);
     }
@@ -76,7 +76,7 @@ public sealed class WatcherTests : IAsyncLifetime
         await RegisterAsync("e3", "other", "1");
         Assert.Equal(1, _server.Store.Watches.Sleeping);
         await RegisterAsync("e3", "web", "1");
-        Assert.Equal(3, (await waiting.WaitAsync(TimeSpan.FromSeconds(10))).Json.GetArrayLength());
+        Assert.Equal(3, (await waiting.WaitAsync(Until.Deadline)).Json.GetArrayLength());
     }
 
     [Fact]

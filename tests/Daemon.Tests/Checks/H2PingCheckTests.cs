@@ -38,7 +38,7 @@ public sealed class H2PingCheckTests : IDisposable
         });
         CheckResult result = await RunAsync(skipVerify: true);
         Assert.Equal(new CheckResult("c", "passing", "HTTP2 ping was successful"), result);
-        await serving.WaitAsync(TimeSpan.FromSeconds(10));
+        await serving.WaitAsync(Until.Deadline);
     }
 
     [Fact]

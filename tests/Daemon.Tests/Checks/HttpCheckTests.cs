@@ -140,10 +140,14 @@ public sealed class HttpCheckTests : IAsyncLifetime, IDisposable
     public async Task Timeout_is_critical()
     {
         string url = Url("/slow");
-        CheckResult result = await RunAsync(new CheckType { Http = url, TimeoutNs = 200 * GoDuration.Millisecond });
-        Assert.Equal(
-            new CheckResult("c", "critical", $"Get \"{url}\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)"),
-            result);
+        var check = new HttpCheck(
+            _harness.Environment,
+            new CheckType { CheckId = "c", Http = url, IntervalNs = 20 * GoDuration.Millisecond, TimeoutNs = 200 * GoDuration.Millisecond });
+        check.Start();
+        await _harness.ExpectAsync(
+            new CheckResult("c", "critical", $"Get \"{url}\": context deadline exceeded (Client.Timeout exceeded while awaiting headers)"));
+        check.Stop();
+        Assert.All(_harness.Results, static result => Assert.Equal("critical", result.Status));
     }
 
     [Fact]

@@ -65,7 +65,7 @@ public sealed class ProbeResponseTests
         Task filling = Task.Run(() => tail.FillAsync(endless, end.Token));
         await Until.True(() => tail.Total > 1 << 20, "a megabyte was read");
         await end.CancelAsync();
-        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => filling.WaitAsync(TimeSpan.FromSeconds(10)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => filling.WaitAsync(Until.Deadline));
         Assert.Equal("xxxxxxxx", tail.ToString());
     }
 

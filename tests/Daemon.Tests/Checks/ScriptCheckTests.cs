@@ -37,17 +37,26 @@ public sealed class ScriptCheckTests : IDisposable
     [InlineData("", "exec: no command")]
     [InlineData("/bin/echo\0x", "fork/exec /bin/echo\0x: invalid argument")]
     public async Task Command_that_cannot_start_is_critical(string file, string output) =>
-        Assert.Equal(new CheckResult("c", "critical", output), await _harness.RunOnceAsync(Create(TimeSpan.FromSeconds(10), file)));
+        Assert.Equal(new CheckResult("c", "critical", output), await _harness.RunOnceAsync(Create(Until.Deadline, file)));
 
     [Fact]
     public async Task Timeout_kills_the_whole_process_group()
     {
         string mark = Path.Combine(Path.GetTempPath(), Guid.NewGuid().ToString());
-        string script = $"sleep 300 & echo $! > {mark}; echo started; sleep 300";
-        CheckResult result = await _harness.RunOnceAsync(Create(TimeSpan.FromMilliseconds(300), "/bin/sh", "-c", script));
-        Assert.Equal(new CheckResult("c", "critical", "Timed out (300ms) running check\n\nstarted\n"), result);
-        int grandchild = int.Parse(await File.ReadAllTextAsync(mark));
-        await Until.True(() => !IsRunning(grandchild), "the grandchild ends");
+        string script = $"sleep 300 & echo $! >> {mark}; echo started; sleep 300";
+        ScriptCheck check = Create(TimeSpan.FromMilliseconds(300), "/bin/sh", "-c", script);
+        check.Start();
+        try
+        {
+            await _harness.ExpectAsync(new CheckResult("c", "critical", "Timed out (300ms) running check\n\nstarted\n"));
+            int grandchild = int.Parse(File.ReadLines(mark).First());
+            await Until.True(() => !IsRunning(grandchild), "the grandchild ends");
+        }
+        finally
+        {
+            check.Stop();
+        }
+
         File.Delete(mark);
     }
 
@@ -70,25 +79,43 @@ public sealed class ScriptCheckTests : IDisposable
     [Fact]
     public async Task Concurrent_scripts_are_limited()
     {
-        using var harness = new CheckHarness(scripts: new ScriptLauncher(runningMax: 2));
-        string folder = Directory.CreateTempSubdirectory().FullName;
-        // Each script counts the scripts running concurrently. It would time out if the wait for a slot counted towards its timeout.
-        string script = $"touch {folder}/$$; ls {folder} | wc -l; sleep 0.3; rm {folder}/$$";
+        var time = new FakeTimeProvider();
+        using var harness = new CheckHarness(time, scripts: new ScriptLauncher(runningMax: 2));
+        DirectoryInfo folder = Directory.CreateTempSubdirectory();
+        DirectoryInfo running = folder.CreateSubdirectory("running"), held = folder.CreateSubdirectory("held");
+        // Each script counts the scripts running concurrently, then runs until its file in "held" is deleted.
+        string script = $"touch {running}/$$; ls {running} | wc -l; touch {held}/$$; "
+            + $"while [ -e {held}/$$ ]; do sleep 0.02; done; rm {running}/$$";
         ScriptCheck[] checks =
             [.. Enumerable.Range(0, 8).Select(i => Create(harness, $"{i}", TimeSpan.FromMilliseconds(900), "/bin/sh", "-c", script))];
-        foreach (ScriptCheck check in checks) check.Start();
-        await Until.True(
-            () => harness.Results.DistinctBy(static result => result.CheckId).Count() == checks.Length, "all have run");
-        foreach (ScriptCheck check in checks) check.Stop();
+        try
+        {
+            foreach (ScriptCheck check in checks) check.Start();
+            time.Advance(TimeSpan.FromMilliseconds(100));
+            for (int finished = 2; finished <= checks.Length; finished += 2)
+            {
+                await Until.True(() => held.GetFiles().Length == 2, "two scripts to run");
+                // Later scripts would time out if the wait for a slot counted towards their timeout.
+                time.Advance(TimeSpan.FromMilliseconds(600));
+                foreach (FileInfo file in held.GetFiles()) file.Delete();
+                await Until.True(() => harness.Results.Count == finished, $"{finished} results");
+                foreach (CheckResult result in harness.Results) checks[int.Parse(result.CheckId)].Stop();
+            }
+        }
+        finally
+        {
+            foreach (ScriptCheck check in checks) check.Stop();
+        }
+
         Assert.All(harness.Results, static result => Assert.Contains(result.Output, (string[])["1\n", "2\n"]));
-        Directory.Delete(folder, recursive: true);
+        folder.Delete(recursive: true);
     }
 
     [Fact]
     public async Task Environment_and_arguments_reach_the_command()
     {
         CheckResult result = await _harness.RunOnceAsync(Create(
-            TimeSpan.FromSeconds(10), "/bin/sh", "-c", "echo \"$1 ${PATH:+has-path}\"; cat", "sh", "a b"));
+            Until.Deadline, "/bin/sh", "-c", "echo \"$1 ${PATH:+has-path}\"; cat", "sh", "a b"));
         Assert.Equal(new CheckResult("c", "passing", "a b has-path\n"), result);
     }
 
@@ -111,7 +138,7 @@ public sealed class ScriptCheckTests : IDisposable
         Assert.All(_harness.Results, static result => Assert.Equal("passing", result.Status));
     }
 
-    private Task<CheckResult> RunAsync(string script) => _harness.RunOnceAsync(Create(TimeSpan.FromSeconds(10), "/bin/sh", "-c", script));
+    private Task<CheckResult> RunAsync(string script) => _harness.RunOnceAsync(Create(Until.Deadline, "/bin/sh", "-c", script));
 
     private ScriptCheck Create(TimeSpan timeout, params string[] args) => Create(_harness, "c", timeout, args);
 

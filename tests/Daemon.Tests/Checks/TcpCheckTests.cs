@@ -13,19 +13,18 @@ public sealed class TcpCheckTests : IDisposable
     public void Dispose() => _harness.Dispose();
 
     [Fact]
-    public async Task Open_port_is_passing_and_a_closed_one_critical()
+    public async Task Closed_port_is_critical_and_an_open_one_passing()
     {
-        var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        var endpoint = (IPEndPoint)listener.LocalEndpoint;
-        TcpCheck check = Create(endpoint.ToString());
+        // The port opens during the test. Closing it instead could reset a probe in flight.
+        using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        string target = socket.LocalEndPoint!.ToString()!;
+        TcpCheck check = Create(target);
         check.Start();
-        Assert.Equal(new CheckResult("c", "passing", $"TCP connect {endpoint}: Success"), await _harness.NextAsync());
-        listener.Stop();
-        int seen = _harness.Results.Count;
-        await Until.True(() => _harness.Results.Skip(seen).Any(static r => r.Status == "critical"), "the check notices");
+        Assert.Equal(new CheckResult("c", "critical", $"dial tcp {target}: connect: connection refused"), await _harness.NextAsync());
+        socket.Listen();
+        await _harness.ExpectAsync(new CheckResult("c", "passing", $"TCP connect {target}: Success"));
         check.Stop();
-        Assert.Equal($"dial tcp {endpoint}: connect: connection refused", _harness.Results[^1].Output);
     }
 
     [Fact]

@@ -19,18 +19,21 @@ public sealed class UdpCheckTests : IDisposable
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Udp);
         socket.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         string target = socket.LocalEndPoint!.ToString()!;
-        Assert.Equal(new CheckResult("c", "passing", $"UDP connect {target}: Success"), await _harness.RunOnceAsync(Create(target)));
-        socket.Close();
+        Assert.Equal(
+            new CheckResult("c", "passing", $"UDP connect {target}: Success"), await _harness.RunOnceAsync(Create(target, _harness, 100)));
+        // A connected socket keeps its port, and the kernel refuses datagrams from any other source.
+        socket.Connect(socket.LocalEndPoint);
         using var other = new CheckHarness();
         Assert.Equal(
-            new CheckResult("c", "critical", $"dial udp {target}: connection refused"), await other.RunOnceAsync(Create(target, other)));
+            new CheckResult("c", "critical", $"dial udp {target}: connection refused"),
+            await other.RunOnceAsync(Create(target, other, 30_000)));
     }
 
-    private UdpCheck Create(string target, CheckHarness? harness = null) => new((harness ?? _harness).Environment, new CheckType
+    private UdpCheck Create(string target, CheckHarness harness, long timeoutMs) => new(harness.Environment, new CheckType
     {
         CheckId = "c",
         Udp = target,
         IntervalNs = 20 * GoDuration.Millisecond,
-        TimeoutNs = 100 * GoDuration.Millisecond,
+        TimeoutNs = timeoutMs * GoDuration.Millisecond,
     });
 }

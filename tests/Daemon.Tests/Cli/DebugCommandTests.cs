@@ -25,7 +25,7 @@ public sealed class DebugCommandTests : IDisposable
     [Fact]
     public async Task Archive_contains_all_captures_and_each_failed_capture_is_reported_once()
     {
-        CliRun run = await Run("-duration=100ms", "-interval=20ms", "-output=" + Output);
+        CliRun run = await Run("-duration=3s", "-interval=1s", "-output=" + Output);
         Assert.Equal(0, run.Exit);
         Assert.Contains("==> Capture successful ", run.Out, StringComparison.Ordinal);
         Assert.EndsWith($"    Saved debug archive: {Output}.tar.gz\n", run.Out, StringComparison.Ordinal);

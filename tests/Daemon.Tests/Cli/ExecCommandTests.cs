@@ -33,7 +33,7 @@ public sealed class ExecCommandTests
             .Answer($"GET {Folder}/n1/out/00001", """[{"Key":"k","Value":null}]""")
             .Answer($"GET {Folder}/n1/exit", """[{"Key":"k","Value":"MA=="}]""")
             .Answer($"GET {Folder}/n2/exit", """[{"Key":"k","Value":"LTE="}]""");
-        CliRun run = await agent.Run("exec", "-verbose", "-wait=100ms", "-wait-repl=0", "-node=n", "echo", "-n", "x");
+        CliRun run = await agent.Run("exec", "-verbose", "-wait=2s", "-wait-repl=0", "-node=n", "echo", "-n", "x");
         Assert.Equal((2, "Unknown key 'n2/odd', ignoring.\n"), (run.Exit, run.Error));
         Assert.StartsWith("""
             Created remote execution session: s1
@@ -55,7 +55,7 @@ public sealed class ExecCommandTests
             [
                 "GET /v1/agent/self",
                 """PUT /v1/session/create {"Name":"Remote Exec","Behavior":"delete","TTL":"15s"}""",
-                $"PUT {Folder}/job?acquire=s1 " + """{"Command":"echo -n x","Wait":100000000}""",
+                $"PUT {Folder}/job?acquire=s1 " + """{"Command":"echo -n x","Wait":2000000000}""",
                 """PUT /v1/event/fire/_rexec?node=n {"Prefix":"_rexec","Session":"s1"}""",
             ],
             agent.Requests[..4]);
@@ -67,9 +67,9 @@ public sealed class ExecCommandTests
     public async Task Node_that_never_completes_is_a_failure()
     {
         using StubAgent agent = Agent("n1/ack");
-        CliRun run = await agent.Run("exec", "-shell=false", "-wait=20ms", "a", "b c");
+        CliRun run = await agent.Run("exec", "-shell=false", "-wait=2s", "a", "b c");
         Assert.Equal(new CliRun(2, "0 / 1 node(s) completed / acknowledged\n", ""), run);
-        Assert.Contains($"PUT {Folder}/job?acquire=s1 " + """{"Args":["a","b c"],"Wait":20000000}""", agent.Requests);
+        Assert.Contains($"PUT {Folder}/job?acquire=s1 " + """{"Args":["a","b c"],"Wait":2000000000}""", agent.Requests);
     }
 
     [Fact]
@@ -89,8 +89,10 @@ public sealed class ExecCommandTests
     private static StubAgent Agent(params string[] results)
     {
         string keys = string.Join(',', results.Prepend("job").Select(static name => $"\"_rexec/s1/{name}\""));
-        return new StubAgent { Otherwise = (200, $"[{keys}]") }
+        return new StubAgent { Otherwise = (200, "true") }
             .Answer("GET /v1/agent/self", """{"Config":{"NodeName":"n1","Datacenter":"dc1"}}""")
+            .Answer($"GET {Folder}/?keys=&wait=2000ms", $"[{keys}]", index: 1)
+            .Answer($"GET {Folder}/?index=1&keys=&wait=2000ms", "", status: 0)
             .Answer("PUT /v1/session/create", """{"ID":"s1"}""")
             .Answer($"PUT {Folder}/job?acquire=s1", "true")
             .Answer("PUT /v1/event/fire/_rexec", """{"ID":"e1"}""")

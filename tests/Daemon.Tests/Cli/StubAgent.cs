@@ -13,12 +13,10 @@ internal sealed class StubAgent : IDisposable
 
     public StubAgent()
     {
-        using (var probe = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp))
-        {
-            probe.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-            Address = $"127.0.0.1:{((IPEndPoint)probe.LocalEndPoint!).Port}";
-        }
-
+        // HttpListener cannot choose a port. This socket reserves one until the listener is bound, which SO_REUSEADDR permits.
+        using var reservation = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        reservation.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        Address = reservation.LocalEndPoint!.ToString()!;
         _listener.Prefixes.Add($"http://{Address}/");
         _listener.Start();
         _ = ServeAsync();

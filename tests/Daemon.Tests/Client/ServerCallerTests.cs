@@ -92,8 +92,8 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     [Fact]
     public async Task Rpc_that_cannot_connect_is_retried_on_the_next_server_immediately()
     {
-        _servers.Add(await GoneAsync("a"));
-        _servers.Add(await GoneAsync("b"));
+        _servers.Add(Gone("a"));
+        _servers.Add(Gone("b"));
         await using var well = new ScriptedServer("c", static _ => "x");
         _servers.Add(well.Address);
         var time = new JumpingTime();
@@ -104,10 +104,10 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     [Fact]
     public async Task Rpc_that_cannot_connect_waits_until_a_server_appears()
     {
-        _servers.Add(await GoneAsync("a"));
+        _servers.Add(Gone("a"));
         RpcResult<bool> refused = await Write();
         Assert.StartsWith("rpc error getting client: failed to get conn: dial tcp ", refused.Error, StringComparison.Ordinal);
-        ValueTask<RpcResult<bool>> write = Write(Caller(hold: TimeSpan.FromSeconds(30)));
+        ValueTask<RpcResult<bool>> write = Write(Caller(hold: Until.Deadline, time: TimeProvider.System));
         await using var late = new ScriptedServer("a", static _ => "x");
         _servers.Add(late.Address);
         Assert.True((await write).Value);
@@ -117,19 +117,15 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     [Fact]
     public async Task Rpc_is_not_retried_during_shutdown()
     {
-        _servers.Add(await GoneAsync("a"));
+        _servers.Add(Gone("a"));
         await _pool.DisposeAsync();
         var time = new JumpingTime();
         Assert.EndsWith("rpc error: shutdown", (await Write(Caller(time: time))).Error, StringComparison.Ordinal);
         Assert.Equal(0, time.Pauses);
     }
 
-    /// <summary>Returns the address of a stopped server, which refuses connections.</summary>
-    private static async Task<RpcServerAddress> GoneAsync(string node)
-    {
-        await using var server = new ScriptedServer(node, static _ => "x");
-        return server.Address;
-    }
+    /// <summary>Returns the address of a server that refuses connections.</summary>
+    private static RpcServerAddress Gone(string node) => new("dc1", node, Loopback.ClosedPort(), 2);
 
     [Fact]
     public async Task Hold_timeout_returns_the_last_error()
@@ -174,7 +170,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     private ServerCaller Caller(RateLimiter? limiter = null, TimeSpan? hold = null, TimeProvider? time = null) => new(
-        _pool, _servers, new RpcLimiter(limiter ?? new RateLimiter(-1, 0), NoMetrics.Instance), hold ?? Hold, time ?? TimeProvider.System);
+        _pool, _servers, new RpcLimiter(limiter ?? new RateLimiter(-1, 0), NoMetrics.Instance), hold ?? Hold, time ?? new JumpingTime());
 
     private ValueTask<RpcResult<string>> Read(ServerCaller? caller = null) =>
         (caller ?? Caller()).CallAsync(StatusMethods.Leader, new DcSpecificRequest());

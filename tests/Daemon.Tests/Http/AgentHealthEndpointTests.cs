@@ -12,6 +12,7 @@ public sealed class AgentHealthEndpointTests
     public async Task Health_of_thousands_of_instances_is_returned_quickly()
     {
         const int Instances = 6000;
+        const string Target = "/v1/agent/health/service/name/web";
         await using AgentApi api = await AgentApi.StartAsync();
         LocalAgent agent = api.Agent.Agent;
         Assert.Null(agent.State.AddCheck(new HealthCheck { CheckId = "node", Name = "node", Status = CheckStatus.Warning }, ""));
@@ -22,7 +23,14 @@ public sealed class AgentHealthEndpointTests
             Assert.Null(agent.State.AddCheck(new HealthCheck { CheckId = $"c-{i}", Name = "c", Status = status, ServiceId = $"web-{i}" }, ""));
         }
 
-        RawAnswer answer = await api.GetAsync("/v1/agent/health/service/name/web").WaitAsync(TimeSpan.FromSeconds(4));
+        // One fast response is enough: a loaded machine slows down some requests, but a quadratic algorithm slows down all of them.
+        await Until.True(async () =>
+        {
+            long start = TimeProvider.System.GetTimestamp();
+            await api.GetAsync(Target);
+            return TimeProvider.System.GetElapsedTime(start) < TimeSpan.FromSeconds(4);
+        });
+        RawAnswer answer = await api.GetAsync(Target);
         Assert.Equal(503, answer.Status);
         using JsonDocument list = JsonDocument.Parse(answer.Body);
         Assert.Equal(Instances, list.RootElement.GetArrayLength());

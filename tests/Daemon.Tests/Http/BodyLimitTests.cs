@@ -98,7 +98,7 @@ public sealed class BodyLimitTests : IAsyncLifetime
 
     private static async Task<(int Status, string Text)> ReadAnswerAsync(Socket socket)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var deadline = new CancellationTokenSource(Until.Deadline);
         var buffer = new byte[4096];
         for (int read = 0; ;)
         {

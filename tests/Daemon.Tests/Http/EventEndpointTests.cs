@@ -116,7 +116,7 @@ public sealed class EventEndpointTests : IAsyncLifetime
         Assert.Equal("1", (await _server.GetRawAsync("/v1/event/list?name=b")).Header("X-Consul-Index"));
         Assert.False(waiting.IsCompleted);
         Take(Second, "b", default);
-        RawAnswer answer = await waiting.WaitAsync(TimeSpan.FromSeconds(10));
+        RawAnswer answer = await waiting.WaitAsync(Until.Deadline);
         Assert.Equal("7", answer.Header("X-Consul-Index"));
         Assert.Contains("\"Name\":\"b\"", answer.Body, StringComparison.Ordinal);
     }

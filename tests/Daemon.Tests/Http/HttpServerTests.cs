@@ -273,39 +273,45 @@ public sealed class HttpServerTests
             logger: log);
         RawAnswer answer = await server.SendRawAsync("PUT", target, "12345");
         Assert.Equal((500, "Not enough memory for this request"), (answer.Status, answer.Body));
-        Assert.Contains("body_bytes=5", await log.Text.WaitAsync(TimeSpan.FromSeconds(10)), StringComparison.Ordinal);
+        Assert.Contains("body_bytes=5", await log.Text.WaitAsync(Until.Deadline), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task Client_disconnect_cancels_its_request()
     {
         var cancelled = new TaskCompletionSource();
+        bool isStarted = false;
         await using HttpTestServer server = await HttpTestServer.StartAsync(r => r.Add("/v1/wait", "GET", async e =>
         {
+            isStarted = true;
             await Task.Delay(Timeout.Infinite, e.Aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             cancelled.SetResult();
         }));
         using Socket socket = await server.ConnectAsync();
         await socket.SendAsync("GET /v1/wait HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
+        await Until.True(() => isStarted);
         socket.Close();
-        await cancelled.Task.WaitAsync(TimeSpan.FromSeconds(10));
+        await cancelled.Task.WaitAsync(Until.Deadline);
     }
 
     [Fact]
     public async Task Response_to_a_disconnected_client_is_not_a_failure()
     {
         var log = new FirstOutcome();
+        bool isStarted = false;
         await using HttpTestServer server = await HttpTestServer.StartAsync(
-            static r => r.Add("/v1/wait", "GET", static async e =>
+            r => r.Add("/v1/wait", "GET", async e =>
             {
+                isStarted = true;
                 await Task.Delay(Timeout.Infinite, e.Aborted).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 e.Text(200, "too late");
             }),
             logger: log);
         using Socket socket = await server.ConnectAsync();
         await socket.SendAsync("GET /v1/wait HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
+        await Until.True(() => isStarted);
         socket.Close();
-        Assert.StartsWith("Request finished", await log.Text.WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.StartsWith("Request finished", await log.Text.WaitAsync(Until.Deadline));
     }
 
     [Fact]
@@ -426,7 +432,7 @@ public sealed class HttpServerTests
     {
         await socket.SendAsync("GET / HTTP/1.1\r\nHost: x\r\n\r\n"u8.ToArray());
         var buffer = new byte[4096];
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(10));
+        using var deadline = new CancellationTokenSource(Until.Deadline);
         int read = 0;
         while (true)
         {

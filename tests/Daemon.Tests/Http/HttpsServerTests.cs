@@ -99,8 +99,10 @@ public sealed class HttpsServerTests : IDisposable
             await Assert.ThrowsAsync<HttpRequestException>(() => refused.GetStringAsync(new Uri("/", UriKind.Relative)));
         }
 
-        Assert.Contains(log.Lines, static line => line.Contains("tls: client didn't provide a certificate", StringComparison.Ordinal));
-        Assert.Contains(log.Lines, static line => line.Contains("x509: certificate signed by unknown authority", StringComparison.Ordinal));
+        await Until.True(() => log.Lines.Any(
+            static line => line.Contains("tls: client didn't provide a certificate", StringComparison.Ordinal)));
+        await Until.True(() => log.Lines.Any(
+            static line => line.Contains("x509: certificate signed by unknown authority", StringComparison.Ordinal)));
     }
 
     [Theory]
@@ -111,7 +113,8 @@ public sealed class HttpsServerTests : IDisposable
     [InlineData("\u0016\u0003\u0001", "")]
     public async Task Plaintext_client_gets_400_or_is_disconnected(string sent, string expected)
     {
-        var options = new HttpOptions { HandshakeTimeout = TimeSpan.FromMilliseconds(300) };
+        // Only a client that stalls needs the timeout. The others must not run into it.
+        var options = new HttpOptions { HandshakeTimeout = expected.Length == 0 ? TimeSpan.FromMilliseconds(300) : Until.Deadline };
         await using HttpTestServer server = await StartAsync(static _ => { }, options: options);
         using Socket socket = await server.ConnectAsync();
         await socket.SendAsync(Encoding.Latin1.GetBytes(sent));
@@ -122,10 +125,10 @@ public sealed class HttpsServerTests : IDisposable
     [Fact]
     public async Task Connection_may_be_idle_after_the_handshake()
     {
-        var options = new HttpOptions { HandshakeTimeout = TimeSpan.FromMilliseconds(500) };
+        var options = new HttpOptions { HandshakeTimeout = TimeSpan.FromSeconds(3) };
         await using HttpTestServer server = await StartAsync(static _ => { }, options: options);
         await using SslStream connection = await HandshakeAsync(server);
-        await Task.Delay(TimeSpan.FromSeconds(1));
+        await Task.Delay(options.HandshakeTimeout + TimeSpan.FromMilliseconds(500));
         await connection.WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
         using var reader = new StreamReader(connection);
         Assert.EndsWith("Consul Agent", await reader.ReadToEndAsync(), StringComparison.Ordinal);

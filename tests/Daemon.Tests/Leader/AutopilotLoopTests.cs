@@ -169,7 +169,7 @@ public sealed class AutopilotLoopTests
         Assert.Null(await bed.Loop.StartAsync(leadership.Token));
         await Until.True(() => bed.Asked.Count > 0);
         await leadership.CancelAsync();
-        await bed.Loop.StopAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+        await bed.Loop.StopAsync().AsTask().WaitAsync(Until.Deadline);
     }
 
     private static double Gauge(AutopilotBed bed, string name) =>

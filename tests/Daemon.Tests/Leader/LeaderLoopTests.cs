@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
@@ -15,8 +16,11 @@ namespace Consul.Fast.Daemon.Tests.Leader;
 /// <summary>Tests gaining and losing leadership at every stage of the leader loop.</summary>
 public sealed class LeaderLoopTests : AsyncDisposableTest
 {
+    private static readonly TimeSpan s_step = TimeSpan.FromSeconds(1);
+
     private readonly TimerWheel _timers = new();
-    private readonly SkewedTime _time = SkewedTime.Accelerated();
+    private readonly FakeTimeProvider _time = new();
+    private readonly SkewedTime _skewed;
     private readonly StubConsensus _raft = new();
     private readonly FakePool _pool = new() { Members = [TestMembers.ServerMember("n1"), TestMembers.ServerMember("n2")] };
     private readonly RecordingMembership _membership = new();
@@ -29,13 +33,14 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     public LeaderLoopTests()
     {
         _store = new StateStore(new WatchHub(_timers), TimeProvider.System);
+        _skewed = new SkewedTime(_time);
         var commands = new CommandProposer(_raft);
         _loop = new LeaderLoop(
             _raft,
             new SessionTimers(_store, commands, _timers, NullLogger.Instance),
             new TombstoneReaper(_store, commands, TimeProvider.System, NullLogger.Instance),
             new MemberReconciler(_pool, _store, commands, "dc1", NullLogger.Instance, raft: _membership, servers: _servers),
-            _time,
+            _skewed,
             NullLogger.Instance,
             duties: [_first, _second]);
         _loop.Start();
@@ -118,7 +123,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         Assert.Empty(_membership.Calls);
         _second.Start = static _ => Task.FromResult<string?>(null);
         _raft.Lead(true);
-        await Until.True(() => _loop.ConsistentReadReady);
+        await _time.AdvanceUntil(s_step, () => _loop.ConsistentReadReady);
     }
 
     [Fact]
@@ -127,7 +132,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
         _raft.TransferError = "cannot find peer";
         _first.Start = _ => Task.FromResult(_raft.Transfers == 0 ? "no luck" : null);
         _raft.Lead(true);
-        await Until.True(() => _loop.ConsistentReadReady);
+        await _time.AdvanceUntil(s_step, () => _loop.ConsistentReadReady);
         Assert.Equal(3, _raft.Transfers);
         Assert.Equal(2, _first.Starts);
     }
@@ -137,7 +142,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     {
         _first.Start = _ => _first.Starts == 1 ? throw new InvalidOperationException("oops") : Task.FromResult<string?>(null);
         _raft.Lead(true);
-        await Until.True(() => _loop.ConsistentReadReady);
+        await _time.AdvanceUntil(s_step, () => _loop.ConsistentReadReady);
         Assert.Equal(2, _first.Starts);
     }
 
@@ -172,7 +177,7 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     public async Task All_members_are_reconciled_every_minute()
     {
         _raft.Lead(true);
-        await Until.True(() => _membership.Calls.Count >= 4);
+        await _time.AdvanceUntil(s_step, () => _membership.Calls.Count >= 4);
         Assert.True(_raft.Barriers >= 2);
         Assert.Equal(1, _first.Starts);
     }
@@ -182,8 +187,9 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
     {
         _raft.Lead(true);
         await Until.True(() => _membership.Calls.Count >= 2);
-        _time.StepWallClock(TimeSpan.FromHours(-1));
-        await Until.True(() => _membership.Calls.Count >= 6);
+        // Further back than the test can advance the clock before its deadline.
+        _skewed.StepWallClock(TimeSpan.FromDays(-30));
+        await _time.AdvanceUntil(s_step, () => _membership.Calls.Count >= 6);
     }
 
     [Fact]
@@ -228,19 +234,21 @@ public sealed class LeaderLoopTests : AsyncDisposableTest
 
     private sealed class RecordingMembership : IServerMembership
     {
-        public List<string> Calls { get; } = [];
+        private readonly ConcurrentQueue<string> _calls = new();
+
+        public List<string> Calls => [.. _calls];
 
         public Func<string, string?> OnAdd { get; set; } = static _ => null;
 
         public ValueTask<string?> AddAsync(Member member, ServerTags server)
         {
-            Calls.Add($"add {member.Name}");
+            _calls.Enqueue($"add {member.Name}");
             return new(OnAdd(member.Name));
         }
 
         public ValueTask<string?> RemoveAsync(string name, ServerTags server)
         {
-            Calls.Add($"remove {name}");
+            _calls.Enqueue($"remove {name}");
             return default;
         }
     }

@@ -156,19 +156,21 @@ public sealed class LeaderRoutineTests : IDisposable
     [Fact]
     public async Task Session_that_is_not_renewed_is_destroyed_after_twice_its_ttl()
     {
-        var sessions = new SessionTimers(_store, _commands, _timers, NullLogger.Instance);
+        using var timers = new TimerWheel(_time);
+        var sessions = new SessionTimers(_store, _commands, timers, NullLogger.Instance);
         Session renewed = await CreateSessionAsync("00000000-0000-0000-0000-000000000001", "60ms");
         Session kept = await CreateSessionAsync("00000000-0000-0000-0000-000000000002", "1h");
         Session forever = await CreateSessionAsync("00000000-0000-0000-0000-000000000003", "");
         sessions.Start();
         Assert.Equal(2, sessions.Count);
+        _time.Advance(TimeSpan.FromMilliseconds(2 * 60) + TimerWheel.Resolution);
         await Until.True(() => _store.Current.Session(renewed.Id, null).Value is null);
         await Until.True(() => sessions.Count == 1);
         Assert.NotNull(_store.Current.Session(kept.Id, null).Value);
         Assert.NotNull(_store.Current.Session(forever.Id, null).Value);
         sessions.Stop();
         Assert.Equal(0, sessions.Count);
-        Assert.Equal(0, _timers.Scheduled);
+        Assert.Equal(0, timers.Scheduled);
     }
 
     [Fact]

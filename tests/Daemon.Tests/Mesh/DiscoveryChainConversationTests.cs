@@ -41,7 +41,7 @@ public sealed class DiscoveryChainConversationTests
         await Until.True(() => server.Store.Watches.Sleeping == 1, "the read has looked and waits again");
         Assert.False(watch.IsCompleted);
         await server.PutAsync("/v1/config", """{"Kind":"service-resolver","Name":"web","ConnectTimeout":"9s"}""");
-        Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));
+        Reply woken = await watch.WaitAsync(Until.Deadline);
         Assert.True(woken.Index > index);
         Assert.Contains("\"ConnectTimeout\":\"9s\"", woken.Body, StringComparison.Ordinal);
     }

@@ -21,7 +21,7 @@ public sealed class BlockingTests : IAsyncLifetime
         await _server.PutAsync("/v1/kv/mine/below", "1");
         Assert.Equal(1, _server.Store.Watches.Sleeping);
         await _server.PutAsync("/v1/kv/mine", "2");
-        Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));
+        Reply woken = await watch.WaitAsync(Until.Deadline);
         Assert.True(woken.Index > index);
         Assert.Equal("Mg==", woken.Json[0].GetProperty("Value").GetString());
     }
@@ -34,7 +34,7 @@ public sealed class BlockingTests : IAsyncLifetime
         Task<Reply> watch = _server.GetAsync($"/v1/kv/gone?index={index}&wait=60s");
         await AsleepAsync(1);
         await _server.DeleteAsync("/v1/kv/gone");
-        Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));
+        Reply woken = await watch.WaitAsync(Until.Deadline);
         Assert.Equal(404, woken.Status);
         Assert.True(woken.Index > index);
     }
@@ -49,7 +49,7 @@ public sealed class BlockingTests : IAsyncLifetime
         for (int i = 0; i < 5; i++) await _server.PutAsync("/v1/kv/seed", i.ToString());
         Assert.Equal(1, _server.Store.Watches.Sleeping);
         await _server.PutAsync("/v1/kv/late", "here");
-        Assert.Equal(200, (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Status);
+        Assert.Equal(200, (await watch.WaitAsync(Until.Deadline)).Status);
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class BlockingTests : IAsyncLifetime
         await _server.PutAsync("/v1/kv/elsewhere", "1");
         Assert.Equal(1, _server.Store.Watches.Sleeping);
         await _server.PutAsync("/v1/kv/dir/b", "1");
-        Assert.Equal(2, (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Json.GetArrayLength());
+        Assert.Equal(2, (await watch.WaitAsync(Until.Deadline)).Json.GetArrayLength());
     }
 
     [Fact]
@@ -83,9 +83,9 @@ public sealed class BlockingTests : IAsyncLifetime
     {
         await _server.PutAsync("/v1/kv/now", "1");
         ulong index = (await _server.GetAsync("/v1/kv/now")).Index;
-        Assert.Equal(200, (await _server.GetAsync($"/v1/kv/now?index={index - 1}&wait=60s").WaitAsync(TimeSpan.FromSeconds(10))).Status);
-        Assert.Equal(200, (await _server.GetAsync("/v1/kv/now?index=0&wait=60s").WaitAsync(TimeSpan.FromSeconds(10))).Status);
-        Assert.Equal(200, (await _server.GetAsync("/v1/kv/now?index=&wait=60s").WaitAsync(TimeSpan.FromSeconds(10))).Status);
+        Assert.Equal(200, (await _server.GetAsync($"/v1/kv/now?index={index - 1}&wait=60s").WaitAsync(Until.Deadline)).Status);
+        Assert.Equal(200, (await _server.GetAsync("/v1/kv/now?index=0&wait=60s").WaitAsync(Until.Deadline)).Status);
+        Assert.Equal(200, (await _server.GetAsync("/v1/kv/now?index=&wait=60s").WaitAsync(Until.Deadline)).Status);
     }
 
     [Fact]
@@ -123,7 +123,7 @@ public sealed class BlockingTests : IAsyncLifetime
         await AsleepAsync(1);
         _server.Raft.VerifyError = "node is not the leader";
         await _server.PutAsync("/v1/kv/strict", "2");
-        Reply failed = await watch.WaitAsync(TimeSpan.FromSeconds(10));
+        Reply failed = await watch.WaitAsync(Until.Deadline);
         Assert.Equal((500, "node is not the leader"), (failed.Status, failed.Body));
     }
 
@@ -136,7 +136,7 @@ public sealed class BlockingTests : IAsyncLifetime
         await _server.PutAsync("/v1/kv/x", "1");
         Assert.Equal(1, _server.Store.Watches.Sleeping);
         await _server.CreateSessionAsync();
-        Assert.Equal(1, (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Json.GetArrayLength());
+        Assert.Equal(1, (await watch.WaitAsync(Until.Deadline)).Json.GetArrayLength());
     }
 
     private Task AsleepAsync(int count) => Until.True(

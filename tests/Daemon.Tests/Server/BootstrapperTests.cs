@@ -182,7 +182,7 @@ public sealed class BootstrapperTests : AsyncDisposableTest
         }
     }
 
-    private Task<ClusterConfiguration> Founded() => _founded.Task.WaitAsync(TimeSpan.FromSeconds(10));
+    private Task<ClusterConfiguration> Founded() => _founded.Task.WaitAsync(Until.Deadline);
 
     private Task LoggedAsync(string message) => Until.True(() => _log.Lines.Any(line => line.Contains(message)), message);
 

@@ -83,7 +83,7 @@ public sealed class CoordinateTests : IAsyncLifetime
         await ReportAsync(("n2", 1));
         Assert.Equal(1, _server.Store.Watches.Sleeping);
         await ReportAsync(("n1", 2));
-        Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));
+        Reply woken = await watch.WaitAsync(Until.Deadline);
         Assert.True(woken.Index > index);
         Assert.Equal(2, woken.Json[0].GetProperty("Coord").GetProperty("Vec")[0].GetDouble());
     }
@@ -97,7 +97,7 @@ public sealed class CoordinateTests : IAsyncLifetime
         Task<Reply> watch = _server.GetAsync($"/v1/coordinate/nodes?index={index}&wait=60s");
         await SleepingAsync(1);
         await _server.Commands.ProposeAsync(new DeregisterRequest { Node = "n2" });
-        Assert.Equal("[]", (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Body);
+        Assert.Equal("[]", (await watch.WaitAsync(Until.Deadline)).Body);
     }
 
     [Fact]

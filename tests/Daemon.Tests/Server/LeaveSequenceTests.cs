@@ -23,7 +23,7 @@ public sealed class LeaveSequenceTests
         Assert.Empty(_raft.Changes);
         Task removal = leave.AwaitRemovalAsync();
         _raft.Configuration = (Of("b", "c"), 2);
-        await removal.WaitAsync(TimeSpan.FromSeconds(10));
+        await removal.WaitAsync(Until.Deadline);
         Assert.Empty(_log.Lines);
     }
 
@@ -66,7 +66,7 @@ public sealed class LeaveSequenceTests
     {
         LeaveSequence leave = Leave();
         await leave.HandOverAsync();
-        await leave.AwaitRemovalAsync().WaitAsync(TimeSpan.FromSeconds(10));
+        await leave.AwaitRemovalAsync().WaitAsync(Until.Deadline);
         Assert.Equal("Warning: failed to leave raft configuration gracefully, timeout", Assert.Single(_log.Lines));
     }
 

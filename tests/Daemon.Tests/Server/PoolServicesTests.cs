@@ -140,7 +140,7 @@ public sealed class PoolServicesTests
         Task second = service.OperateAsync(new KeyringRequest { Operation = "use", Key = KeyText }, ResolvedToken.Unchecked).AsTask();
         Assert.Equal(["install " + KeyHex + " relay 0"], _lan.Asked);
         turn.SetResult();
-        await Task.WhenAll(first, second).WaitAsync(TimeSpan.FromSeconds(10));
+        await Task.WhenAll(first, second).WaitAsync(Until.Deadline);
         Assert.Equal(["install " + KeyHex + " relay 0", "use " + KeyHex + " relay 0"], _lan.Asked);
     }
 }

@@ -67,7 +67,7 @@ public sealed class SnapshotTests : IAsyncLifetime
         Task<Reply> watch = _server.GetAsync($"/v1/kv/watched?index={index}&wait=60s");
         await Until.True(() => _server.Store.Watches.Sleeping > 0);
         await _server.PutAsync("/v1/snapshot", archive);
-        Assert.Equal(200, (await watch.WaitAsync(TimeSpan.FromSeconds(10))).Status);
+        Assert.Equal(200, (await watch.WaitAsync(Until.Deadline)).Status);
     }
 
     [Theory]

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server;
@@ -222,7 +221,7 @@ public sealed class SubscriptionTests : IAsyncLifetime
     public async Task Subscription_to_another_datacenter_is_forwarded()
     {
         SubscriptionPort there = await SubscriptionPort.OpenAsync(_server.Store, "datacenter = \"dc2\"");
-        _port.Others.Add("dc2", "down", new IPEndPoint(IPAddress.Loopback, ClosedPort()));
+        _port.Others.Add("dc2", "down", Loopback.ClosedPort());
         _port.Others.Add("dc2", "s2", there.Address);
         var request = new SubscribeRequest(SubscriptionTopic.ServiceHealth, "web", Datacenter: "dc2");
         using Subscriber subscriber = _port.Subscribe(request);
@@ -237,14 +236,6 @@ public sealed class SubscriptionTests : IAsyncLifetime
         Assert.StartsWith("14 ", await subscriber.StatusAsync(), StringComparison.Ordinal);
         using Subscriber nowhere = _port.Subscribe(request with { Datacenter = "dc3" });
         Assert.Equal("14 No path to datacenter", await nowhere.StatusAsync());
-    }
-
-    /// <summary>Returns a port that was free a moment ago and refuses connections.</summary>
-    private static int ClosedPort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 
     private async Task RegisterAsync(string id, string service = "web", string more = "")

@@ -59,6 +59,7 @@ public sealed class LogPumpTests
         logging.Start();
         for (int i = 0; i < 10; i++) Write(logging, $"line {i}");
         await Until.True(() => failing.Attempts > 3, "it tries again and again");
+        await Until.True(() => sound.Text.Contains("sink=failing", StringComparison.Ordinal), "the error to be logged");
         Assert.Equal(1, Count(sound.Text, "sink=failing error=\"no room\""));
         failing.Fault = null;
         await Until.True(() => failing.Text.Contains("line 9", StringComparison.Ordinal), "all lines arrive");

@@ -81,7 +81,7 @@ public sealed class StatsdTests
                 return Environment.TickCount64 - since > 1000;
             },
             "nothing gets through for a second");
-        await sink.DisposeAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+        await sink.DisposeAsync().AsTask().WaitAsync(Until.Deadline);
     }
 
     [Fact]

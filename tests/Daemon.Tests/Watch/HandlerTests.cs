@@ -66,7 +66,14 @@ public sealed class HandlerTests : IDisposable
         using StubAgent server = new StubAgent().Answer("POST /hook", "", status: 0);
         string url = $"http://{server.Address}/hook";
         var config = new HttpHandlerConfig(url, "POST", TimeSpan.FromMilliseconds(200), [], TlsSkipVerify: false);
-        await new HttpHandler(config, new ProbeClient(ProxySettings.None), _log).HandleAsync(Result, CancellationToken.None).WaitAsync(Deadline);
+        var handler = new HttpHandler(config, new ProbeClient(ProxySettings.None), _log);
+        // On a loaded machine, the timeout can expire before the connection is established.
+        await Until.True(async () =>
+        {
+            _log.Lines.Clear();
+            await handler.HandleAsync(Result, CancellationToken.None).WaitAsync(Deadline);
+            return !Assert.Single(_log.Lines).Contains("dial tcp", StringComparison.Ordinal);
+        });
         Assert.StartsWith(
             $"Error: Failed to invoke http watch handler: watch={url} error=Post \"{url}\": context deadline exceeded", Assert.Single(_log.Lines));
     }

@@ -13,6 +13,7 @@ public sealed class WatchRunnerTests : IDisposable
     private const string First = "6f0c8f3e-0000-0000-0000-000000000001";
     private const string Second = "6f0c8f3e-0000-0000-0000-000000000002";
 
+    private readonly TimerCountingTime _time = new();
     private readonly StubAgent _agent = new();
     private readonly Channel<string> _handled = Channel.CreateUnbounded<string>();
     private readonly Channel<(string Error, TimeSpan Retry)> _failed = Channel.CreateUnbounded<(string, TimeSpan)>();
@@ -36,7 +37,7 @@ public sealed class WatchRunnerTests : IDisposable
         // The result did not change at index 6, so the handler is not invoked for it.
         Assert.Equal("7 {}\n", await Next(_handled));
         await _stop.CancelAsync();
-        await run.WaitAsync(TimeSpan.FromSeconds(10));
+        await run.WaitAsync(Until.Deadline);
         Assert.False(_handled.Reader.TryRead(out _));
     }
 
@@ -55,7 +56,7 @@ public sealed class WatchRunnerTests : IDisposable
         Assert.Equal(("json: cannot unmarshal object into Go value of type array", TimeSpan.FromSeconds(20)), await Next(_failed));
         Assert.Equal(TimeSpan.FromSeconds(45), (await Next(_failed)).Retry);
         await _stop.CancelAsync();
-        await run.WaitAsync(TimeSpan.FromSeconds(10));
+        await run.WaitAsync(Until.Deadline);
     }
 
     [Fact]
@@ -86,9 +87,9 @@ public sealed class WatchRunnerTests : IDisposable
     public async Task Queries_are_throttled_when_the_agent_does_not_block()
     {
         _agent.Answer("GET /v1/catalog/nodes", "[]", index: 1).Answer("GET /v1/catalog/nodes?index=1", "[]", index: 1);
-        Task run = Run("nodes", TimeProvider.System);
+        Task run = Run("nodes");
         Assert.Equal("1 []\n", await Next(_handled));
-        await Task.Delay(TimeSpan.FromMilliseconds(300));
+        await Until.True(() => _time.PendingTimers > 0, "the runner to pause");
         await _stop.CancelAsync();
         await run;
         Assert.InRange(_agent.Requests.Count, 1, 3);
@@ -98,18 +99,20 @@ public sealed class WatchRunnerTests : IDisposable
         {"ID":"{{id}}","Name":"","Payload":{{payload}},"NodeFilter":"","ServiceFilter":"","TagFilter":"","Version":0,"LTime":0}
         """;
 
-    private static async Task<T> Next<T>(Channel<T> channel) =>
-        await channel.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+    /// <summary>Advances the clock until an item arrives. The step is shorter than any backoff, so the runner cannot get ahead.</summary>
+    private async Task<T> Next<T>(Channel<T> channel)
+    {
+        await _time.AdvanceUntil(TimeSpan.FromSeconds(1), () => channel.Reader.Count > 0);
+        return await channel.Reader.ReadAsync();
+    }
 
-    private Task Run(string type, params (string Name, object Value)[] parameters) => Run(type, SkewedTime.Accelerated(), parameters);
-
-    private async Task Run(string type, TimeProvider time, params (string Name, object Value)[] parameters)
+    private async Task Run(string type, params (string Name, object Value)[] parameters)
     {
         WatchPlan plan = WatchPlan.Read(new WatchParameters(
             parameters.Append(("type", type)).Select(static pair => new KeyValuePair<string, object?>(pair.Item1, pair.Item2))));
         Assert.True(ConsulClient.TryCreate(new ClientSettings { Address = _agent.Address }, out ConsulClient? client, out _));
         using ConsulClient own = client!;
-        await new WatchRunner(plan, own, Handle, (error, retry) => _failed.Writer.TryWrite((error, retry)), time).RunAsync(_stop.Token);
+        await new WatchRunner(plan, own, Handle, (error, retry) => _failed.Writer.TryWrite((error, retry)), _time).RunAsync(_stop.Token);
 
         Task Handle(WatchResult result)
         {

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
@@ -32,12 +33,11 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task Join_to_a_closed_port_fails()
     {
         GossipNode node = await _bed.StartAsync(NodeBed.Options("a"));
-        GossipNode gone = await _bed.StartAsync(NodeBed.Options("b"));
-        await gone.DisposeAsync();
-        JoinReport report = await NodeBed.JoinAsync(node, gone);
+        IPEndPoint closed = Loopback.ClosedPort();
+        JoinReport report = await NodeBed.InTime(node.JoinAsync([new JoinAddress(closed)]), "join");
         JoinFailure failure = Assert.Single(report.Failures);
-        Assert.Equal((0, gone.Advertised), (report.Joined, failure.Address));
-        Assert.Equal($"dial tcp {gone.Advertised}: connect: connection refused", failure.Reason);
+        Assert.Equal((0, closed), (report.Joined, failure.Address));
+        Assert.Equal($"dial tcp {closed}: connect: connection refused", failure.Reason);
     }
 
     [Fact]
@@ -124,7 +124,8 @@ public sealed class GossipNodeTests(ITestOutputHelper output) : IAsyncLifetime
         try
         {
             GossipNode first = await _bed.StartAsync(NodeBed.Options("a"));
-            GossipNode second = await _bed.StartAsync(NodeBed.Options("b") with { SnapshotPath = path });
+            IPEndPoint bind = new(Loopback.PrivateAddress(), 0);
+            GossipNode second = await _bed.StartAsync(NodeBed.Options("b") with { SnapshotPath = path, Bind = bind });
             Assert.Equal(1, (await NodeBed.JoinAsync(second, first)).Joined);
             await Until.True(() => second.Members.Count == 2, "joined");
             await second.DisposeAsync();

@@ -22,8 +22,9 @@ internal sealed class NodeBed(ITestOutputHelper output)
         Bind = new IPEndPoint(IPAddress.Loopback, 0),
         Tags = [new("role", "test"), new("zone", name)],
         // The local profile transmits an update only twice, so some updates would arrive only with the next push/pull.
-        Swim = SwimOptions.ConsulLan.ForDevelopment(),
-        Serf = SerfOptions.Default with { LeavePropagateDelay = TimeSpan.FromMilliseconds(200) },
+        // The multipliers stretch suspicions and queries to several seconds, so that they outlast a stall of the machine.
+        Swim = SwimOptions.ConsulLan.ForDevelopment() with { SuspicionMult = 30 },
+        Serf = SerfOptions.Default with { LeavePropagateDelay = TimeSpan.FromMilliseconds(200), QueryTimeoutMult = 50 },
         Keyring = keyring,
     };
 

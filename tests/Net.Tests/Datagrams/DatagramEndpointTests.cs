@@ -287,7 +287,7 @@ public sealed class DatagramEndpointTests
     public async Task Errors_of_earlier_datagrams_are_counted_and_ignored(DatagramMode mode)
     {
         using var fixture = new DatagramFixture(mode);
-        IDatagramEndpoint endpoint = fixture.Bind(), gone = fixture.Bind();
+        IDatagramEndpoint endpoint = fixture.Bind(), gone = fixture.Bind(Loopback.PrivateAddress());
         PeerAddress to = DatagramFixture.AddressOf(gone);
         DatagramBatch input = fixture.Batch(), output = fixture.Batch();
         // Only a connected socket gets an error when the peer's port is closed.

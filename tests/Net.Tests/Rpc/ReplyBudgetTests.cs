@@ -17,7 +17,7 @@ public sealed class ReplyBudgetTests
         Assert.True(budget.NewShare().HasRoom);
         Assert.False(waiting.IsCompleted);
         share.Release(Unit);
-        await waiting.WaitAsync(TimeSpan.FromSeconds(10));
+        await waiting.WaitAsync(Until.Deadline);
     }
 
     [Fact]
@@ -34,7 +34,7 @@ public sealed class ReplyBudgetTests
         Assert.True(small.HasRoom);
         Task waiting = other.WhenRoomAsync(CancellationToken.None);
         greedy.Release(14 * Unit);
-        await waiting.WaitAsync(TimeSpan.FromSeconds(10));
+        await waiting.WaitAsync(Until.Deadline);
     }
 
     [Fact]

@@ -52,11 +52,10 @@ public sealed class RpcAbandonedCallTests
         await using var server = new ServerUnderTest(new RpcServerSettings { HeldReplyBytesMax = 8 * AnswerBytes }, Counted());
         (MemoryEnd peer, Task served) = await CallAllAsync(server);
         await Until.True(() => _encoded >= 2 && server.Server.InFlight + _encoded == Calls, "the others wait for room");
-        int encoded = _encoded;
-        Assert.InRange(encoded, 2, Calls / 2);
         await EndAsync(peer, served);
         await ExpectNothingLeftAsync(server);
-        Assert.Equal(encoded, _encoded);
+        // Calls that passed the budget check together may still have been encoding when the session ended. The others never encode.
+        Assert.InRange(_encoded, 2, Calls / 2);
     }
 
     [Fact]

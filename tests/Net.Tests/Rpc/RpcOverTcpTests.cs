@@ -48,7 +48,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
         await Task.WhenAll(callers).WaitAsync(TimeSpan.FromSeconds(60));
         Assert.Equal(1, _server.Accepted);
         await Until.True(() => _server.UnderTest.Server.Channels <= 32, "surplus streams close");
-        Assert.Equal(0, _server.UnderTest.Server.InFlight);
+        await Until.True(() => _server.UnderTest.Server.InFlight == 0);
     }
 
     [Fact]
@@ -144,10 +144,7 @@ public sealed class RpcOverTcpTests : AsyncDisposableTest
     [Fact]
     public async Task A_refused_dial_names_its_cause()
     {
-        using var closed = new TcpListener(System.Net.IPAddress.Loopback, 0);
-        closed.Start();
-        var endPoint = (System.Net.IPEndPoint)closed.LocalEndpoint;
-        closed.Stop();
+        System.Net.IPEndPoint endPoint = Loopback.ClosedPort();
         RpcServerAddress address = _server.Address with { EndPoint = endPoint };
         RpcResponse<RpcNothing> response = await _pool.CallAsync(address, TestMethods.PingCall, default).InTimeAsync();
         Assert.Equal(

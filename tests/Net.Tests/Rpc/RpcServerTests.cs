@@ -19,7 +19,7 @@ public sealed class RpcServerTests
         Assert.Equal(1, server.Server.InFlight);
         gate.SetResult();
         await stream.ExpectAsync(Join(TestMethods.Success(1, Gated, 0xa0), TestMethods.Success(2, "Status.Ping", 0x80)));
-        Assert.Equal(0, server.Server.InFlight);
+        await Until.True(() => server.Server.InFlight == 0);
     }
 
     [Fact]

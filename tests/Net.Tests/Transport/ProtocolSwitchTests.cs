@@ -64,7 +64,7 @@ public sealed class ProtocolSwitchTests
     {
         await using var port = new TestPort(handshake: TimeSpan.FromMilliseconds(60));
         using Socket socket = await port.ConnectAsync();
-        Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(TimeSpan.FromSeconds(10)));
+        Assert.Equal(0, await socket.ReceiveAsync(new byte[1]).WaitAsync(Until.Deadline));
         await Until.True(() => port.Logger.Lines.Any(static l => l.Contains("reason=handshake timeout")), "logged");
     }
 

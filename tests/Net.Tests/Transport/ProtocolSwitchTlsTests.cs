@@ -210,9 +210,12 @@ public sealed class ProtocolSwitchTlsTests : IDisposable
     [Fact]
     public async Task The_handshake_timeout_covers_the_inner_mode_byte()
     {
-        await using var port = new TestPort(_files.Load(), handshake: TimeSpan.FromSeconds(1));
+        var time = new FakeTimeProvider();
+        await using var port = new TestPort(_files.Load(), handshake: TimeSpan.FromSeconds(1), time: time);
         await using SslStream tls = await port.ConnectTlsAsync();
-        await TestPort.ClosedAsync(tls);
+        Task closed = TestPort.ClosedAsync(tls);
+        await time.AdvanceUntil(TimeSpan.FromMilliseconds(100), () => closed.IsCompleted);
+        await closed;
         Assert.Equal(0, port.Handlers.Count);
     }
 

@@ -30,8 +30,7 @@ public sealed class TcpDialerTests
     [Fact]
     public async Task A_refused_dial_returns_an_error()
     {
-        IPEndPoint unused;
-        await using (var port = new TestPort()) unused = port.EndPoint;
+        IPEndPoint unused = Loopback.ClosedPort();
         DialResult result = await new TcpDialer().DialAsync(unused, "dc1", ProtocolMode.Multiplexed);
         Assert.False(result.Succeeded);
         Assert.Equal($"dial tcp {unused}: connect: connection refused", result.Error);
@@ -48,8 +47,7 @@ public sealed class TcpDialerTests
     [Fact]
     public async Task A_refused_dial_names_its_source()
     {
-        IPEndPoint unused;
-        await using (var port = new TestPort()) unused = port.EndPoint;
+        IPEndPoint unused = Loopback.ClosedPort();
         DialResult result = await new TcpDialer(source: IPAddress.Loopback).DialAsync(unused, "dc1", ProtocolMode.Multiplexed);
         Assert.Equal($"dial tcp 127.0.0.1:0->{unused}: connect: connection refused", result.Error);
     }

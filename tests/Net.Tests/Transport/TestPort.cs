@@ -12,8 +12,11 @@ namespace Consul.Fast.Net.Tests.Transport;
 /// <summary>A server port on loopback. Disposal checks that no blocks, connections or limiter counts leaked.</summary>
 internal sealed class TestPort : IAsyncDisposable
 {
-    public TestPort(TlsContext? tls = null, int limit = 0, IProtocolHandlers? handlers = null, TimeSpan? handshake = null, OpenFiles? files = null)
+    public TestPort(
+        TlsContext? tls = null, int limit = 0, IProtocolHandlers? handlers = null, TimeSpan? handshake = null, OpenFiles? files = null,
+        TimeProvider? time = null)
     {
+        Timers = new TimerWheel(time);
         Limiter = new ConnectionLimiter(limit);
         Switch = new ProtocolSwitch(handlers ?? Handlers, tls, Timers, Logger, Pool)
         {
@@ -25,7 +28,7 @@ internal sealed class TestPort : IAsyncDisposable
 
     public PinnedBlockPool Pool { get; } = new(PinnedBlockPool.LargeBlock, 8);
 
-    public TimerWheel Timers { get; } = new();
+    public TimerWheel Timers { get; }
 
     public RecordingHandlers Handlers { get; } = new();
 

@@ -24,16 +24,18 @@ public sealed class DeadlineTests
     public async Task Any_frame_after_a_ping_keeps_the_session_alive()
     {
         var settings = new YamuxSettings { KeepAliveInterval = s_short, PingTimeout = TimeSpan.FromMilliseconds(500) };
-        await using var test = new SessionUnderTest(settings: settings);
+        await using var test = new SessionUnderTest(settings: settings, time: new FakeTimeProvider());
+        await test.AdvanceAsync(s_short);
         await test.Peer.ExpectAsync(FrameType.Ping, FrameFlags.Syn, 0, 0);
         for (uint i = 0; i < 30; i++)
         {
-            await Task.Delay(50);
+            await test.AdvanceAsync(s_short);
             await test.Peer.SendAsync(RawPeer.Frame(FrameType.Ping, FrameFlags.Syn, 0, i));
             await test.Peer.ExpectAsync(FrameType.Ping, FrameFlags.Ack, 0, i);
         }
 
         Assert.True(test.Session.IsOpen);
+        for (int i = 0; i < 2; i++) await test.AdvanceAsync(settings.PingTimeout.Value);
         await test.ExpectEndAsync("keepalive timeout");
     }
 
@@ -75,11 +77,12 @@ public sealed class DeadlineTests
     [InlineData(8)]
     public async Task Ack_fin_or_reset_cancels_the_stream_open_timeout(int answer)
     {
-        await using var test = new SessionUnderTest(YamuxRole.Client, new YamuxSettings { StreamOpenTimeout = s_short });
+        var settings = new YamuxSettings { StreamOpenTimeout = s_short };
+        await using var test = new SessionUnderTest(YamuxRole.Client, settings, time: new FakeTimeProvider());
         YamuxStream stream = test.Open();
         await stream.SendAsync(new byte[5]);
         await test.Peer.SendAsync(RawPeer.Update(1, (FrameFlags)answer));
-        await PassAsync(s_short * 4);
+        await test.AdvanceAsync(s_short * 4);
         Assert.True(test.Session.IsOpen);
     }
 
@@ -122,11 +125,5 @@ public sealed class DeadlineTests
         await test.Peer.SendAsync(RawPeer.Update(1, FrameFlags.Ack), RawPeer.Data(1, "ok"u8));
         stream.Input.AdvanceTo(default);
         Assert.Equal("ok"u8.ToArray(), await stream.ReceiveAsync(2));
-    }
-
-    private static async Task PassAsync(TimeSpan time)
-    {
-        using var timer = new PeriodicTimer(time);
-        await timer.WaitForNextTickAsync();
     }
 }

@@ -10,10 +10,12 @@ namespace Consul.Fast.Net.Tests.Yamux;
 internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposable
 {
     private readonly PinnedBlockPool _pool = new();
-    private readonly TimerWheel _timers = new();
+    private readonly TimerWheel _timers;
 
-    public SessionUnderTest(YamuxRole role = YamuxRole.Server, YamuxSettings? settings = null, int capacity = 0, bool accepts = true)
+    public SessionUnderTest(
+        YamuxRole role = YamuxRole.Server, YamuxSettings? settings = null, int capacity = 0, bool accepts = true, TimeProvider? time = null)
     {
+        _timers = new TimerWheel(time);
         var duplex = new MemoryDuplex(capacity: capacity);
         Peer = new RawPeer(duplex.Right);
         End = duplex.Left;
@@ -65,6 +67,19 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
         return stream;
     }
 
+    /// <summary>Advances the session's fake clock, and waits until the timers that became due have run.</summary>
+    public async Task AdvanceAsync(TimeSpan span)
+    {
+        // The first marker can fire before other entries of the same tick. The second fires in a later tick.
+        foreach (TimeSpan step in (TimeSpan[])[span, TimerWheel.Resolution])
+        {
+            var marker = new Marker();
+            _timers.Schedule(marker, step - TimerWheel.Resolution);
+            ((FakeTimeProvider)_timers.Time).Advance(step);
+            await Until.True(() => marker.HasFired);
+        }
+    }
+
     public async Task ExpectEndAsync(string text)
     {
         await Run.WaitAsync(TimeSpan.FromSeconds(20));
@@ -93,6 +108,13 @@ internal sealed class SessionUnderTest : IYamuxAcceptor, ILogger, IAsyncDisposab
     {
         await run.ConfigureAwait(false);
         await End.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private sealed class Marker : TimerEntry
+    {
+        public bool HasFired { get; private set; }
+
+        protected internal override void OnTimer() => HasFired = true;
     }
 }
 

@@ -28,8 +28,9 @@ public sealed class VectorTests
     [InlineData("yamux-keepalive.hex", 'S')]
     public async Task Session_replaying_either_side_sends_the_recorded_bytes(string file, char side)
     {
-        var settings = new YamuxSettings { KeepAliveInterval = TimeSpan.FromMilliseconds(file.Contains("keepalive") ? 100 : 60_000) };
-        await using var test = new SessionUnderTest(side == 'C' ? YamuxRole.Client : YamuxRole.Server, settings);
+        var settings = new YamuxSettings { KeepAliveInterval = TimeSpan.FromMilliseconds(100) };
+        await using var test = new SessionUnderTest(
+            side == 'C' ? YamuxRole.Client : YamuxRole.Server, settings, time: new FakeTimeProvider());
         var streams = new Dictionary<uint, YamuxStream>();
         foreach ((char from, FrameHeader header, byte[] bytes) in Frames(file))
         {
@@ -50,6 +51,10 @@ public sealed class VectorTests
             else if (header.Type == FrameType.Data)
             {
                 await streams[header.StreamId].SendAsync(bytes.AsMemory(FrameHeader.Size));
+            }
+            else if (header.Type == FrameType.Ping && header.Has(FrameFlags.Syn))
+            {
+                await test.AdvanceAsync(settings.KeepAliveInterval);
             }
 
             WireFrame? frame = await test.Peer.ReadAsync();

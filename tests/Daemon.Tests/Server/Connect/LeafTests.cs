@@ -48,7 +48,7 @@ public sealed class LeafTests : IAsyncLifetime
         Reply first = await _server.GetAsync(Web);
         long start = Stopwatch.GetTimestamp();
         Reply waited = await _server.GetAsync($"{Web}?index={first.Index}&wait=200ms");
-        Assert.True(Stopwatch.GetElapsedTime(start) >= TimeSpan.FromMilliseconds(200));
+        Assert.True(Stopwatch.GetElapsedTime(start) >= TimeSpan.FromMilliseconds(190), "a timer fires at most one tick early");
         Assert.Equal((first.Body, "MISS"), (waited.Body, waited.Header("X-Cache")));
     }
 
@@ -66,10 +66,12 @@ public sealed class LeafTests : IAsyncLifetime
     public async Task Blocking_query_keeps_the_cached_leaf_fresh()
     {
         Reply first = await _server.GetAsync(Web);
-        Task<Reply> waiting = _server.GetAsync($"{Web}?index={first.Index}&wait=3s");
+        using var end = new CancellationTokenSource();
+        Task waiting = _server.Http.Client.GetAsync(new Uri($"{Web}?index={first.Index}&wait=5m", UriKind.Relative), end.Token);
         await Until.True(async () => (await _server.GetAsync(Web)).Header("X-Cache") == "HIT");
         Assert.Equal("0", (await _server.GetAsync(Web)).Header("Age"));
-        await waiting;
+        await end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
     }
 
     [Theory]

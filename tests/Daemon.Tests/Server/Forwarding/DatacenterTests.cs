@@ -83,7 +83,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     [Fact]
     public async Task Unsent_rpc_is_retried_on_the_next_server()
     {
-        Reach("dead", await ClosedAsync());
+        Reach("dead", Loopback.ClosedPort());
         Reach("s1", _port.Address);
         Assert.Equal((200, "true"), Both(await _here.PutAsync("/v1/kv/a?dc=dc2", "1")));
         Assert.Equal(["dead"], _here.Datacenters.Failed);
@@ -93,8 +93,8 @@ public sealed class DatacenterTests : IAsyncLifetime
     [Fact]
     public async Task Last_error_is_returned_when_no_server_is_reachable()
     {
-        Reach("dead", await ClosedAsync());
-        Reach("gone", await ClosedAsync());
+        Reach("dead", Loopback.ClosedPort());
+        Reach("gone", Loopback.ClosedPort());
         Reply refused = await _here.GetAsync("/v1/kv/a?dc=dc2");
         Assert.Equal(500, refused.Status);
         Assert.StartsWith("rpc error getting client: failed to get conn: dial tcp ", refused.Body, StringComparison.Ordinal);
@@ -151,7 +151,7 @@ public sealed class DatacenterTests : IAsyncLifetime
     [Fact]
     public async Task Snapshots_are_forwarded_in_both_directions()
     {
-        Reach("dead", await ClosedAsync());
+        Reach("dead", Loopback.ClosedPort());
         Reach("s1", _port.Address);
         await _there.PutAsync("/v1/kv/a", "1");
         byte[] archive = await _here.Http.Client.GetByteArrayAsync(new Uri("/v1/snapshot?dc=dc2", UriKind.Relative));
@@ -164,13 +164,6 @@ public sealed class DatacenterTests : IAsyncLifetime
     }
 
     private void Reach(string node, IPEndPoint address) => _here.Datacenters.Add("dc2", node, address);
-
-    /// <summary>Returns the address of a closed port.</summary>
-    private async Task<IPEndPoint> ClosedAsync()
-    {
-        await using TestPort port = TestPort.Open(_there);
-        return port.Address;
-    }
 
     private static (int Status, string Body) Both(Reply reply) => (reply.Status, reply.Body);
 }

@@ -107,7 +107,7 @@ public sealed class ForwardedSnapshotTests : IAsyncLifetime
         Assert.Equal((500, "No cluster leader"), Both(await server.GetAsync("/v1/snapshot")));
         server.Raft.KnownLeader = "127.0.0.9:8300";
         Assert.Equal((500, "Raft leader not found in server lookup mapping"), Both(await server.GetAsync("/v1/snapshot")));
-        await using (TestPort closed = TestPort.Open(_leader)) server.Raft.KnownLeader = server.Know("n1", closed.Address);
+        server.Raft.KnownLeader = server.Know("n1", Loopback.ClosedPort());
         Assert.EndsWith("connect: connection refused", (await server.GetAsync("/v1/snapshot")).Body, StringComparison.Ordinal);
         Assert.Equal(0, time.Pauses);
     }

@@ -115,7 +115,7 @@ public sealed class ForwardingTests : IAsyncLifetime
             byte[] answer = new byte[(line.Length - 2) / 2];
             for (int read = 0; read < answer.Length;)
             {
-                int some = await socket.ReceiveAsync(answer.AsMemory(read)).AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+                int some = await socket.ReceiveAsync(answer.AsMemory(read)).AsTask().WaitAsync(Until.Deadline);
                 Assert.NotEqual(0, some);
                 read += some;
             }
@@ -200,7 +200,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         Task<Reply> watch = _follower.GetAsync($"/v1/kv/a?raw&index={index}&wait=60s");
         await Until.True(() => _leader.Store.Watches.Sleeping == 1, "the watch sleeps at the leader");
         await _follower.PutAsync("/v1/kv/a", "2");
-        Reply woken = await watch.WaitAsync(TimeSpan.FromSeconds(10));
+        Reply woken = await watch.WaitAsync(Until.Deadline);
         Assert.Equal("2", woken.Body);
         Assert.True(woken.Index > index);
     }
@@ -221,7 +221,7 @@ public sealed class ForwardingTests : IAsyncLifetime
         ValueTask<RpcResult<DirEntry?>> watch = _follower.Services.CallAsync(KvsMethods.Get, request);
         await Until.True(() => _leader.Store.Watches.Sleeping == 2, "the second watch sleeps at the leader");
         await gone.CancelAsync();
-        RpcResult<DirEntry?> ended = await watch.AsTask().WaitAsync(TimeSpan.FromSeconds(10));
+        RpcResult<DirEntry?> ended = await watch.AsTask().WaitAsync(Until.Deadline);
         Assert.Equal("rpc error making call: context canceled", ended.Error);
         // As in Consul, the leader notices only when the watches fire. It does not reply on a closed stream.
         await _follower.PutAsync("/v1/kv/a", "2");

@@ -171,11 +171,11 @@ public sealed class LeaderCallerTests : IAsyncLifetime
             });
             TestPort first = Leader(dying);
             Task<string?> call = CallAsync(write);
-            await reached.Task.WaitAsync(TimeSpan.FromSeconds(10));
+            await reached.Task.WaitAsync(Until.Deadline);
             var next = new ScriptedKvs(static _ => Task.FromResult<string?>(null));
             await using TestPort second = Leader(next);
             await first.DisposeAsync();
-            string? error = await call.WaitAsync(TimeSpan.FromSeconds(10));
+            string? error = await call.WaitAsync(Until.Deadline);
             if (write) Assert.True(RpcErrors.IsEofLike(error!), error);
             else Assert.Null(error);
             Assert.Equal((1, write ? 0 : 1), (dying.Calls, next.Calls));
