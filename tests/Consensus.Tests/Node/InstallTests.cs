@@ -74,6 +74,8 @@ public class InstallTests
             return state;
         };
         cluster.Network.Rejoin(behind);
+        // The attempt that fails to store the snapshot also restores it briefly, so convergence alone does not mean success.
+        await Until.True(() => cluster[behind].Snapshots.List().Count == 1, "the snapshot to be stored");
         await cluster.ConvergeAsync(200);
         Assert.Contains("!damaged", cluster.Network.Errors);
         Assert.Contains("no space left on device", cluster.Network.Errors);

@@ -6,7 +6,6 @@ using Consul.Fast.Gossip.Transport;
 using Consul.Fast.Gossip.Wire;
 using Consul.Fast.Gossip.Wire.Packets;
 using Consul.Fast.Gossip.Wire.Security;
-using Xunit.Abstractions;
 
 namespace Consul.Fast.Gossip.Tests.Node;
 
@@ -15,7 +14,7 @@ namespace Consul.Fast.Gossip.Tests.Node;
 /// </summary>
 [Collection(nameof(NodeAllocationTests))]
 [CollectionDefinition(nameof(NodeAllocationTests), DisableParallelization = true)]
-public sealed class NodeAllocationTests(ITestOutputHelper output) : IAsyncLifetime
+public sealed class NodeAllocationTests
 {
     private const int WarmUpRounds = 3_000;
     private const int Rounds = 4_000;
@@ -27,19 +26,14 @@ public sealed class NodeAllocationTests(ITestOutputHelper output) : IAsyncLifeti
     /// </summary>
     private const long NoiseMax = PacketsMin / 10;
 
-    private readonly NodeBed _bed = new(output);
-
-    public Task InitializeAsync() => Task.CompletedTask;
-
-    public Task DisposeAsync() => _bed.StopAsync();
-
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Packets_between_sockets_cost_no_allocation(bool encrypted)
+    public Task Packets_between_sockets_cost_no_allocation(bool encrypted) => OwnProcess.RunAsync(encrypted, static async encrypted =>
     {
+        NodeBed bed = new(output: null);
         GossipKey key = GossipKey.Generate();
-        GossipNode[] nodes = await _bed.PoolAsync(3, encrypted ? () => new Keyring(key) : null, static options => options with
+        GossipNode[] nodes = await bed.PoolAsync(3, encrypted ? () => new Keyring(key) : null, static options => options with
         {
             // Use a probe timeout that suits a loaded machine: a suspicion is a new update, and storing it allocates.
             Swim = options.Swim with { ProbeInterval = TimeSpan.FromMilliseconds(100), ProbeTimeout = TimeSpan.FromMilliseconds(100) },
@@ -59,13 +53,13 @@ public sealed class NodeAllocationTests(ITestOutputHelper output) : IAsyncLifeti
             Exchange(socket, ping, Rounds);
             long allocated = GC.GetTotalAllocatedBytes(precise: true) - before;
             packets = PacketsOf(nodes) - packets;
-            output.WriteLine($"{allocated} bytes, {packets} packets");
             Assert.True(packets >= PacketsMin, $"{packets} packets only");
             least = Math.Min(least, allocated);
         }
 
+        await bed.StopAsync();
         Assert.True(least <= NoiseMax, $"{least} bytes");
-    }
+    });
 
     /// <summary>Returns the total number of packets that the nodes have received and sent.</summary>
     private static long PacketsOf(GossipNode[] nodes) =>

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using Consul.Fast.Gossip.Core.Options;
@@ -10,7 +9,7 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Gossip.Tests.Node;
 
 /// <summary>A fixture that runs real nodes on loopback with fast timing, and stops them all at the end.</summary>
-internal sealed class NodeBed(ITestOutputHelper output)
+internal sealed class NodeBed(ITestOutputHelper? output)
 {
     private readonly TestLog _log = new(output);
     private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(20);

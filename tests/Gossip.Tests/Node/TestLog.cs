@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Consul.Fast.Gossip.Tests.Node;
 
 /// <summary>Writes node logs to the test output, which is shown when the test fails. Logged exceptions do not fail the test.</summary>
-internal sealed class TestLog(ITestOutputHelper output)
+internal sealed class TestLog(ITestOutputHelper? output)
 {
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Lock _gate = new();
@@ -23,7 +23,7 @@ internal sealed class TestLog(ITestOutputHelper output)
         {
             try
             {
-                output.WriteLine($"{_clock.Elapsed.TotalSeconds,8:F3} {node} {level}: {text}");
+                output?.WriteLine($"{_clock.Elapsed.TotalSeconds,8:F3} {node} {level}: {text}");
             }
             catch (InvalidOperationException)
             {

@@ -2,7 +2,7 @@ using Consul.Fast.Net.Datagrams;
 
 namespace Consul.Fast.Net.Tests.Datagrams;
 
-/// <summary>Measures process-wide allocations, so no other test may run in parallel.</summary>
+/// <summary>Measures process-wide allocations. Runs alone, because the tests spin while they wait.</summary>
 [CollectionDefinition(nameof(DatagramAllocationTests), DisableParallelization = true)]
 [Collection(nameof(DatagramAllocationTests))]
 public sealed class DatagramAllocationTests
@@ -13,7 +13,7 @@ public sealed class DatagramAllocationTests
     private const int Warmup = 200;
 
     /// <summary>
-    /// Allows for occasional allocations by the test host and the thread pool. One minimal object per batch or wave would total five times
+    /// Allows for occasional allocations by the runtime and the thread pool. One minimal object per batch or wave would total five times
     /// this amount, and one per packet a hundred times.
     /// </summary>
     private const int Slack = PacketsPerRound / 10;
@@ -22,7 +22,7 @@ public sealed class DatagramAllocationTests
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public void Sending_and_receiving_without_waits_allocate_nothing(DatagramMode mode)
+    public Task Sending_and_receiving_without_waits_allocate_nothing(DatagramMode mode) => OwnProcess.RunAsync(mode, static mode =>
     {
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
@@ -34,6 +34,7 @@ public sealed class DatagramAllocationTests
             for (int packets = 0; packets < PacketsPerRound; packets += output.Capacity + 1) Turn();
         });
         Assert.InRange(quietest, 0, Slack);
+        return Task.CompletedTask;
 
         void Turn()
         {
@@ -43,11 +44,11 @@ public sealed class DatagramAllocationTests
             sender.Send(to, output.Payload(0));
             for (int seen = 0; seen < output.Capacity + 1;) seen += Await(receiver.ReceiveAsync(input));
         }
-    }
+    });
 
     [Theory]
     [MemberData(nameof(Modes))]
-    public async Task Receiving_with_waits_allocates_nothing(DatagramMode mode)
+    public Task Receiving_with_waits_allocates_nothing(DatagramMode mode) => OwnProcess.RunAsync(mode, static async mode =>
     {
         using var fixture = new DatagramFixture(mode);
         IDatagramEndpoint sender = fixture.Bind(), receiver = fixture.Bind();
@@ -80,7 +81,7 @@ public sealed class DatagramAllocationTests
                 Thread.Yield();
             }
         }
-    }
+    });
 
     private static long Quietest(Action round)
     {

@@ -40,7 +40,10 @@ public sealed class RpcAllocationTests
     [InlineData(1, "Status.Ping")]
     [InlineData(64, "Status.Ping")]
     [InlineData(64, "Test.PooledPing")]
-    public async Task Calls_over_a_connection_allocate_nothing_on_either_side(int parallel, string name)
+    public Task Calls_over_a_connection_allocate_nothing_on_either_side(int parallel, string name) =>
+        OwnProcess.RunAsync(parallel, name, static (parallel, name) => MeasureCallsAsync(parallel, name));
+
+    private static async Task MeasureCallsAsync(int parallel, string name)
     {
         await using var server = new LoopbackServer(null, TestMethods.Ping("Test.PooledPing", RpcScheduling.ThreadPool));
         using var timers = new TimerWheel();

@@ -6,7 +6,7 @@ namespace Consul.Fast.Tests;
 
 /// <summary>
 /// Runs a test that measures process-wide memory in a child process. In the shared test process, memory left by earlier tests can be freed
-/// at any time, even mid-measurement after a long wait.
+/// at any time, even mid-measurement after a long wait. The test runner also allocates about a kilobyte per second there.
 /// </summary>
 internal static class OwnProcess
 {
@@ -15,9 +15,21 @@ internal static class OwnProcess
     private static bool s_isInside;
 
     /// <param name="test">A static lambda.</param>
-    public static async Task RunAsync(Func<Task> test)
+    public static Task RunAsync(Func<Task> test) => StartAsync(test.Method);
+
+    /// <param name="test">A static lambda whose parameter is a primitive, a string or an enum.</param>
+    public static Task RunAsync<T>(T value, Func<T, Task> test) => StartAsync(test.Method, value);
+
+    /// <param name="test">A static lambda whose parameters are primitives, strings or enums.</param>
+    public static Task RunAsync<T1, T2>(T1 first, T2 second, Func<T1, T2, Task> test) => StartAsync(test.Method, first, second);
+
+    private static async Task StartAsync(MethodInfo test, params object?[] values)
     {
-        string[] arguments = [typeof(OwnProcess).Assembly.Location, test.Method.MetadataToken.ToString(CultureInfo.InvariantCulture)];
+        string[] arguments =
+        [
+            typeof(OwnProcess).Assembly.Location, test.MetadataToken.ToString(CultureInfo.InvariantCulture),
+            .. values.Select(static value => Convert.ToString(value, CultureInfo.InvariantCulture)!),
+        ];
         using Process process = Process.Start(new ProcessStartInfo(Environment.ProcessPath!, arguments) { RedirectStandardError = true })!;
         try
         {
@@ -41,9 +53,13 @@ internal static class OwnProcess
     {
         s_isInside = true;
         var test = (MethodInfo)typeof(OwnProcess).Module.ResolveMethod(int.Parse(arguments[0], CultureInfo.InvariantCulture))!;
-        Task running = test.CreateDelegate<Func<Task>>(Activator.CreateInstance(test.DeclaringType!)).Invoke();
+        object[] values = [.. test.GetParameters().Zip(arguments[1..], static (parameter, text) => Parse(parameter.ParameterType, text))];
+        var running = (Task)test.Invoke(Activator.CreateInstance(test.DeclaringType!), values)!;
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Console.Error.WriteAsync(running.Exception?.InnerException?.ToString());
         return running.IsCompletedSuccessfully ? 0 : 1;
     }
+
+    private static object Parse(Type type, string text) =>
+        type.IsEnum ? Enum.Parse(type, text) : Convert.ChangeType(text, type, CultureInfo.InvariantCulture);
 }
