@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 
-namespace Consul.Fast.Tests;
+namespace Consul.Fast.Tests.Harness;
 
 /// <summary>Polls a condition until it is true, and fails the test at the deadline. The description defaults to the source text.</summary>
 internal static class Until

@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Acl;
-using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Acl;

@@ -2,7 +2,6 @@ using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -8,7 +8,6 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
-using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Records;

@@ -3,7 +3,6 @@ using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Files;
-using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Tests.Tls;

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

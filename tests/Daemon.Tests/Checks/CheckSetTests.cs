@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 

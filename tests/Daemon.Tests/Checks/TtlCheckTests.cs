@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Checks;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Storage.Records;
 

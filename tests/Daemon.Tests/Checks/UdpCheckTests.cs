@@ -29,7 +29,7 @@ public sealed class UdpCheckTests : IDisposable
             await other.RunOnceAsync(Create(target, other, 30_000)));
     }
 
-    private UdpCheck Create(string target, CheckHarness harness, long timeoutMs) => new(harness.Environment, new CheckType
+    private static UdpCheck Create(string target, CheckHarness harness, long timeoutMs) => new(harness.Environment, new CheckType
     {
         CheckId = "c",
         Udp = target,

@@ -7,7 +7,6 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Telemetry.Metrics;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.State;

@@ -2,7 +2,6 @@ using System.Net;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Consul.Fast.Daemon.Tests.Agent;
 
 namespace Consul.Fast.Daemon.Tests.Leader;
 

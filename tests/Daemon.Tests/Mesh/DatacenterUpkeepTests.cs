@@ -5,8 +5,6 @@ using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Replication;
-using Consul.Fast.Daemon.Tests.Agent;
-using Consul.Fast.Daemon.Tests.Leader;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Daemon.Tests.Server.Forwarding;
 using Consul.Fast.Storage.Commands;

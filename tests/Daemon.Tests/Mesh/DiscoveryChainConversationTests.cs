@@ -1,4 +1,3 @@
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;

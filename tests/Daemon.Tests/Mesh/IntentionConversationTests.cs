@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Server;
 
 namespace Consul.Fast.Daemon.Tests.Mesh;

@@ -1,6 +1,5 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Config;
 
 namespace Consul.Fast.Daemon.Tests.Pools;

@@ -1,7 +1,6 @@
 using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Config;
 using Consul.Fast.Gossip.Wire.Security;
 

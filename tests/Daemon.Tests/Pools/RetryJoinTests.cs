@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Pools;
-using Consul.Fast.Daemon.Tests.Agent;
 
 namespace Consul.Fast.Daemon.Tests.Pools;
 

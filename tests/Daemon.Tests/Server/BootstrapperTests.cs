@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
-using Consul.Fast.Daemon.Tests.Leader;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Gossip.Membership;
 

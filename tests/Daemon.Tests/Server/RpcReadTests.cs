@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc;

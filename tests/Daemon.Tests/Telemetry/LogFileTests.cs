@@ -2,7 +2,6 @@ using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry.Logging;
-using Consul.Fast.Daemon.Tests.Agent;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;

@@ -3,7 +3,6 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Telemetry.Metrics;
-using Consul.Fast.Daemon.Tests.Agent;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -7,7 +7,6 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Daemon.Telemetry.Metrics;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Http;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Gossip.Membership;

@@ -4,7 +4,6 @@ using System.Text;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry.Metrics;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.Names;
 using Microsoft.Extensions.Logging.Abstractions;

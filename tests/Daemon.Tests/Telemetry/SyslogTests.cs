@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using System.Text;
 using Consul.Fast.Daemon.Telemetry.Logging;
-using Consul.Fast.Daemon.Tests.Agent;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Telemetry;

@@ -2,7 +2,6 @@ using System.Text;
 using System.Threading.Channels;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Tests.Cli;
-using Consul.Fast.Daemon.Tests.Leader;
 using Consul.Fast.Daemon.Watch;
 
 namespace Consul.Fast.Daemon.Tests.Watch;

@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Consul.Fast.Net.Names;
-using Consul.Fast.Net.Tests.Transport;
 
 namespace Consul.Fast.Net.Tests.Names;
 

@@ -1,6 +1,5 @@
 using System.Buffers;
 using Consul.Fast.Net.Rpc;
-using Consul.Fast.Net.Tests.Transport;
 using Consul.Fast.Net.Tests.Yamux;
 using Consul.Fast.Net.Yamux;
 

@@ -2,7 +2,6 @@ using System.Net.Sockets;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Rpc;
 using Consul.Fast.Net.Tests.Captures;
-using Consul.Fast.Net.Tests.Transport;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;

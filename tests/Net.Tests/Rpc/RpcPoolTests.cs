@@ -1,5 +1,4 @@
 using Consul.Fast.Net.Rpc;
-using Consul.Fast.Net.Tests.Transport;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,4 @@
 using Consul.Fast.Net.Rpc;
-using Consul.Fast.Net.Tests.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Tests.Rpc;

@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using Consul.Fast.Net.Tests.Transport;
 
 namespace Consul.Fast.Net.Tests.Rpc;
 

@@ -6,7 +6,6 @@ using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Net.MsgPack;
 using Consul.Fast.Net.Rpc;
-using Consul.Fast.Net.Tests.Transport;
 using Consul.Fast.Net.Timers;
 using Microsoft.Extensions.Logging;
 

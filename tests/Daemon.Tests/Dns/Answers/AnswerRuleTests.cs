@@ -10,7 +10,6 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Cache;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;
-using Consul.Fast.Tests.Harness;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;

@@ -1,5 +1,4 @@
 using System.Text;
-using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;
 

@@ -5,7 +5,6 @@ using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Net.Datagrams;
-using Consul.Fast.Tests.Harness;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Answers;

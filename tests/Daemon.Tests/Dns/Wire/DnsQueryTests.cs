@@ -1,5 +1,4 @@
 using Consul.Fast.Daemon.Dns.Wire;
-using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.Daemon.Tests.Dns.Wire;
 

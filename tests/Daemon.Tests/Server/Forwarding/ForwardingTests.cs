@@ -3,7 +3,6 @@ using System.Text;
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
 

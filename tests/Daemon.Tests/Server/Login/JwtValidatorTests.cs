@@ -8,7 +8,6 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Daemon.Server.Login;
 using Consul.Fast.Daemon.Server.Login.Jwt;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Tests.Server.Login;

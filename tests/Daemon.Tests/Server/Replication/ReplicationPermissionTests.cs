@@ -3,7 +3,6 @@ using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Intentions;
 using Consul.Fast.Daemon.Server.Replication;
-using Consul.Fast.Daemon.Tests.Agent;
 using Consul.Fast.Daemon.Tests.Pools;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.ConfigEntries;
