@@ -99,7 +99,7 @@ internal sealed class LocalAgentHost : IAsyncDisposable
     {
         _reaper.Start();
         _central?.Start();
-        _syncing.Start([stop => Task.Run(() => Agent.Syncer.RunAsync(stop), stop)]);
+        _syncing.StartOnThreadPool(Agent.Syncer.RunAsync);
     }
 
     /// <summary>Applies a new configuration. Returns null, or an error after restoring the previous configuration.</summary>

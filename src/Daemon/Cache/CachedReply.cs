@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Tasks;
 
 namespace Consul.Fast.Daemon.Cache;
 
@@ -39,7 +40,7 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     /// <summary>Triggers the next fetch and returns a task for its outcome. Requires the cache's lock.</summary>
     public Task<FetchEnd> FetchAsync(TimeSpan now)
     {
-        if (CacheCore.Want(this, now)) _ = Task.Run(RunAsync);
+        if (CacheCore.Want(this, now)) _ = Task.Run(SuperviseAsync);
         else _wanted.TrySetResult();
         return _ended.Task;
     }
@@ -53,6 +54,9 @@ internal sealed class CachedReply<TRequest, TReply> : CacheEntry
     }
 
     private static TaskCompletionSource<FetchEnd> NewEnd() => new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    private Task SuperviseAsync() =>
+        BackgroundTask.SuperviseAsync("agent cache fetch", _ => RunAsync(), _cache.Time, _cache.Logger, _stopping);
 
     private async Task RunAsync()
     {

@@ -4,6 +4,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Datacenters;
@@ -201,8 +202,17 @@ internal sealed class DatacenterRoutes(
     /// <summary>Pings a server. Returns the estimated RTT in seconds (infinite if unknown), or null if the ping fails.</summary>
     private async Task<double?> PingAsync(RpcServerAddress server, CancellationToken cancellation)
     {
-        if (await ping(server, cancellation) is not { } error) return await map.RoundTripAsync($"{server.Node}.{server.Datacenter}");
-        DatacenterLog.PingFailed(_checkLogger, server, error);
+        try
+        {
+            if (await ping(server, cancellation) is not { } error) return await map.RoundTripAsync($"{server.Node}.{server.Datacenter}");
+            DatacenterLog.PingFailed(_checkLogger, server, error);
+        }
+        catch (Exception ex)
+        {
+            // The health check must finish, because only a finished check schedules the next one.
+            if (!_stop.IsCancellationRequested) BackgroundTask.LogFailure(_checkLogger, ex, "datacenter health check");
+        }
+
         return null;
     }
 

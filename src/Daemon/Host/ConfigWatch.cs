@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Host;
@@ -55,7 +56,14 @@ internal sealed class ConfigWatch : IDisposable
     private async Task ReloadAsync()
     {
         _logger.ConfigFilesChanged();
-        if (await _reload() is { } refused) _logger.ReloadFailed(refused);
+        try
+        {
+            if (await _reload() is { } error) _logger.ReloadFailed(error);
+        }
+        catch (Exception ex)
+        {
+            if (!_isDisposed) BackgroundTask.LogFailure(_logger, ex, "automatic configuration reload");
+        }
     }
 
     private string Fingerprint()

@@ -1,6 +1,7 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
@@ -122,17 +123,13 @@ internal sealed class ClusterJoin(
         return outcome.Error is null ? outcome.Joined : throw new StartJoinException(outcome.Error);
     }
 
-    private async Task RetryAsync(RetryJoin retry)
+    private Task RetryAsync(RetryJoin retry) =>
+        BackgroundTask.SuperviseAsync("retry join", stop => JoinOrGiveUpAsync(retry, stop), time, logger, _stop.Token);
+
+    private async Task JoinOrGiveUpAsync(RetryJoin retry, CancellationToken stop)
     {
-        try
-        {
-            if (await retry.RunAsync(_stop.Token).ConfigureAwait(false) is not { } fault) return;
-            logger.RetryJoinFailed(fault);
-            exhausted();
-        }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
-        {
-            // The agent is shutting down.
-        }
+        if (await retry.RunAsync(stop).ConfigureAwait(false) is not { } error) return;
+        logger.RetryJoinFailed(error);
+        exhausted();
     }
 }

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Json;
 using Consul.Fast.Gossip.Wire.Security;
 using Consul.Fast.Net;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Text;
 using Microsoft.Extensions.Logging;
 
@@ -90,7 +91,7 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
             _next = ring.Keys;
             if (_isWriting) return;
             _isWriting = true;
-            _writing = Task.Run(WriteAllAsync);
+            _writing = Task.Run(() => BackgroundTask.SuperviseAsync("keyring file", _ => WriteAllAsync(), time, logger, _stop.Token));
         }
     }
 
@@ -108,7 +109,17 @@ internal sealed class KeyringFile(string path, ILogger logger, TimeProvider time
     {
         while (Take() is { } keys)
         {
-            if (await _writes.RunAsync(() => TryWrite(keys)).ConfigureAwait(false) || _stop.IsCancellationRequested) continue;
+            try
+            {
+                if (await _writes.RunAsync(() => TryWrite(keys)).ConfigureAwait(false) || _stop.IsCancellationRequested) continue;
+            }
+            catch
+            {
+                // The restarted loop writes these keys, unless newer keys have arrived.
+                lock (_gate) _next ??= keys;
+                throw;
+            }
+
             await Task.Delay(RetryDelay, time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             lock (_gate) _next ??= keys;
         }

@@ -21,7 +21,7 @@ internal sealed class WanFlooder(IGossipPool lan, IGossipPool wan, string datace
     private readonly long _start = time.GetTimestamp();
     private readonly BackgroundTask _task = new("WAN flooding", time, logger);
 
-    public void Start() => _task.Start([stop => Task.Run(() => RunAsync(stop), stop)]);
+    public void Start() => _task.StartOnThreadPool(RunAsync);
 
     /// <summary>Triggers a flood join when a server joins the LAN pool. Does not block.</summary>
     public void OnMemberEvent(MemberEvent happened)

@@ -3,6 +3,7 @@ using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.GoCompat;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server;
@@ -34,51 +35,37 @@ internal sealed class Bootstrapper(
     private const int Attempts = 6;
 
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(32);
 
     /// <summary>The timeout for a single attempt.</summary>
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(10);
 
     private readonly Channel<bool> _news =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private readonly CancellationTokenSource _stop = new();
-    private Task _loop = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("cluster bootstrap", time, logger);
 
     /// <summary>Starts the bootstrap loop, beginning with the pool's current members.</summary>
-    public void Start()
-    {
-        OnServerNews();
-        _loop = RunAsync();
-    }
+    public void Start() => _task.Start([RunAsync]);
 
     /// <summary>Signals that a server has joined the pool or was updated. Does not block.</summary>
     public void OnServerNews() => _news.Writer.TryWrite(true);
 
-    public async ValueTask DisposeAsync()
-    {
-        await _stop.CancelAsync();
-        await _loop;
-        _stop.Dispose();
-    }
+    public ValueTask DisposeAsync() => _task.StopAsync();
 
-    private async Task RunAsync()
+    /// <summary>Begins with an attempt, so that a restart does not wait for a pool event that the failed run consumed.</summary>
+    private async Task RunAsync(CancellationToken stop)
     {
-        try
+        OnServerNews();
+        do
         {
-            do
-            {
-                await _news.Reader.ReadAsync(_stop.Token);
-            }
-            while (!await TryFinishAsync());
-            _news.Writer.TryComplete();
+            await _news.Reader.ReadAsync(stop);
         }
-        catch (OperationCanceledException)
-        {
-            // The server is shutting down.
-        }
+        while (!await TryFinishAsync(stop));
+        _news.Writer.TryComplete();
     }
 
     /// <summary>Attempts to bootstrap. Returns true if no further attempts are needed.</summary>
-    private async ValueTask<bool> TryFinishAsync()
+    private async ValueTask<bool> TryFinishAsync(CancellationToken stop)
     {
         if (hasState())
         {
@@ -96,7 +83,7 @@ internal sealed class Bootstrapper(
         List<ServerTags> empty = [];
         foreach (ServerTags server in servers)
         {
-            bool? hasPeers = server.Cluster.Length > 0 ? true : await HasPeersAsync(server);
+            bool? hasPeers = server.Cluster.Length > 0 ? true : await HasPeersAsync(server, stop);
             if (hasPeers == false) empty.Add(server);
             if (hasPeers != true) continue;
             BootstrapLog.PeersFound(logger, server.Name);
@@ -150,25 +137,25 @@ internal sealed class Bootstrapper(
     }
 
     /// <summary>Returns whether the server has Raft peers, or null if it does not respond to any attempt.</summary>
-    private async ValueTask<bool?> HasPeersAsync(ServerTags server)
+    private async ValueTask<bool?> HasPeersAsync(ServerTags server, CancellationToken stop)
     {
-        TimeSpan pause = FirstPause;
+        var backoff = new Backoff(FirstPause, LongestPause);
         for (int attempt = 0; attempt < Attempts; attempt++)
         {
-            RpcResult<IReadOnlyList<string>> answer = await AskAsync(server);
+            RpcResult<IReadOnlyList<string>> answer = await AskAsync(server, stop);
             if (answer.Error is not { } error) return answer.Value.Count > 0;
+            TimeSpan pause = backoff.Next();
             BootstrapLog.NoAnswer(logger, server.Name, GoDuration.Format(pause), error);
-            await Task.Delay(pause, time, _stop.Token);
-            pause *= 2;
+            await Task.Delay(pause, time, stop);
         }
 
         return null;
     }
 
-    private async ValueTask<RpcResult<IReadOnlyList<string>>> AskAsync(ServerTags server)
+    private async ValueTask<RpcResult<IReadOnlyList<string>>> AskAsync(ServerTags server, CancellationToken stop)
     {
         using var limit = new CancellationTokenSource(AnswerTimeout, time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token, limit.Token);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(stop, limit.Token);
         return await askForPeers(server, either.Token);
     }
 

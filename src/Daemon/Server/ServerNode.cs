@@ -392,6 +392,7 @@ internal sealed class ServerNode : IServerContext, IAsyncDisposable
         _bootstrapper?.Start();
         _guard.Start();
         _schedule = new SnapshotSchedule(this, _config, _snapshots, _storage.TemporaryDirectory, _logger);
+        _schedule.Start();
     }
 
     /// <summary>Handles a LAN member event. Does not block.</summary>

@@ -2,6 +2,7 @@ using Consul.Fast.Daemon.Checks;
 using Consul.Fast.Daemon.Cli.Client;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -84,23 +85,14 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
     {
         using ConsulClient own = client;
         Func<WatchResult, Task> handle = HandlerOf(definition);
-        var runner = new WatchRunner(
-            definition.Plan, client, handle, (error, retry) => _watchLogger.WatchErrored(definition.Plan.Type, error, retry), time);
+        WatchPlan plan = definition.Plan;
         await previous.ConfigureAwait(false);
-        try
-        {
-            await runner.RunAsync(stop).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (_end.IsCancellationRequested)
-        {
-            // The agent is stopping.
-        }
-#pragma warning disable CA1031 // One watch that breaks must not end the agent.
-        catch (Exception fault)
-#pragma warning restore CA1031
-        {
-            _logger.WatchBroken(fault, definition.Plan.Type);
-        }
+        await BackgroundTask.SuperviseAsync($"{plan.Type} watch", RunOnceAsync, time, _logger, stop).ConfigureAwait(false);
+
+        // A restart gets a new runner, which passes the current result to the handler again.
+        Task RunOnceAsync(CancellationToken token) =>
+            new WatchRunner(plan, client, handle, (error, retry) => _watchLogger.WatchErrored(plan.Type, error, retry), time)
+                .RunAsync(token);
     }
 
     private Func<WatchResult, Task> HandlerOf(WatchDefinition definition)

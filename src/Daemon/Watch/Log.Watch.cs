@@ -10,9 +10,6 @@ internal static partial class LogWatch
     [LoggerMessage(5761, LogLevel.Error, "Failed to run watch: error={Error}")]
     public static partial void WatchNotRun(this ILogger logger, string error);
 
-    [LoggerMessage(5762, LogLevel.Error, "Watch failed unexpectedly: type={Type}")]
-    public static partial void WatchBroken(this ILogger logger, Exception fault, string type);
-
     [LoggerMessage(5763, LogLevel.Warning, "The 'handler' field in watches has been deprecated and replaced with the 'args' field")]
     public static partial void WatchHandlerDeprecated(this ILogger logger);
 

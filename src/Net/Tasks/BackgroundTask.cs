@@ -23,8 +23,12 @@ public sealed partial class BackgroundTask(string name, TimeProvider time, ILogg
     {
         if (IsStarted) throw new InvalidOperationException($"{name} is already running");
         var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        _running = (stop, Task.WhenAll(loops.Select(loop => SuperviseAsync(loop, stop.Token))));
+        _running = (stop, Task.WhenAll(loops.Select(loop => SuperviseAsync(name, loop, time, logger, stop.Token))));
     }
+
+    /// <summary>Like <see cref="Start"/>, but no part of the loop runs on the calling thread.</summary>
+    public void StartOnThreadPool(Func<CancellationToken, Task> loop, CancellationToken cancellation = default) =>
+        Start([stop => Task.Run(() => loop(stop), CancellationToken.None)], cancellation);
 
     /// <summary>Cancels the loops and waits for them. Never throws, and does nothing if the task is not started.</summary>
     public async ValueTask StopAsync()
@@ -44,7 +48,13 @@ public sealed partial class BackgroundTask(string name, TimeProvider time, ILogg
         stop.Dispose();
     }
 
-    private async Task SuperviseAsync(Func<CancellationToken, Task> loop, CancellationToken stop)
+    /// <summary>Logs an unexpected exception in background work that recovers without a restart.</summary>
+    [LoggerMessage(6402, LogLevel.Error, "background task failed, continuing: task={Task}")]
+    public static partial void LogFailure(ILogger logger, Exception exception, string task);
+
+    /// <summary>Supervises one loop whose owner already has a token that ends it. Never throws.</summary>
+    public static async Task SuperviseAsync(
+        string name, Func<CancellationToken, Task> loop, TimeProvider time, ILogger logger, CancellationToken stop)
     {
         var backoff = new Backoff(s_firstBackoff, s_maxBackoff);
         do

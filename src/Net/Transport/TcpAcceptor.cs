@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Net.Transport;
@@ -144,14 +145,14 @@ public sealed class TcpAcceptor : IAsyncDisposable
 
     private async Task AcceptAsync()
     {
-        TimeSpan pause = PauseMin;
+        var backoff = new Backoff(PauseMin, PauseMax);
         while (!_stop.IsCancellationRequested)
         {
             try
             {
                 await _files.WaitForRoomAsync(_use, _logger, _stop.Token);
                 Admit(await _accept(_stop.Token));
-                pause = PauseMin;
+                backoff.Reset();
             }
             catch (Exception) when (_stop.IsCancellationRequested)
             {
@@ -165,8 +166,7 @@ public sealed class TcpAcceptor : IAsyncDisposable
             {
                 // The OS is out of some resource, so back off instead of spinning.
                 if (_failures.Begins()) TransportLog.AcceptFailed(_logger, LocalEndPoint, exception.Message);
-                await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
+                await Task.Delay(backoff.Next(), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
 
@@ -132,12 +133,26 @@ internal sealed class CentralSettings(
         }
     }
 
-    private void Follow(Followed followed) => _ = Task.Run(() => FollowAsync(followed));
+    private void Follow(Followed followed) => _ = Task.Run(() => BackgroundTask.SuperviseAsync(
+        $"central configuration of service {followed.ServiceId}", stop => FollowAsync(followed, stop), time, logger, followed.Stop.Token));
 
-    private async Task FollowAsync(Followed followed)
+    private async Task FollowAsync(Followed followed, CancellationToken stop)
     {
-        CancellationToken stop = followed.Stop.Token;
-        TimeSpan pause = s_pause;
+        try
+        {
+            await WatchAsync(followed, stop);
+        }
+        catch
+        {
+            // The last result may not have been applied, so the restarted watch must fetch it without blocking.
+            lock (_gate) followed.Index = 0;
+            throw;
+        }
+    }
+
+    private async Task WatchAsync(Followed followed, CancellationToken stop)
+    {
+        var backoff = new Backoff(s_pause, s_pauseMax);
         while (!stop.IsCancellationRequested)
         {
             long start = time.GetTimestamp();
@@ -147,12 +162,11 @@ internal sealed class CentralSettings(
             if (answer.Error is { } error)
             {
                 logger.SettingsUnknown(followed.ServiceId, error);
-                await Task.Delay(pause, time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                pause = pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
+                await Task.Delay(backoff.Next(), time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 continue;
             }
 
-            pause = s_pause;
+            backoff.Reset();
             lock (_gate)
             {
                 if (stop.IsCancellationRequested) return;

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
@@ -37,13 +38,14 @@ internal abstract class Enrollment(
     /// <exception cref="ConfigException">A server's reply is unusable, and retrying would not help.</exception>
     public virtual async Task<SignedResponse> FirstAsync(TlsContext tls, CancellationToken cancellation)
     {
+        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_pauseMax);
         TimeSpan pause = TimeSpan.Zero;
         while (true)
         {
             if (await TryAsync(tls, known: null, cancellation) is { } signed) return signed;
             CertificateLog.WillRetry(logger, kind, pause);
             await Task.Delay(pause * (1 + (Random.Shared.NextDouble() / 4)), time, cancellation);
-            pause = pause == TimeSpan.Zero ? TimeSpan.FromSeconds(1) : pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
+            pause = backoff.Next();
         }
     }
 

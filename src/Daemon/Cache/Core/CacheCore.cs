@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Tasks;
+
 namespace Consul.Fast.Daemon.Cache.Core;
 
 /// <summary>The agent cache's entries and its policy for hits, fetch scheduling and eviction.</summary>
@@ -18,6 +20,7 @@ internal sealed class CacheCore(CacheLimits limits)
     /// <summary>The number of consecutive failures that are retried without backoff.</summary>
     private const int FailuresWithoutPause = 3;
 
+    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
     private readonly Dictionary<CacheKey, CacheEntry> _entries = [];
@@ -133,9 +136,7 @@ internal sealed class CacheCore(CacheLimits limits)
     internal static TimeSpan Pause(int failures, double chance)
     {
         if (failures <= FailuresWithoutPause) return TimeSpan.Zero;
-        // Larger shifts would exceed the maximum backoff anyway.
-        TimeSpan pause = TimeSpan.FromSeconds(1L << Math.Min(failures - FailuresWithoutPause, 10));
-        return (pause > LongestPause ? LongestPause : pause) * (1 + chance);
+        return Backoff.ForRetry(failures - FailuresWithoutPause, FirstPause, LongestPause) * (1 + chance);
     }
 
     private static bool Next(CacheEntry entry, TimeSpan now, double chance)

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Cache.Core;
 using Consul.Fast.Daemon.Cache.Views.Core;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Streaming.Wire;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Cache.Views;
@@ -164,12 +165,8 @@ internal sealed class ServiceView
     }
 
     /// <summary>Returns the backoff for a number of consecutive failures.</summary>
-    internal static TimeSpan Pause(int failures, double chance)
-    {
-        if (failures <= 1) return TimeSpan.Zero;
-        TimeSpan pause = FirstPause * (1 << Math.Min(failures - 2, 16));
-        return (pause > LongestPause ? LongestPause : pause) * (1 + chance);
-    }
+    internal static TimeSpan Pause(int failures, double chance) =>
+        failures <= 1 ? TimeSpan.Zero : Backoff.ForRetry(failures - 1, FirstPause, LongestPause) * (1 + chance);
 
     private static TaskCompletionSource<string?> NewNews() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -179,19 +176,35 @@ internal sealed class ServiceView
         _stop.Dispose();
     }
 
+    private Task SuperviseAsync(Func<Task> loop) =>
+        BackgroundTask.SuperviseAsync($"view of service {Key.Service}", _ => loop(), _views.Time, _views.Logger, _stopping);
+
     private async Task RunAsync()
     {
-        while (!_stopping.IsCancellationRequested)
-        {
-            lock (_gate) _followingSince = _views.Now;
-            FeedEnd end = await _views.Feed.FollowAsync(this, _stopping);
-            if (_stopping.IsCancellationRequested) break;
-            if (end.Kind == FeedEndKind.Refused) _views.Drop(this);
-            await PauseAsync(End(end));
-        }
-
+        await SuperviseAsync(FollowAsync);
         // Wake requests that arrived during shutdown, so that they retry on a new view.
         lock (_gate) _news.TrySetResult(RpcErrors.Canceled);
+    }
+
+    private async Task FollowAsync()
+    {
+        try
+        {
+            while (!_stopping.IsCancellationRequested)
+            {
+                lock (_gate) _followingSince = _views.Now;
+                FeedEnd end = await _views.Feed.FollowAsync(this, _stopping);
+                if (_stopping.IsCancellationRequested) break;
+                if (end.Kind == FeedEndKind.Refused) _views.Drop(this);
+                await PauseAsync(End(end));
+            }
+        }
+        catch (Exception ex) when (!_stopping.IsCancellationRequested)
+        {
+            // An event may be half applied, so the restarted loop must begin with a snapshot.
+            End(new FeedEnd(FeedEndKind.Reset, $"internal error: {ex.Message}"));
+            throw;
+        }
     }
 
     /// <summary>Records that the feed has ended and the view is not receiving updates.</summary>
@@ -247,7 +260,7 @@ internal sealed class ServiceView
         _withheld = next;
         if (_isReadingLeader) return;
         _isReadingLeader = true;
-        _ = Task.Run(ResolveWithheldAsync);
+        _ = Task.Run(() => SuperviseAsync(ResolveWithheldAsync));
     }
 
     /// <summary>
@@ -298,7 +311,7 @@ internal sealed class ServiceView
     /// <summary>Wakes all waiting requests. The caller holds the lock.</summary>
     private void Tell(string? error)
     {
-        _news.SetResult(error);
-        _news = NewNews();
+        // A stopped view retains its cancellation result.
+        if (_news.TrySetResult(error)) _news = NewNews();
     }
 }

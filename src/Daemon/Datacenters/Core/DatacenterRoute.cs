@@ -1,3 +1,5 @@
+using Consul.Fast.Net.Tasks;
+
 namespace Consul.Fast.Daemon.Datacenters.Core;
 
 /// <summary>
@@ -26,7 +28,7 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
 
     private readonly List<RpcServerAddress> _servers = [];
     private TimeSpan _checkStart = now - SuspicionPause;
-    private TimeSpan _offlinePause;
+    private Backoff _offlineBackoff = new(OfflinePauseMin, OfflinePauseMax);
     private bool _checking;
     private bool _news;
 
@@ -110,17 +112,13 @@ internal sealed class DatacenterRoute(TimeSpan now, Func<int, int> below)
 
         // Stay online if a server joined during the check, because it was not pinged.
         IsOffline = !_news;
-        _offlinePause = Clamp(_offlinePause * 2);
-        Due = now + _offlinePause;
+        Due = now + _offlineBackoff.Next();
     }
-
-    private static TimeSpan Clamp(TimeSpan pause) =>
-        pause < OfflinePauseMin ? OfflinePauseMin : pause > OfflinePauseMax ? OfflinePauseMax : pause;
 
     private void Open()
     {
         IsOffline = false;
-        _offlinePause = default;
+        _offlineBackoff.Reset();
     }
 
     private void CheckSoon(TimeSpan now)

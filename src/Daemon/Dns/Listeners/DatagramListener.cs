@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Consul.Fast.Daemon.Dns.Wire;
 using Consul.Fast.Net.Buffers;
 using Consul.Fast.Net.Datagrams;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 using Microsoft.Extensions.Logging;
 
@@ -25,7 +26,10 @@ internal sealed class DatagramListener : IAsyncDisposable
     private readonly LateAnswers _late;
     private readonly ILogger _logger;
     private readonly ReplyWriter _writer = new((ulong)Random.Shared.NextInt64());
-    private Task _loop = Task.CompletedTask;
+    private readonly BackgroundTask _task;
+
+    /// <summary>Allocated on first use, so that an agent without DNS traffic needs no response buffers.</summary>
+    private DatagramBatch? _answers;
 
     /// <summary>A buffer for the rare larger responses; allocated on first use.</summary>
     private byte[]? _longAnswer;
@@ -37,6 +41,7 @@ internal sealed class DatagramListener : IAsyncDisposable
         _endpoint = endpoint;
         _late = late;
         _logger = logger;
+        _task = new BackgroundTask("DNS over UDP", TimeProvider.System, logger);
     }
 
     public IPEndPoint LocalEndPoint => _endpoint.LocalEndPoint;
@@ -62,40 +67,45 @@ internal sealed class DatagramListener : IAsyncDisposable
         }
     }
 
-    public void Start() => _loop = Task.Run(RunAsync);
+    public void Start() => _task.StartOnThreadPool(_ => RunAsync());
 
     public async ValueTask DisposeAsync()
     {
         _endpoint.Dispose();
-        await _loop;
+        await _task.StopAsync();
+        _answers?.Dispose();
+        _answers = null;
     }
 
+    /// <summary>Runs until the endpoint is closed.</summary>
     private async Task RunAsync()
     {
         using var queue = new DatagramQueue();
-        DatagramBatch? answers = null;
         ValueTask<int> receiving = _endpoint.ReceiveAsync(queue.Next);
         while (true)
         {
             // Drain the socket first, so that a flood overflows this queue instead of the kernel's buffer, which drops the newest queries.
             for (int taken = 0; taken < DatagramQueue.BatchesMax && (queue.IsEmpty || receiving.IsCompleted); taken++)
             {
-                if (await receiving == 0)
-                {
-                    answers?.Dispose();
-                    return;
-                }
-
+                if (await receiving == 0) return;
                 if (queue.Add() is > 0 and int dropped) NoteDropped(dropped);
                 receiving = _endpoint.ReceiveAsync(queue.Next);
             }
 
             DatagramBatch questions = queue.Take();
-            // Allocate lazily, so that an agent without DNS traffic needs no response buffers.
-            answers ??= new DatagramBatch(PinnedBlockPool.Large, DatagramBatch.DefaultCapacity, AnswerBytesMax);
-            for (int i = 0; i < questions.Count; i++) Answer(questions, i, answers);
-            if (answers.Count > 0) await _endpoint.SendAsync(answers);
-            answers.Clear();
+            try
+            {
+                DatagramBatch answers = _answers ??= new(PinnedBlockPool.Large, DatagramBatch.DefaultCapacity, AnswerBytesMax);
+                for (int i = 0; i < questions.Count; i++) Answer(questions, i, answers);
+                if (answers.Count > 0) await _endpoint.SendAsync(answers);
+            }
+            catch (Exception ex)
+            {
+                // The loop must not restart here, because the pending receive still writes into the queue's buffers.
+                BackgroundTask.LogFailure(_logger, ex, "DNS over UDP");
+            }
+
+            _answers?.Clear();
             queue.Return(questions);
         }
     }

@@ -1,6 +1,7 @@
 using System.Threading.Channels;
 using Consul.Fast.Consensus;
 using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Admission;
@@ -18,8 +19,7 @@ internal sealed class ClusterGuard(
 
     private readonly Channel<bool> _wake =
         Channel.CreateBounded<bool>(new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropWrite });
-    private readonly CancellationTokenSource _stop = new();
-    private Task _loop = Task.CompletedTask;
+    private readonly BackgroundTask _task = new("cluster guard", time, logger);
     private ITimer? _timer;
     private string? _previousReason;
     private string? _loggedReason;
@@ -28,7 +28,7 @@ internal sealed class ClusterGuard(
     {
         peers.UnknownPeerSeen += Wake;
         _timer = time.CreateTimer(_ => OnTick(), null, s_interval, s_interval);
-        _loop = Task.Run(RunAsync);
+        _task.StartOnThreadPool(RunAsync);
     }
 
     /// <summary>Handles a server joining, changing or failing. Does not block.</summary>
@@ -42,10 +42,8 @@ internal sealed class ClusterGuard(
     public async ValueTask DisposeAsync()
     {
         if (_timer is not null) await _timer.DisposeAsync();
-        await _stop.CancelAsync();
-        await _loop;
+        await _task.StopAsync();
         await history.Flushed;
-        _stop.Dispose();
     }
 
     private void Wake() => _wake.Writer.TryWrite(true);
@@ -65,24 +63,13 @@ internal sealed class ClusterGuard(
         OnServerEvent();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
-        while (!_stop.IsCancellationRequested)
+        while (true)
         {
-            try
-            {
-                await _wake.Reader.ReadAsync(_stop.Token);
-                await peers.ConfirmPeersAsync(_stop.Token);
-                foreach (Member member in await admission.RetryRejectedAsync(_stop.Token)) reconcile(member);
-            }
-            catch (OperationCanceledException) when (_stop.IsCancellationRequested)
-            {
-                // The server is stopping.
-            }
-            catch (Exception ex)
-            {
-                AdmissionLog.CheckFailed(logger, ex);
-            }
+            await _wake.Reader.ReadAsync(stop);
+            await peers.ConfirmPeersAsync(stop);
+            foreach (Member member in await admission.RetryRejectedAsync(stop)) reconcile(member);
         }
     }
 }

@@ -13,7 +13,4 @@ internal static partial class AdmissionLog
 
     [LoggerMessage(5332, LogLevel.Error, "failed to save the history of Raft members: path={Path} error={Error}")]
     public static partial void HistoryNotSaved(ILogger logger, string path, string error);
-
-    [LoggerMessage(5333, LogLevel.Error, "failed to check the servers outside the Raft configuration, will retry")]
-    public static partial void CheckFailed(ILogger logger, Exception error);
 }

@@ -5,6 +5,7 @@ using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Files;
 using Consul.Fast.Storage.Inspection;
 using Consul.Fast.Storage.Snapshots;
@@ -26,10 +27,9 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     private readonly ISnapshots _snapshots;
     private readonly string _temporaryDirectory;
     private readonly ILogger _logger;
-    private readonly CancellationTokenSource _stop = new();
     private readonly SemaphoreSlim _changed = new(0);
     private readonly WorkQueue _disk = new("snapshot-schedule");
-    private readonly Task _running;
+    private readonly BackgroundTask _task;
     private volatile SnapshotScheduleConfig _config;
     private volatile string _failure = "";
 
@@ -43,11 +43,13 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         _temporaryDirectory = temporaryDirectory;
         _logger = logger;
         _config = config.SnapshotSchedule;
-        _running = RunAsync();
+        _task = new BackgroundTask("snapshot schedule", server.Time, logger);
     }
 
     /// <summary>The error from the last attempt. Empty if it succeeded or scheduled snapshots are disabled.</summary>
     public string Failure => _config.Path.Length == 0 ? "" : _failure;
+
+    public void Start() => _task.StartOnThreadPool(RunAsync);
 
     public void Reload(AgentConfig config)
     {
@@ -58,42 +60,47 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _stop.CancelAsync();
-        await _running;
-        _stop.Dispose();
+        await _task.StopAsync();
         _changed.Dispose();
     }
 
-    private async Task RunAsync()
+    /// <summary>Derives the next due time from the snapshot files, so the loop has no state to lose in a restart.</summary>
+    private async Task RunAsync(CancellationToken stop)
     {
-        await Task.Yield();
         try
         {
-            TimeSpan pause = TimeSpan.Zero;
-            while (true)
-            {
-                SnapshotScheduleConfig config = _config;
-                if (config.Path.Length == 0)
-                {
-                    await _changed.WaitAsync(_stop.Token);
-                    pause = TimeSpan.Zero;
-                    continue;
-                }
-
-                var files = new BackupFiles(config.Path, _server.NodeName);
-                TimeSpan wait = pause > TimeSpan.Zero ? pause : await _disk.RunAsync(() => UntilNext(files, config));
-                if (wait > TimeSpan.Zero && await IsChangedWithinAsync(wait))
-                {
-                    pause = TimeSpan.Zero;
-                    continue;
-                }
-
-                pause = await TrySaveAsync(files, config) ? TimeSpan.Zero : config.Interval < s_retry ? config.Interval : s_retry;
-            }
+            await SaveOnScheduleAsync(stop);
         }
-        catch (OperationCanceledException)
+        catch (Exception ex) when (!stop.IsCancellationRequested)
         {
-            // The server is stopping.
+            _failure = $"{_config.Path}: {ex.Message}";
+            _server.Metrics.IncrCounter("snapshot.schedule.error");
+            throw;
+        }
+    }
+
+    private async Task SaveOnScheduleAsync(CancellationToken stop)
+    {
+        TimeSpan pause = TimeSpan.Zero;
+        while (true)
+        {
+            SnapshotScheduleConfig config = _config;
+            if (config.Path.Length == 0)
+            {
+                await _changed.WaitAsync(stop);
+                pause = TimeSpan.Zero;
+                continue;
+            }
+
+            var files = new BackupFiles(config.Path, _server.NodeName);
+            TimeSpan wait = pause > TimeSpan.Zero ? pause : await _disk.RunAsync(() => UntilNext(files, config));
+            if (wait > TimeSpan.Zero && await IsChangedWithinAsync(wait, stop))
+            {
+                pause = TimeSpan.Zero;
+                continue;
+            }
+
+            pause = await TrySaveAsync(files, config, stop) ? TimeSpan.Zero : config.Interval < s_retry ? config.Interval : s_retry;
         }
     }
 
@@ -116,23 +123,23 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
     }
 
-    private async Task<bool> IsChangedWithinAsync(TimeSpan wait)
+    private async Task<bool> IsChangedWithinAsync(TimeSpan wait, CancellationToken stop)
     {
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(_stop.Token);
+        using var over = CancellationTokenSource.CreateLinkedTokenSource(stop);
         Task changed = _changed.WaitAsync(over.Token);
         bool isChanged = await Task.WhenAny(changed, Task.Delay(wait, _server.Time, over.Token)) == changed;
         await over.CancelAsync();
-        _stop.Token.ThrowIfCancellationRequested();
+        stop.ThrowIfCancellationRequested();
         return isChanged;
     }
 
-    private async Task<bool> TrySaveAsync(BackupFiles files, SnapshotScheduleConfig config)
+    private async Task<bool> TrySaveAsync(BackupFiles files, SnapshotScheduleConfig config, CancellationToken stop)
     {
         // Wait for a leader, in case the server has just started or an election is in progress.
         for (int i = 0; _server.Consensus.Status.LeaderAddress.Length == 0 && i < 30; i++)
-            await Task.Delay(TimeSpan.FromSeconds(1), _server.Time, _stop.Token);
+            await Task.Delay(TimeSpan.FromSeconds(1), _server.Time, stop);
         long start = Stopwatch.GetTimestamp();
-        string? fault = await SaveAsync(files);
+        string? fault = await SaveAsync(files, stop);
         // Nothing has been written since startup.
         if (RaftErrors.IsNothingNew(fault ?? "")) return false;
         _failure = fault is null ? "" : $"{config.Path}: {fault}";
@@ -150,17 +157,17 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     }
 
     /// <returns>An error message, or null on success. A failed save leaves no file behind.</returns>
-    private async Task<string?> SaveAsync(BackupFiles files)
+    private async Task<string?> SaveAsync(BackupFiles files, CancellationToken stop)
     {
         // A partitioned server has stale state, and its snapshots would push good ones out of retention.
         if (_server.Consensus.Status.LeaderAddress.Length == 0) return RpcErrors.NoLeader;
-        RpcResult<Stream> saved = await _snapshots.SaveAsync(new DcSpecificRequest { AllowStale = true, Cancellation = _stop.Token });
+        RpcResult<Stream> saved = await _snapshots.SaveAsync(new DcSpecificRequest { AllowStale = true, Cancellation = stop });
         if (saved.Error is { } error) return error;
         string temporary = files.Temporary;
         try
         {
-            await using (Stream archive = saved.Value) await WriteAsync(archive, temporary);
-            ulong index = await ProveAsync(temporary);
+            await using (Stream archive = saved.Value) await WriteAsync(archive, temporary, stop);
+            ulong index = await ProveAsync(temporary, stop);
             string path = files.PathAt(_server.Time.GetUtcNow().UtcDateTime);
             await _disk.RunAsync(() => Publish(temporary, path));
             BackupLog.Saved(_logger, path, index);
@@ -176,12 +183,12 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
         }
     }
 
-    private async Task WriteAsync(Stream archive, string path)
+    private async Task WriteAsync(Stream archive, string path, CancellationToken stop)
     {
         await _disk.RunAsync(() => Directory.CreateDirectory(Path.GetDirectoryName(path)!));
         using WriteBackFile file = await _disk.RunAsync(() => new WriteBackFile(path));
         byte[] buffer = new byte[64 << 10];
-        while (await archive.ReadAsync(buffer, _stop.Token) is > 0 and int count)
+        while (await archive.ReadAsync(buffer, stop) is > 0 and int count)
             await _disk.RunAsync(() => file.Write(buffer.AsSpan(0, count)));
         await _disk.RunAsync(file.Complete);
     }
@@ -203,9 +210,9 @@ internal sealed class SnapshotSchedule : IAsyncDisposable
     }
 
     /// <summary>Verifies the snapshot file by restoring it as a server would. Returns its index.</summary>
-    private async Task<ulong> ProveAsync(string path)
+    private async Task<ulong> ProveAsync(string path, CancellationToken stop)
     {
-        using ReadSnapshot snapshot = await SavedState.OpenAsync(path, _temporaryDirectory, _stop.Token);
+        using ReadSnapshot snapshot = await SavedState.OpenAsync(path, _temporaryDirectory, stop);
         ScratchState state = await _disk.RunAsync(() => ScratchState.Restore(snapshot.State));
         if (state.FindFaults(snapshot.Meta.Index) is [{ } first, ..]) BackupLog.Doubtful(_logger, path, first);
         return snapshot.Meta.Index;

@@ -3,6 +3,7 @@ using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Replication;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Server.Connect;
@@ -20,7 +21,7 @@ internal sealed partial class CertificateAuthority
     /// <summary>Replicates the primary's roots whenever they change.</summary>
     private async Task FollowPrimaryAsync(AuthorityTerm term, CancellationToken leading)
     {
-        TimeSpan pause = s_pauseMin;
+        var backoff = new Backoff(s_pauseMin, s_pauseMax);
         // Reading the roots needs no token.
         var primary = new PrimaryReader(context.Server, context.Others, static () => "", logger);
         while (!leading.IsCancellationRequested)
@@ -36,7 +37,7 @@ internal sealed partial class CertificateAuthority
 
             if (error is null)
             {
-                pause = s_pauseMin;
+                backoff.Reset();
                 await WaitAsync(s_followStep, leading);
                 continue;
             }
@@ -45,8 +46,7 @@ internal sealed partial class CertificateAuthority
             if (term.Active is null) ConnectLog.NotInitialized(logger, error);
             else ConnectLog.RootsNotCopied(logger, error);
             primary.SkipNextWait();
-            await WaitAsync(pause, leading);
-            pause = Longer(pause);
+            await WaitAsync(backoff.Next(), leading);
         }
     }
 
@@ -127,7 +127,7 @@ internal sealed partial class CertificateAuthority
     private async Task RenewAsync(AuthorityTerm term, CancellationToken leading)
     {
         TimeSpan pause = s_upkeep;
-        TimeSpan retry = s_pauseMin;
+        var backoff = new Backoff(s_pauseMin, s_pauseMax);
         while (true)
         {
             await WaitAsync(pause, leading);
@@ -136,8 +136,9 @@ internal sealed partial class CertificateAuthority
                 ? await term.RunAsync(
                     AuthorityPhase.Renewing, () => SignUnderPrimaryAsync(term, active.Provider, change: null, isRenewal: true))
                 : null;
-            (pause, retry) = error is null ? (s_upkeep, s_pauseMin) : (retry, Longer(retry));
-            if (error is not null) ConnectLog.NotRenewed(logger, error);
+            pause = error is null ? s_upkeep : backoff.Next();
+            if (error is null) backoff.Reset();
+            else ConnectLog.NotRenewed(logger, error);
         }
     }
 

@@ -158,6 +158,4 @@ internal sealed partial class CertificateAuthority(ConnectContext context, ILogg
 
     private async Task WaitAsync(TimeSpan time, CancellationToken leading) =>
         await Task.Delay(time, context.Server.Time, leading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-    private static TimeSpan Longer(TimeSpan pause) => pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
 }

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Consul.Fast.Consensus;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Leader;
@@ -40,10 +41,13 @@ internal sealed class LeaderLoop(
     private readonly IMetrics _metrics = metrics ?? NoMetrics.Instance;
     private readonly IReadOnlyList<ILeaderRoutine> _duties = duties ?? [];
     private readonly CancellationTokenSource _stop = new();
+    private readonly BackgroundTask _task = new("leader loop", time, logger);
     private readonly Lock _gate = new();
     private readonly long _started = time.GetTimestamp();
     private CancellationTokenSource? _leadership;
-    private Task _loop = Task.CompletedTask;
+
+    /// <summary>The leadership that the loop is working on. A restarted loop resumes it, because its event was already consumed.</summary>
+    private CancellationToken? _unfinished;
     private volatile bool _ready;
     private int _memberEvents;
 
@@ -60,14 +64,16 @@ internal sealed class LeaderLoop(
     {
         consensus.LeadershipChanged += OnLeadershipChanged;
         if (consensus.Status.Role == RaftRole.Leader) OnLeadershipChanged(leads: true);
-        _loop = Task.Run(RunAsync);
+        _task.StartOnThreadPool(RunAsync, _stop.Token);
     }
 
     public async ValueTask DisposeAsync()
     {
         consensus.LeadershipChanged -= OnLeadershipChanged;
         await _stop.CancelAsync();
-        await _loop;
+        await _task.StopAsync();
+        _events.Writer.TryComplete();
+        while (_events.Reader.TryRead(out LeaderEvent late)) late.Done?.TrySetResult(RaftErrors.Shutdown);
         EndLeadership();
         _stop.Dispose();
     }
@@ -115,25 +121,15 @@ internal sealed class LeaderLoop(
         ended?.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
-        try
+        while (true)
         {
-            while (true)
-            {
-                LeaderEvent next = Taken(await _events.Reader.ReadAsync(_stop.Token));
-                next.Done?.TrySetResult(RaftErrors.NotLeader);
-                if (next.Kind == LeaderEventKind.Gained) await LeadAsync(next.Leadership);
-            }
-        }
-        catch (OperationCanceledException)
-        {
-            // The server is stopping.
-        }
-        finally
-        {
-            _events.Writer.TryComplete();
-            while (_events.Reader.TryRead(out LeaderEvent late)) late.Done?.TrySetResult(RaftErrors.Shutdown);
+            if (_unfinished is { } leadership) await LeadAsync(leadership);
+            _unfinished = null;
+            LeaderEvent next = Taken(await _events.Reader.ReadAsync(stop));
+            next.Done?.TrySetResult(RaftErrors.NotLeader);
+            if (next.Kind == LeaderEventKind.Gained) _unfinished = next.Leadership;
         }
     }
 
@@ -141,7 +137,7 @@ internal sealed class LeaderLoop(
     private async Task LeadAsync(CancellationToken leadership)
     {
         ServerLog.LeadershipAcquired(logger);
-        Elected?.Invoke();
+        RaiseElected();
         try
         {
             while (!await TryWorkAsync(leadership)) await Task.Delay(RetryPause, time, leadership);
@@ -154,6 +150,18 @@ internal sealed class LeaderLoop(
         if (!_stop.IsCancellationRequested) ServerLog.LeadershipLost(logger);
     }
 
+    private void RaiseElected()
+    {
+        try
+        {
+            Elected?.Invoke();
+        }
+        catch (Exception ex)
+        {
+            BackgroundTask.LogFailure(logger, ex, "leader announcement");
+        }
+    }
+
     /// <summary>
     /// Returns false after an unexpected exception, so that the caller retries instead of leading without the leader routines.
     /// </summary>
@@ -164,7 +172,7 @@ internal sealed class LeaderLoop(
             await WorkAsync(leadership);
             return true;
         }
-        catch (Exception fault) when (fault is not OperationCanceledException)
+        catch (Exception fault) when (fault is not OperationCanceledException || !leadership.IsCancellationRequested)
         {
             ServerLog.LeaderWorkFailed(logger, fault);
             return false;
@@ -271,10 +279,22 @@ internal sealed class LeaderLoop(
         return null;
     }
 
+    /// <summary>Stops every routine and the session timers, even if stopping one routine throws.</summary>
     private async ValueTask RevokeAsync()
     {
         _ready = false;
-        for (int i = _duties.Count - 1; i >= 0; i--) await _duties[i].StopAsync();
+        for (int i = _duties.Count - 1; i >= 0; i--)
+        {
+            try
+            {
+                await _duties[i].StopAsync();
+            }
+            catch (Exception ex)
+            {
+                BackgroundTask.LogFailure(logger, ex, "leader routine shutdown");
+            }
+        }
+
         sessions.Stop();
     }
 

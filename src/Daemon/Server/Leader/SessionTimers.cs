@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
-using Consul.Fast.Consensus;
 using Consul.Fast.Net.GoCompat;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Timers;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -23,6 +23,7 @@ internal sealed class SessionTimers(
 
     private const int MaxAttempts = 6;
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(160);
 
     private readonly ConcurrentDictionary<string, SessionTimer> _sessions = new(StringComparer.Ordinal);
 
@@ -64,19 +65,33 @@ internal sealed class SessionTimers(
         }
 
         long start = Stopwatch.GetTimestamp();
-        var destroy = new SessionRequest { Op = SessionRequest.Destroy, Session = new Session { Id = session.Id } };
-        ProposalResult result = await commands.ProposeAsync(destroy);
+        string? error = await DestroyAsync(session.Id);
         metrics?.MeasureSince("session_ttl.invalidate", start);
-        if (result.Error is null)
+        if (error is null)
         {
             ServerLog.SessionExpired(logger, session.Id);
             Clear(timer.SessionId);
             return;
         }
 
-        ServerLog.SessionDestroyFailed(logger, session.Id, result.Error);
-        if (++timer.FailedAttempts < MaxAttempts) timers.Schedule(timer, FirstPause * Math.Pow(2, timer.FailedAttempts - 1));
+        ServerLog.SessionDestroyFailed(logger, session.Id, error);
+        if (++timer.FailedAttempts < MaxAttempts) timers.Schedule(timer, Backoff.ForRetry(timer.FailedAttempts, FirstPause, LongestPause));
         else Clear(timer.SessionId);
+    }
+
+    /// <summary>Returns the error, or null on success. An exception counts as an error, so that the expiry is retried.</summary>
+    private async Task<string?> DestroyAsync(string sessionId)
+    {
+        try
+        {
+            var destroy = new SessionRequest { Op = SessionRequest.Destroy, Session = new Session { Id = sessionId } };
+            return (await commands.ProposeAsync(destroy)).Error;
+        }
+        catch (Exception ex)
+        {
+            BackgroundTask.LogFailure(logger, ex, "session expiry");
+            return ex.Message;
+        }
     }
 
     private sealed class SessionTimer(SessionTimers owner, string sessionId) : TimerEntry

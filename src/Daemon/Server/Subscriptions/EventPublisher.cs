@@ -1,5 +1,7 @@
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Storage.State;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
@@ -7,9 +9,10 @@ namespace Consul.Fast.Daemon.Server.Subscriptions;
 /// Publishes service events to subscribers. All subscribers of the same topic and service share one <see cref="ServiceEvents"/>, which
 /// exists as long as it has subscribers. Thread safe.
 /// </summary>
-internal sealed class EventPublisher(StateStore store)
+internal sealed class EventPublisher(StateStore store, ILogger? logger = null)
 {
     private readonly Lock _gate = new();
+    private readonly ILogger _logger = logger ?? NullLogger.Instance;
     private readonly Dictionary<EventTopic, ServiceEvents> _services = [];
 
     /// <summary>The number of services that have subscribers.</summary>
@@ -28,7 +31,7 @@ internal sealed class EventPublisher(StateStore store)
         ServiceEvents? events;
         lock (_gate)
         {
-            if (!_services.TryGetValue(key, out events)) _services.Add(key, events = new ServiceEvents(this, store, key));
+            if (!_services.TryGetValue(key, out events)) _services.Add(key, events = new ServiceEvents(this, store, key, _logger));
             events.Holders++;
         }
 

@@ -26,7 +26,7 @@ internal sealed class GrpcCalls(
     private static readonly GrpcStatus Reset = new(
         GrpcCode.Aborted, "subscription closed by server, client must reset state and resubscribe");
 
-    private readonly EventPublisher _events = new(store);
+    private readonly EventPublisher _events = new(store, logger);
     private readonly OpenCount _streams = new(metrics, "grpc.server.streams", "grpc.server.stream.count");
 
     /// <summary>The number of services that have subscribers.</summary>

@@ -1,8 +1,10 @@
 using Consul.Fast.Daemon.Streaming.Wire;
 using Consul.Fast.Net.Protobuf;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Server.Subscriptions;
 
@@ -13,7 +15,7 @@ internal readonly record struct EventTopic(SubscriptionTopic Kind, string Servic
 /// The event source shared by all subscribers of one service. It watches the state store like a single blocking query. On each change it
 /// encodes the differences once, and sends the same bytes to every subscriber. Thread safe.
 /// </summary>
-internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, EventTopic topic) : IDisposable
+internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, EventTopic topic, ILogger logger) : IDisposable
 {
     /// <summary>A watch needs a timeout. When it expires, the state is simply checked again.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromHours(1);
@@ -139,12 +141,20 @@ internal sealed class ServiceEvents(EventPublisher publisher, StateStore store, 
 
     private async Task FollowAsync(CancellationToken stopping)
     {
-        do
+        try
         {
-            WakeReason reason = await store.Watches.WaitAsync(_watches, _version, WaitMax, stopping);
-            if (reason == WakeReason.Cancelled) return;
+            do
+            {
+                WakeReason reason = await store.Watches.WaitAsync(_watches, _version, WaitMax, stopping);
+                if (reason == WakeReason.Cancelled) return;
+            }
+            while (Advance());
         }
-        while (Advance());
+        catch (Exception ex)
+        {
+            // The subscribers may have missed an event. Ending their subscriptions makes them resubscribe and get a snapshot.
+            BackgroundTask.LogFailure(logger, ex, $"events of service {topic.Service}");
+        }
 
         publisher.Forget(this);
         Wake(hasMore: false);

@@ -133,13 +133,28 @@ internal sealed class LogPump : ITelemetrySink
     {
         while (true)
         {
-            lines = lines[_output.Write(lines, out string? fault)..];
+            lines = lines[WriteToOutput(lines, out string? fault)..];
             if (fault is not null && !_isFailing) _failed(Name, fault);
             _isFailing = fault is not null;
             if (lines.IsEmpty) return;
             if (_output.RetryPause > TimeSpan.Zero && Pause(_output.RetryPause)) continue;
             Interlocked.Add(ref _dropped, lines.Length);
             return;
+        }
+    }
+
+    /// <summary>Reports an exception as an output error and drops the lines, because the same lines could throw again.</summary>
+    private int WriteToOutput(ReadOnlySpan<LogLine> lines, out string? error)
+    {
+        try
+        {
+            return _output.Write(lines, out error);
+        }
+        catch (Exception ex)
+        {
+            error = ex.ToString();
+            Interlocked.Add(ref _dropped, lines.Length);
+            return lines.Length;
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Consul.Fast.Net.Names;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Telemetry.Metrics;
@@ -23,8 +24,7 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
     private readonly MetricsServer _server;
     private readonly ILogger _logger;
     private readonly TimeProvider _time;
-    private readonly CancellationTokenSource _end = new();
-    private readonly Task _running;
+    private readonly BackgroundTask _task;
     private byte[] _buffer = new byte[BufferSize];
     private byte[] _spare = new byte[BufferSize];
     private int _used;
@@ -44,7 +44,8 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
         _logger = logger;
         _time = time ?? TimeProvider.System;
         _server = new MetricsServer(host, port, tcp, resolve ?? NameResolver.Telemetry.ResolveAsync, _time);
-        _running = Task.Run(RunAsync);
+        _task = new BackgroundTask($"{name} metrics", _time, logger);
+        _task.StartOnThreadPool(RunAsync);
     }
 
     public string Name { get; }
@@ -74,29 +75,29 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
     /// <summary>Flushes the buffered lines, with a short timeout.</summary>
     public async ValueTask DisposeAsync()
     {
-        await _end.CancelAsync();
-        await _running;
+        await _task.StopAsync();
         _server.Dispose();
-        _end.Dispose();
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
         using var ticks = new PeriodicTimer(FlushInterval, _time);
         try
         {
-            while (await ticks.WaitForNextTickAsync(_end.Token)) await FlushAsync(_end.Token);
+            while (await ticks.WaitForNextTickAsync(stop)) await FlushAsync(stop, stop);
         }
-        catch (OperationCanceledException)
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             using var limit = new CancellationTokenSource(EndLimit);
-            await FlushAsync(limit.Token);
+            await FlushAsync(stop, limit.Token);
         }
     }
 
-    private async ValueTask FlushAsync(CancellationToken cancellation)
+    /// <param name="stop">Cancelled when the sink is disposed.</param>
+    /// <param name="cancellation">Aborts this flush.</param>
+    private async ValueTask FlushAsync(CancellationToken stop, CancellationToken cancellation)
     {
-        _server.CloseWhenGone(_end.Token);
+        _server.CloseWhenGone(stop);
         string? fault = null;
         if (!_server.IsOpen)
         {
@@ -113,7 +114,7 @@ internal sealed class StatsdSink : IMetricSink, ITelemetrySink, IAsyncDisposable
         ReadOnlyMemory<byte> lines = TakeGathered();
         if (fault is null && !lines.IsEmpty) (fault, lines) = await _server.SendAsync(lines, cancellation);
         if (fault is not null) Drop(lines.Span.Count((byte)'\n'));
-        if (fault is not null && !_isFailing && !_end.IsCancellationRequested)
+        if (fault is not null && !_isFailing && !stop.IsCancellationRequested)
             TelemetryLog.MetricSinkFailed(_logger, Name, _server.Address, fault);
         _isFailing = fault is not null;
     }
