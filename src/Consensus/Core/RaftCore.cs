@@ -51,7 +51,11 @@ internal sealed partial class RaftCore
     /// <summary>Address of the known leader, empty for none.</summary>
     public string Leader { get; private set; } = "";
 
-    public ulong CommitIndex { get; private set; }
+    public ulong CommitIndex
+    {
+        get => _log.CommitIndex;
+        private set => _log.CommitIndex = value;
+    }
 
     public ulong LastIndex => _log.LastIndex;
 
@@ -232,6 +236,7 @@ internal sealed partial class RaftCore
 
     private void CommitUpTo(TimeSpan now, ulong index)
     {
+        Invariant.Check(index >= CommitIndex, $"raft commit index decreased from {CommitIndex} to {index}");
         CommitIndex = index;
         if (Role == RaftRole.Leader) _output.LedUpTo = index;
         if (Latest.Index > index || Committed.Index == Latest.Index) return;
@@ -239,6 +244,9 @@ internal sealed partial class RaftCore
         if (Role == RaftRole.Leader && !IsVoter(_settings.ServerId)) BecomeFollower(now, Term);
     }
 
+    /// <summary>
+    /// Restarts the log after a snapshot. Only this may lower the commit index: the leader's snapshot can replace a diverged history.
+    /// </summary>
     private void ReplaceLog(ulong index, ulong term, ConfigurationPoint configuration)
     {
         // In-flight entries are dropped with the log, so they must not be acknowledged.

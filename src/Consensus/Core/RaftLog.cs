@@ -1,3 +1,5 @@
+using Consul.Fast.Net;
+
 namespace Consul.Fast.Consensus.Core;
 
 /// <summary>
@@ -47,6 +49,9 @@ internal sealed class RaftLog
 
     /// <summary>All entries up to this index are on disk and will not be replaced by an in-flight write.</summary>
     public ulong DurableIndex { get; private set; }
+
+    /// <summary>Entries up to this index must never be truncated. Set by the core.</summary>
+    public ulong CommitIndex { get; set; }
 
     public ulong SnapshotIndex { get; private set; }
 
@@ -98,6 +103,7 @@ internal sealed class RaftLog
     /// <summary>Deletes the entries from <paramref name="index"/> onward. The replacement entries must be appended immediately.</summary>
     public void TruncateFrom(ulong index, ConfigurationPoint committed)
     {
+        Invariant.Check(index > CommitIndex, $"raft log truncated from entry {index}, but committed up to {CommitIndex}");
         _cache.DropFrom(index);
         _view = new View(_view.Terms.CutFrom(index), index - 1, _view.Latest.Index >= index ? committed : _view.Latest);
         _truncatedFrom = _truncatedFrom == 0 ? index : Math.Min(_truncatedFrom, index);
@@ -106,6 +112,10 @@ internal sealed class RaftLog
 
     public void SetHardState(HardState state)
     {
+        // A peer can send the highest possible term, after which the next election wraps around.
+        Invariant.Check(
+            state.Term >= _hardState.Term || _hardState.Term == ulong.MaxValue,
+            $"raft term decreased from {_hardState.Term} to {state.Term}");
         _hardState = state;
         _output.HardState = state;
         HardStateWrite = _lastWrite + 1;
@@ -202,6 +212,8 @@ internal sealed class RaftLog
         SnapshotIndex = snapshotIndex;
         SnapshotTerm = snapshotTerm;
         if (firstKept <= FirstIndex) return;
+        Invariant.Check(
+            firstKept - 1 <= snapshotIndex, $"raft log compacted up to entry {firstKept - 1}, but the snapshot ends at {snapshotIndex}");
         FirstIndex = firstKept;
         _cache.DropBefore(firstKept);
         _view = _view with { Terms = _view.Terms.CutBefore(firstKept) };

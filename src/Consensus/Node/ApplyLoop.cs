@@ -141,9 +141,12 @@ internal sealed class ApplyLoop(
         long bytes = 0;
         ulong machineIndex = _machineIndex;
         ulong machineTerm = _machineTerm;
+        ulong previous = board.Status.AppliedIndex;
         for (int i = start; i < end; i++)
         {
             LogEntry entry = _applying[i].Entry ?? Read(i, end);
+            Invariant.Check(entry.Index == previous + 1, $"raft entry {entry.Index} applied after entry {previous}");
+            previous = entry.Index;
             bytes += entry.Data.Length;
             if (bytes >= MaxBatchBytes) end = i + 1;
             if (entry.Type == EntryType.Command) _commands[commands++] = entry;

@@ -1,5 +1,6 @@
 using System.Buffers;
 using Consul.Fast.Consensus;
+using Consul.Fast.Net;
 using Consul.Fast.Storage.Snapshots;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -186,7 +187,11 @@ public sealed class FasterRaftLog : ILogStore
         }
         lock (_gate)
         {
+            (ulong first, ulong last) = (_pending.First, _pending.Last);
             _pending.Publish(_geometry, batch);
+            Invariant.Check(
+                _durable.First == first && _durable.Last == last,
+                $"raft log synced entries {first} to {last}, but retains {_durable.First} to {_durable.Last}");
             _durableHardState = _hardState;
         }
         if (_givesSpaceBack) GiveSpaceBack(batch);
@@ -286,6 +291,8 @@ public sealed class FasterRaftLog : ILogStore
         {
             var first = _durable[_durable.First];
             needed = Math.Min(batch, first.Address - first.Back);
+            var last = _durable[_durable.Last];
+            Invariant.Check(needed <= last.Address - last.Back, $"raft log would delete the segment of retained entry {_durable.Last}");
         }
         try
         {

@@ -72,7 +72,7 @@ internal sealed class PendingBatch
     {
         if (KeepsAny)
         {
-            _durable.RemoveFrom(_keptLast + 1);
+            if (_keptLast < _durable.Last) _durable.RemoveFrom(_keptLast + 1);
             _durable.RemoveTo(_keptFirst - 1);
         }
         else
