@@ -17,6 +17,8 @@ using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Server.Acl;
+using Consul.Fast.Daemon.Server.Connect;
+using Consul.Fast.Daemon.Server.Federation;
 using Consul.Fast.Daemon.Server.Forwarding;
 using Consul.Fast.Daemon.Server.Services;
 using Consul.Fast.Daemon.Telemetry.Metrics;
@@ -75,10 +77,13 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
         Coordinates = new CoordinateBatcher(Commands, TimeSpan.FromHours(1), Time, NullLogger.Instance);
         _keyrings = new KeyringService(Lan, wan: null, Datacenter);
         _snapshots = new SnapshotService(this, Gate, Snapshots, Path.GetTempPath(), Retake, NullLogger.Instance);
-        Local = ServerServices.Create(
-            this, Gate, Commands, this, new OperatorService(this, Commands, Autopilot, NullLogger.Instance),
+        Local = new MethodTable(Tokens, NullLogger.Instance);
+        ServerServices.AddTo(
+            Local, this, Queries, Commands, this, new OperatorService(this, Commands, Autopilot, NullLogger.Instance),
             new EventService(Lan, Gate), _keyrings, Coordinates, new WanMap(null, Datacenter),
             AskOther, NullLoggerFactory.Instance);
+        ServerMesh.AddConfigServices(Local, this, Queries, Commands, NullLoggerFactory.Instance);
+        new FederationService(this, Queries, Commands).AddTo(Local);
         var dialer = new RpcDialer(new TcpDialer());
         _pool = new RpcPool(dialer, new RpcPoolSettings { Datacenter = Datacenter }, _timers, NullLogger.Instance);
         var route = new LeaderRoute(this, Gate, _servers.GetValueOrDefault, NullLogger.Instance);

@@ -14,6 +14,7 @@ namespace Consul.Fast.Daemon.Server.Leader;
 /// cancels all of this work. A server that fails to establish leadership transfers it.
 /// </summary>
 /// <param name="duties">Additional leader routines, in start order.</param>
+/// <param name="readiness">Records whether leadership is established.</param>
 internal sealed class LeaderLoop(
     IConsensus consensus,
     SessionTimers sessions,
@@ -22,7 +23,8 @@ internal sealed class LeaderLoop(
     TimeProvider time,
     ILogger logger,
     IMetrics? metrics = null,
-    IReadOnlyList<ILeaderRoutine>? duties = null) : IAsyncDisposable
+    IReadOnlyList<ILeaderRoutine>? duties = null,
+    ServerReadiness? readiness = null) : IAsyncDisposable
 {
     /// <summary>
     /// Maximum number of queued member events. Further events are dropped, and the periodic full reconciliation covers them.
@@ -40,6 +42,7 @@ internal sealed class LeaderLoop(
         Channel.CreateUnbounded<LeaderEvent>(new UnboundedChannelOptions { SingleReader = true });
     private readonly IMetrics _metrics = metrics ?? NoMetrics.Instance;
     private readonly IReadOnlyList<ILeaderRoutine> _duties = duties ?? [];
+    private readonly ServerReadiness _readiness = readiness ?? new();
     private readonly CancellationTokenSource _stop = new();
     private readonly BackgroundTask _task = new("leader loop", time, logger);
     private readonly Lock _gate = new();
@@ -48,11 +51,10 @@ internal sealed class LeaderLoop(
 
     /// <summary>The leadership that the loop is working on. A restarted loop resumes it, because its event was already consumed.</summary>
     private CancellationToken? _unfinished;
-    private volatile bool _ready;
     private int _memberEvents;
 
     /// <summary>Whether this server is the leader and has applied all log entries from earlier terms.</summary>
-    public bool ConsistentReadReady => _ready;
+    public bool ConsistentReadReady => _readiness.IsEstablished;
 
     /// <summary>A monotonic clock.</summary>
     private TimeSpan Clock => time.GetElapsedTime(_started);
@@ -274,7 +276,7 @@ internal sealed class LeaderLoop(
             if (await duty.StartAsync(leadership) is { } error) return error;
         }
 
-        _ready = true;
+        _readiness.IsEstablished = true;
         ServerLog.Established(logger, Stopwatch.GetElapsedTime(start));
         return null;
     }
@@ -282,7 +284,7 @@ internal sealed class LeaderLoop(
     /// <summary>Stops every routine and the session timers, even if stopping one routine throws.</summary>
     private async ValueTask RevokeAsync()
     {
-        _ready = false;
+        _readiness.IsEstablished = false;
         for (int i = _duties.Count - 1; i >= 0; i--)
         {
             try

@@ -19,6 +19,7 @@ namespace Consul.Fast.Daemon.Server.Services;
 /// Re-establishes leadership, so that the timers match the restored state. Returns an error message or null.
 /// </param>
 /// <param name="adopt">Rewrites the state of another cluster's snapshot to belong to this cluster. Null if no rewrite is needed.</param>
+/// <param name="readiness">Records a restore in progress, so that its state is not read.</param>
 internal sealed class SnapshotService(
     IServerContext server,
     LeaderGate gate,
@@ -26,19 +27,15 @@ internal sealed class SnapshotService(
     string temporaryDirectory,
     Func<CancellationToken, ValueTask<string?>> retakeLeadership,
     ILogger logger,
-    Func<Stream, Stream>? adopt = null) : ISnapshots, IDisposable
+    Func<Stream, Stream>? adopt = null,
+    ServerReadiness? readiness = null) : ISnapshots, IDisposable
 {
     private readonly SemaphoreSlim _restoring = new(1, 1);
     private readonly WorkQueue _reads = new("snapshot-verify");
-    private volatile bool _replacing;
+    private readonly ServerReadiness _readiness = readiness ?? new();
 
     private const string SaveFailed = "Raft error when taking snapshot: ";
     private const string RestoreFailed = "Raft error when restoring snapshot: ";
-
-    /// <summary>
-    /// Whether a restored state has not yet been replicated to a quorum. It could still be lost with this leader, so it must not be read.
-    /// </summary>
-    public bool IsReplacing => _replacing;
 
     public async ValueTask<RpcResult<Stream>> SaveAsync(DcSpecificRequest request)
     {
@@ -118,7 +115,7 @@ internal sealed class SnapshotService(
     private async ValueTask<RpcResult<IReadOnlyList<string>>> InstallAsync(ReadSnapshot read, CancellationToken cancellation)
     {
         await using var state = new DowngradedState(read.State);
-        _replacing = true;
+        _readiness.IsRestoring = true;
         try
         {
             if (await server.Consensus.RestoreAsync(read.Meta, adopt?.Invoke(state) ?? state, cancellation) is { } error)
@@ -130,7 +127,7 @@ internal sealed class SnapshotService(
         }
         finally
         {
-            _replacing = false;
+            _readiness.IsRestoring = false;
         }
 
         return await retakeLeadership(cancellation) is { } fault

@@ -1,0 +1,32 @@
+using Consul.Fast.Daemon.Server.Admission;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server.Leader;
+
+/// <summary>A server's leader loop, with the components that manage the cluster's membership and session TTLs.</summary>
+internal sealed record ServerLeadership(
+    LeaderLoop Loop, SessionTimers Sessions, ClusterIdAssigner ClusterId, ServerAutopilot Autopilot, ClusterGuard Guard)
+{
+    /// <param name="routines">The subsystems' leader routines, which start after the cluster ID is assigned and before autopilot.</param>
+    public static ServerLeadership Create(RpcContext rpc, IReadOnlyList<ILeaderRoutine> routines)
+    {
+        (ServerContext server, CommandProposer commands) = (rpc.Server, rpc.Commands);
+        (ServerDependencies agent, ServerRaft raft, ILogger logger) = (server.Agent, server.Raft, server.Logger);
+        var history = new MemberHistory(ServerStorage.FilePath(agent.Config, "member-history"), raft.Storage.IsEmpty, logger);
+        var admission = new ServerAdmission(raft.Node, agent.Lan, history, server.Network.Probe, raft.Fence, server.Time);
+        var autopilot = new ServerAutopilot(
+            agent.Config, raft.Node, agent.Lan, agent.Wan, server.Store, commands, server.Network.Probe, admission, server.Time,
+            server.Metrics, agent.Loggers);
+        var sessions = new SessionTimers(server.Store, commands, agent.Timers, logger, server.Metrics);
+        var clusterId = new ClusterIdAssigner(server.Store, commands, agent.Cluster, () => raft.Node.Status.CompleteAt is not null, logger);
+        var members = new MemberReconciler(
+            agent.Lan, server.Store, commands, server.Datacenter, logger, server.Metrics, autopilot.Membership, server.Network.Servers);
+        var loop = new LeaderLoop(
+            raft.Node, sessions, new TombstoneReaper(server.Store, commands, server.Time, logger, server.Metrics), members, server.Time,
+            logger, server.Metrics, [clusterId, .. routines, autopilot.Loop], server.Readiness);
+        var guard = new ClusterGuard(
+            raft.Node, history, admission, raft.Peers, raft.Fence, member => loop.OnMemberChanged(member, isReap: false), server.Time,
+            logger);
+        return new ServerLeadership(loop, sessions, clusterId, autopilot, guard);
+    }
+}

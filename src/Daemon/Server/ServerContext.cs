@@ -1,0 +1,94 @@
+using System.Globalization;
+using Consul.Fast.Consensus;
+using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Gossip.Membership;
+using Consul.Fast.Gossip.Node;
+using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Tls;
+using Consul.Fast.Storage.State;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server;
+
+/// <summary>The dependencies that the agent supplies to its server.</summary>
+/// <param name="Config">The configuration at startup. Reloaded settings reach their consumers through <c>Reload</c> methods.</param>
+/// <param name="Wan">The WAN pool, or null if there is none.</param>
+/// <param name="MasterToken">Returns the agent master token; empty if unset.</param>
+/// <param name="ReplicationToken">Returns the token for replicating from the primary datacenter; empty if unset.</param>
+internal sealed record ServerDependencies(
+    AgentConfig Config, OwnPool Lan, IGossipPool? Wan, Func<string> MasterToken, ClusterIdentity Cluster, TlsContext Tls,
+    Func<string> ReplicationToken, TimerWheel Timers, TimeProvider Time, IMetrics Metrics, ILoggerFactory Loggers);
+
+/// <summary>The immutable context that a server's services and leader routines are built from. It is complete before any of them.</summary>
+internal sealed class ServerContext(
+    ServerDependencies agent, ServerRaft raft, ServerNetwork network, PrimaryRouting acl, ITokenResolver tokens) : IServerContext
+{
+    public ServerDependencies Agent => agent;
+
+    public ServerRaft Raft => raft;
+
+    public ServerNetwork Network => network;
+
+    public ServerReadiness Readiness { get; } = new();
+
+    /// <summary>The <c>agent.server</c> logger.</summary>
+    public ILogger Logger { get; } = agent.Loggers.CreateLogger("agent.server");
+
+    public StateStore Store { get; } = raft.Store;
+
+    public IConsensus Consensus { get; } = raft.Node;
+
+    public ServerOptions Options { get; } = new()
+    {
+        RpcHoldTimeout = agent.Config.Server.RpcHoldTimeout,
+        DefaultQueryTime = agent.Config.Server.DefaultQueryTime,
+        MaxQueryTime = agent.Config.Server.MaxQueryTime,
+        SessionTtlMin = agent.Config.Server.SessionTtlMin,
+        EnableKeyListPolicy = agent.Config.Acl.EnableKeyListPolicy,
+        AclTokenTtl = agent.Config.Acl.TokenTtl,
+    };
+
+    public TimeProvider Time => agent.Time;
+
+    public ITokenResolver Tokens => tokens;
+
+    public IMetrics Metrics => agent.Metrics;
+
+    public string Datacenter => agent.Config.Node.Datacenter;
+
+    public PrimaryRouting Acl => acl;
+
+    public IReadOnlyList<string> Datacenters => KnownDatacenters.Of(Datacenter, agent.Wan);
+
+    public string NodeName => agent.Config.Node.Name;
+
+    public bool ConsistentReadReady => Readiness.IsEstablished && !Readiness.IsRestoring;
+
+    public bool IsLeaving => Readiness.IsLeaving;
+
+    public string? FenceReason => raft.Fence.Reason;
+
+    public ILogger CreateLogger(string name) => agent.Loggers.CreateLogger(name);
+
+    public ValueTask<IReadOnlyList<string>> DatacentersByDistanceAsync() => network.Datacenters.ByDistanceAsync();
+
+    public ServerIdentity? FindServer(string raftId) => (network.Servers.ById(raftId) ?? FindDeparted(raftId)) is { } server
+        ? new ServerIdentity(server.Name, server.RaftVersion.ToString(CultureInfo.InvariantCulture)) : null;
+
+    /// <summary>
+    /// Finds a server among all LAN members, because a server that has left stays in the Raft configuration until the leader removes it.
+    /// </summary>
+    private ServerTags? FindDeparted(string raftId)
+    {
+        foreach (Member member in agent.Lan.Members)
+        {
+            if (ServerTags.TryRead(member, out ServerTags server) && server.Id == raftId) return server;
+        }
+
+        return null;
+    }
+}

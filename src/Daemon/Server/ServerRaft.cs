@@ -1,0 +1,56 @@
+using Consul.Fast.Consensus.Node;
+using Consul.Fast.Consensus.Transport;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Server.Admission;
+using Consul.Fast.Storage.State;
+using Consul.Fast.Storage.Watches;
+using Microsoft.Extensions.Logging;
+
+namespace Consul.Fast.Daemon.Server;
+
+/// <summary>A server's Raft node with its stores, state machine and transport.</summary>
+internal sealed record ServerRaft(
+    ServerStorage Storage, StateStore Store, ServerFence Fence, RaftPeerPolicy Peers, RaftTransport Transport, RaftNode Node)
+{
+    /// <summary>Creates the Raft node without starting it.</summary>
+    public static ServerRaft Create(ServerDependencies agent, ServerStorage storage, ServerNetwork network)
+    {
+        AgentConfig config = agent.Config;
+        if (storage.IsEmpty) ResetClusterId(agent.Cluster, config);
+        ILogger logger = agent.Loggers.CreateLogger("agent.server.raft");
+        var store = new StateStore(new WatchHub(agent.Timers), agent.Time, agent.Metrics, agent.Loggers.CreateLogger("agent.fsm"));
+        var fence = new ServerFence(agent.Cluster, config.Node.Name);
+        var node = new Deferred<RaftNode>();
+        var peers = new RaftPeerPolicy(agent.Cluster, fence, () => node.Value, network.Servers, network.Probe, agent.Time);
+        var transport = new RaftTransport(new()
+        {
+            Log = storage.Log,
+            Snapshots = storage.Snapshots,
+            Dialer = network.Tcp,
+            Datacenter = config.Node.Datacenter,
+            AddressOf = network.Servers.AddressOf,
+            Peers = peers,
+            Timers = agent.Timers,
+            Logger = logger,
+            Metrics = agent.Metrics,
+        });
+        node.Set(new RaftNode(
+            RaftSettings.From(config) with { Metrics = agent.Metrics }, storage.Log, storage.Snapshots, store, agent.Timers, agent.Time,
+            logger, transport));
+        return new ServerRaft(storage, store, fence, peers, transport, node.Value);
+    }
+
+    /// <summary>Returns whether Raft has any state, on disk or in memory.</summary>
+    public bool HasState() => Node.Status is not { LastLogIndex: 0, LastSnapshotIndex: 0 };
+
+    /// <summary>
+    /// Resets the cluster ID for an empty log. A server that bootstraps alone creates a new ID immediately, so that no peer ever sees it
+    /// without one.
+    /// </summary>
+    private static void ResetClusterId(ClusterIdentity cluster, AgentConfig config)
+    {
+        cluster.Forget();
+        if (RaftSettings.Bootstrap(config) is not null) cluster.Learn(ClusterId.Create());
+    }
+}

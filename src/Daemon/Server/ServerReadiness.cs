@@ -1,0 +1,33 @@
+namespace Consul.Fast.Daemon.Server;
+
+/// <summary>The flags that decide whether a server may serve RPCs. Each flag has one writer, and any thread may read it.</summary>
+internal sealed class ServerReadiness
+{
+    private volatile bool _isEstablished;
+    private volatile bool _isRestoring;
+    private volatile bool _isLeaving;
+
+    /// <summary>Whether this server has established leadership. Written by the leader loop.</summary>
+    public bool IsEstablished
+    {
+        get => _isEstablished;
+        set => _isEstablished = value;
+    }
+
+    /// <summary>
+    /// Whether a restored state has not yet been replicated to a quorum. It could still be lost with this leader, so it must not be read.
+    /// Written by the snapshot service.
+    /// </summary>
+    public bool IsRestoring
+    {
+        get => _isRestoring;
+        set => _isRestoring = value;
+    }
+
+    /// <summary>Whether this server has started to leave the cluster. Written by the server node.</summary>
+    public bool IsLeaving
+    {
+        get => _isLeaving;
+        set => _isLeaving = value;
+    }
+}
