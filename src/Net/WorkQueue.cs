@@ -1,14 +1,24 @@
+using System.Runtime.CompilerServices;
+
 namespace Consul.Fast.Net;
 
 /// <summary>
-/// Runs work in order of arrival on a dedicated thread, so that work which waits for the disk occupies no thread pool thread.
-/// The thread starts on demand and exits when idle, so a queue needs no disposal. Thread safe.
+/// Runs work in order of arrival on dedicated threads, so that work which waits for the disk or needs much CPU time occupies no thread pool
+/// thread. Threads start on demand and exit when idle, so a queue needs no disposal. Thread safe.
 /// </summary>
-/// <param name="name">The thread name.</param>
-public sealed class WorkQueue(string name)
+/// <param name="name">The name of the threads.</param>
+/// <param name="maxThreads">With the default of one thread, each item finishes before the next starts.</param>
+public sealed class WorkQueue(string name, int maxThreads = 1)
 {
+    [ThreadStatic]
+    private static WorkQueue? _current;
+
     private readonly Queue<Action> _waiting = new();
-    private bool _hasThread;
+    private int _threads;
+    private int _idleThreads;
+
+    /// <summary>Whether the calling thread belongs to this queue.</summary>
+    internal bool IsCurrent => _current == this;
 
     internal TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(20);
 
@@ -17,8 +27,12 @@ public sealed class WorkQueue(string name)
     {
         lock (_waiting)
         {
-            if (!_hasThread) new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
-            _hasThread = true;
+            if (_waiting.Count >= _idleThreads && _threads < maxThreads)
+            {
+                new Thread(Run) { IsBackground = true, Name = name }.UnsafeStart();
+                _threads++;
+            }
+
             _waiting.Enqueue(work);
             Monitor.Pulse(_waiting);
         }
@@ -51,20 +65,26 @@ public sealed class WorkQueue(string name)
 
     private void Run()
     {
+        _current = this;
         while (TryRunNext())
         {
         }
     }
 
+    /// <summary>Runs the next item. A separate method, so that an idle thread holds no reference to the last item.</summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
     private bool TryRunNext()
     {
         Action? work;
         lock (_waiting)
         {
-            if (_waiting.Count == 0) Monitor.Wait(_waiting, IdleTimeout);
-            if (!_waiting.TryDequeue(out work))
+            while (!_waiting.TryDequeue(out work))
             {
-                _hasThread = false;
+                _idleThreads++;
+                bool wasSignaled = Monitor.Wait(_waiting, IdleTimeout);
+                _idleThreads--;
+                if (wasSignaled || _waiting.Count > 0) continue;
+                _threads--;
                 return false;
             }
         }

@@ -9,14 +9,7 @@ namespace Consul.Fast.Net.Transport;
 /// <param name="name">The name of the threads.</param>
 public sealed class HeavyWorkQueue(string name, int maxThreads)
 {
-    private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(10);
-
-    [ThreadStatic]
-    private static HeavyWorkQueue? _current;
-
-    private readonly Queue<Action> _waiting = new();
-    private int _threads;
-    private int _idleThreads;
+    private readonly WorkQueue _threads = new(name, maxThreads) { IdleTimeout = TimeSpan.FromSeconds(10) };
 
     /// <summary>For decoding, encoding and compressing large payloads: work that is linear in their size.</summary>
     public static HeavyWorkQueue Payloads { get; } = new("heavy payloads", Math.Max(2, Environment.ProcessorCount * 3 / 4));
@@ -25,58 +18,13 @@ public sealed class HeavyWorkQueue(string name, int maxThreads)
     public static HeavyWorkQueue Filters { get; } = new("heavy filters", Math.Max(1, Environment.ProcessorCount / 2));
 
     /// <summary>Whether the calling thread belongs to this queue.</summary>
-    public bool IsCurrent => _current == this;
+    public bool IsCurrent => _threads.IsCurrent;
 
     /// <summary>Continues the caller on a thread of this queue until its next asynchronous wait. The caller must not block there.</summary>
     public Awaitable EnterAsync() => new(this, IsCurrent);
 
     /// <summary>Like <see cref="EnterAsync"/>, but a caller that is already on this queue lets the waiting work run first.</summary>
     public Awaitable YieldAsync() => new(this, isCompleted: false);
-
-    private void Enqueue(Action continuation)
-    {
-        lock (_waiting)
-        {
-            if (_waiting.Count >= _idleThreads && _threads < maxThreads)
-            {
-                new Thread(Run) { Name = name, IsBackground = true }.UnsafeStart();
-                _threads++;
-            }
-
-            _waiting.Enqueue(continuation);
-            Monitor.Pulse(_waiting);
-        }
-    }
-
-    private void Run()
-    {
-        _current = this;
-        while (RunNext())
-        {
-        }
-    }
-
-    /// <summary>Runs the next item. A separate method, so that an idle thread holds no reference to the last request.</summary>
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    private bool RunNext()
-    {
-        Action? continuation;
-        lock (_waiting)
-        {
-            while (!_waiting.TryDequeue(out continuation))
-            {
-                _idleThreads++;
-                bool wasSignaled = Monitor.Wait(_waiting, s_idleTimeout);
-                _idleThreads--;
-                if (wasSignaled || _waiting.Count > 0) continue;
-                _threads--;
-                return false;
-            }
-        }
-
-        continuation();
-        return true;
-    }
 
     public readonly struct Awaitable(HeavyWorkQueue queue, bool isCompleted) : ICriticalNotifyCompletion
     {
@@ -88,8 +36,8 @@ public sealed class HeavyWorkQueue(string name, int maxThreads)
         {
         }
 
-        public void OnCompleted(Action continuation) => queue.Enqueue(continuation);
+        public void OnCompleted(Action continuation) => queue._threads.Post(continuation);
 
-        public void UnsafeOnCompleted(Action continuation) => queue.Enqueue(continuation);
+        public void UnsafeOnCompleted(Action continuation) => queue._threads.Post(continuation);
     }
 }
