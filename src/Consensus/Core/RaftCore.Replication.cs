@@ -19,6 +19,9 @@ internal sealed partial class RaftCore
     private AppendRequest? _shared;
     private TimeSpan _leaseAt;
 
+    /// <summary>The end of the time that followers get to respond after this process was paused.</summary>
+    private TimeSpan _pauseGraceUntil;
+
     public void OnAppendResponse(TimeSpan now, string peerId, AppendRequest request, AppendResponse response)
     {
         if (Role != RaftRole.Leader || request.Term != Term || FindPeer(peerId) is not { } peer) return;
@@ -56,6 +59,15 @@ internal sealed partial class RaftCore
         peer.MatchIndex = Math.Max(peer.MatchIndex, request.LastLogIndex);
         peer.NextIndex = Math.Max(peer.NextIndex, request.LastLogIndex + 1);
         AdvanceCommit(now);
+    }
+
+    /// <summary>
+    /// Reports how long after <see cref="NextDeadline"/> a tick runs; call it before that tick. A leader that was paused, for example by
+    /// the GC, could send no heartbeats, so it lets its followers respond to new ones before it checks its lease strictly again.
+    /// </summary>
+    public void OnTickDelayed(TimeSpan now, TimeSpan delay)
+    {
+        if (delay > _settings.Timings.Heartbeat / 10) _pauseGraceUntil = now + (_settings.Timings.LeaderLease / 2);
     }
 
     /// <summary>Handles a request that got no reply.</summary>
@@ -175,13 +187,15 @@ internal sealed partial class RaftCore
 
     private void CheckLease(TimeSpan now)
     {
+        // No follower votes for another server within a heartbeat timeout of its last contact, so the grace cannot yield two leaders.
+        TimeSpan limit = now < _pauseGraceUntil ? _settings.Timings.Heartbeat : _settings.Timings.LeaderLease;
         int voters = ConfigurationRules.CountVoters(Latest.Configuration);
         int contacted = IsVoter(_settings.ServerId) ? 1 : 0;
         TimeSpan oldest = TimeSpan.Zero;
         foreach (Peer peer in _peers)
         {
             TimeSpan age = now - peer.LastContact;
-            if (!peer.IsVoter || age > _settings.Timings.LeaderLease) continue;
+            if (!peer.IsVoter || age > limit) continue;
             contacted++;
             if (age > oldest) oldest = age;
         }

@@ -31,10 +31,13 @@ internal sealed class DeadlineTimer : IDisposable
     }
 
     /// <summary>Called by the loop when it processes the item.</summary>
-    public void Processed()
+    /// <returns>How long ago the deadline passed.</returns>
+    public TimeSpan Processed(TimeSpan now)
     {
+        TimeSpan delay = now - (_armed ?? now);
         _armed = null;
         Volatile.Write(ref _posted, 0);
+        return delay;
     }
 
     public void Dispose() => _timer.Dispose();

@@ -80,9 +80,7 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
                 OnWriteSettled(write);
                 break;
             case DeadlineItem:
-                _timer.Processed();
-                _core.OnTick(_clock());
-                _parts.Metrics.SampleContacts(_core, _clock());
+                Tick();
                 break;
             case VerifyItem verify:
                 _unverified.Add(verify);
@@ -161,6 +159,14 @@ internal sealed partial class RaftLoop : SerialLoop, IRaftInbox, IDisposable
     {
         Log.LoopFailed(_parts.Logger, exception);
         Shutdown();
+    }
+
+    private void Tick()
+    {
+        TimeSpan now = _clock();
+        _core.OnTickDelayed(now, _timer.Processed(now));
+        _core.OnTick(now);
+        _parts.Metrics.SampleContacts(_core, now);
     }
 
     private void CarryOut()

@@ -122,6 +122,35 @@ public class LeaderTests
         Assert.Equal((RaftRole.Follower, 2ul), (bed.Core.Role, bed.Core.Term));
     }
 
+    [Theory]
+    [InlineData(800, true, RaftRole.Leader)]
+    [InlineData(600, false, RaftRole.Follower)]
+    public void A_paused_leader_keeps_its_lease_only_if_a_quorum_responds_afterwards(int pauseMs, bool responds, RaftRole expected)
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Elapse(TimeSpan.Zero);
+        bed.Accept("b");
+
+        bed.Pause(TimeSpan.FromMilliseconds(pauseMs));
+        Assert.Equal(RaftRole.Leader, bed.Core.Role);
+        if (responds) bed.Accept("b");
+        bed.Elapse(TimeSpan.FromMilliseconds(270));
+
+        Assert.Equal(expected, bed.Core.Role);
+    }
+
+    [Fact]
+    public void A_leader_steps_down_after_a_pause_in_which_another_may_have_been_elected()
+    {
+        CoreBed bed = CoreBed.Leader();
+        bed.Elapse(TimeSpan.Zero);
+        bed.Accept("b");
+
+        bed.Pause(CoreBed.Timings.Heartbeat + TimeSpan.FromMilliseconds(1));
+
+        Assert.Equal(RaftRole.Follower, bed.Core.Role);
+    }
+
     [Fact]
     public void Contact_with_a_quorum_keeps_the_lease()
     {

@@ -107,6 +107,17 @@ internal sealed class CoreBed
         Now = until;
     }
 
+    /// <summary>Advances the time without running the core, then runs the overdue tick.</summary>
+    public void Pause(TimeSpan time)
+    {
+        Now += time;
+        Step(static (core, now) =>
+        {
+            core.OnTickDelayed(now, now - core.NextDeadline!.Value);
+            core.OnTick(now);
+        });
+    }
+
     /// <summary>Advances the time until the core starts a pre-vote, then grants it from all other voters.</summary>
     public void Stand()
     {
