@@ -1,5 +1,6 @@
 using System.IO.Pipes;
 using Consul.Fast.Daemon.Outbound;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Daemon.Checks;
@@ -74,14 +75,9 @@ internal sealed class ChildProcess : IDisposable
     public async Task<ProcessEnd> EndAsync()
     {
         // The pipe closes shortly before the process can be reaped, or much earlier if the process closed it explicitly.
-        var wait = TimeSpan.FromMilliseconds(1);
+        var backoff = new Backoff(TimeSpan.FromMilliseconds(1), ReapRetryMax);
         ProcessEnd end;
-        while (!_process.TryReap(out end))
-        {
-            await Task.Delay(wait).ConfigureAwait(false);
-            wait = TimeSpan.FromTicks(Math.Min(wait.Ticks * 2, ReapRetryMax.Ticks));
-        }
-
+        while (!_process.TryReap(out end)) await Task.Delay(backoff.Next()).ConfigureAwait(false);
         return end;
     }
 

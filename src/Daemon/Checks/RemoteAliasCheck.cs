@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Checks;
@@ -18,7 +19,8 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
     private readonly CancellationTokenSource _stop = new();
     private bool _stopped;
 
-    public void Start() => _ = RunAsync(_stop.Token);
+    public void Start() =>
+        _ = BackgroundTask.SuperviseAsync("alias check", RunAsync, environment.Wheel.Time, environment.Logger, _stop.Token);
 
     public void Stop()
     {
@@ -31,30 +33,23 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
     {
         var request = new NodeSpecificRequest { Node = type.AliasNode, AllowStale = true, MaxQueryTime = Wait, Cancellation = stop };
         int failures = 0;
-        try
+        while (!stop.IsCancellationRequested)
         {
-            while (!stop.IsCancellationRequested)
+            request.Token = token();
+            RpcResult<IReadOnlyList<HealthCheck>> answer = await environment.Services
+                .CallAsync(HealthMethods.NodeChecks, request).ConfigureAwait(false);
+            if (stop.IsCancellationRequested) return;
+            if (answer.Error is { } error)
             {
-                request.Token = token();
-                RpcResult<IReadOnlyList<HealthCheck>> answer = await environment.Services
-                    .CallAsync(HealthMethods.NodeChecks, request).ConfigureAwait(false);
-                if (stop.IsCancellationRequested) return;
-                if (answer.Error is { } error)
-                {
-                    request.MinQueryIndex = 0;
-                    await ReportFailureAsync(error, ++failures, stop).ConfigureAwait(false);
-                    continue;
-                }
-
-                failures = 0;
-                // Never use 0, which would not block. If the index moved backwards, as after a snapshot restore, reset it to 1.
-                request.MinQueryIndex = answer.Meta.Index < request.MinQueryIndex ? 1 : Math.Max(answer.Meta.Index, 1);
-                await EvaluateAsync(answer.Value, stop).ConfigureAwait(false);
+                request.MinQueryIndex = 0;
+                await ReportFailureAsync(error, ++failures, stop).ConfigureAwait(false);
+                continue;
             }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // Stopped while waiting.
+
+            failures = 0;
+            // Never use 0, which would not block. If the index moved backwards, as after a snapshot restore, reset it to 1.
+            request.MinQueryIndex = answer.Meta.Index < request.MinQueryIndex ? 1 : Math.Max(answer.Meta.Index, 1);
+            await EvaluateAsync(answer.Value, stop).ConfigureAwait(false);
         }
     }
 
@@ -80,9 +75,7 @@ internal sealed class RemoteAliasCheck(CheckEnvironment environment, CheckType t
         environment.Logger.AliasQueryFailed(type.CheckId, error);
         // A single failure may be a leader change; only the second one makes the check critical.
         if (failures > 1) Publish(CheckStatus.Critical, $"Failure checking aliased node or service: {error}");
-        var wait = TimeSpan.FromSeconds(1);
-        if (failures > FailuresBeforeBackOff) wait = TimeSpan.FromSeconds(1L << Math.Min(failures - FailuresBeforeBackOff, 6));
-        if (wait > BackOffMax) wait = BackOffMax;
+        TimeSpan wait = Backoff.ForRetry(failures - FailuresBeforeBackOff + 1, TimeSpan.FromSeconds(1), BackOffMax);
         await Task.Delay(wait, environment.Wheel.Time, stop).ConfigureAwait(false);
     }
 

@@ -130,7 +130,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         IReadOnlyList<WatchDefinition> watches = AgentWatches.Read(_config);
         if (_certificate is not null) await _certificate.EnrollAsync(cancellation);
         await _pools.StartAsync(_server?.Listen() ?? 0);
-        _poolMetrics.Watch(_pools.Lan, _pools.Wan);
+        _poolMetrics.Watch(_pools.Lan, _pools.Wan, _logger);
         if (_server is not null) await _server.StartAsync();
         _client?.Start();
         if (await _local.Agent.Changes.RunAsync(_local.Load) is { } fault) throw new ConfigException(fault);

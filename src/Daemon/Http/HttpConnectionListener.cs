@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Consul.Fast.Daemon.Http.Direct;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Transport;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
@@ -48,7 +49,8 @@ internal sealed class HttpConnectionListener : IConnectionListener
     /// <summary>Returns the next connection, or null if the listener is closed.</summary>
     public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
     {
-        for (TimeSpan pause = PauseMin; !_stop.IsCancellationRequested;)
+        var backoff = new Backoff(PauseMin, PauseMax);
+        while (!_stop.IsCancellationRequested)
         {
             await OpenFiles.OfProcess.WaitForRoomAsync(ConnectionUse.Client, _logger, _stop.Token);
             try
@@ -70,8 +72,7 @@ internal sealed class HttpConnectionListener : IConnectionListener
             {
                 // A system resource is exhausted. Back off, because retrying immediately would only spin.
                 if (_failures.Begins()) HttpLog.AcceptFailed(_logger, EndPoint, exception.Message);
-                await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
+                await Task.Delay(backoff.Next(), _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
 

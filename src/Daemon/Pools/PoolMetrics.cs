@@ -1,6 +1,8 @@
 using System.Globalization;
 using Consul.Fast.Gossip.Node;
 using Consul.Fast.Net.Metrics;
+using Consul.Fast.Net.Tasks;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Pools;
 
@@ -26,7 +28,10 @@ internal sealed class PoolMetrics(IMetrics metrics)
     public void OnUserEvent(UserPoolEvent fired) => metrics.IncrCounter("serf.events");
 
     /// <summary>Polls the pools' statistics until the pools stop.</summary>
-    public async void Watch(IGossipPool lan, IGossipPool? wan)
+    public void Watch(IGossipPool lan, IGossipPool? wan, ILogger logger) =>
+        _ = BackgroundTask.SuperviseAsync("gossip metrics", _ => PollAsync(lan, wan), TimeProvider.System, logger, CancellationToken.None);
+
+    private async Task PollAsync(IGossipPool lan, IGossipPool? wan)
     {
         (long Sent, long Received) before = default;
         try

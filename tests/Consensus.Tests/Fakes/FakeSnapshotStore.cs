@@ -31,7 +31,7 @@ internal sealed class FakeSnapshotStore : ISnapshotStore
     public Stream Open(SnapshotMeta snapshot)
     {
         if (Damaged.Contains(snapshot.Id)) throw new InvalidDataException($"{snapshot.Id}: bad block at 0");
-        lock (_lock) return new MemoryStream(_kept.Single(k => k.Meta.Id == snapshot.Id).State, writable: false);
+        lock (_lock) return new MemoryStream(_kept.Last(k => k.Meta.Id == snapshot.Id).State, writable: false);
     }
 
     public void Remove(SnapshotMeta snapshot)

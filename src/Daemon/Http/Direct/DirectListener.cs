@@ -1,6 +1,8 @@
 using System.Net;
 using System.Threading.Channels;
+using Consul.Fast.Net.Tasks;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Http.Direct;
 
@@ -12,10 +14,12 @@ internal sealed class DirectListener : IConnectionListener
     private readonly IConnectionListener _sockets;
     private readonly Task _accepting;
 
-    public DirectListener(IConnectionListener sockets, DirectServer server)
+    public DirectListener(IConnectionListener sockets, DirectServer server, ILogger logger)
     {
         _sockets = sockets;
-        _accepting = AcceptAllAsync(server);
+        // The loop ends when the listener is unbound.
+        _accepting = BackgroundTask.SuperviseAsync(
+            "HTTP listener", _ => AcceptAllAsync(server), TimeProvider.System, logger, CancellationToken.None);
     }
 
     public EndPoint EndPoint => _sockets.EndPoint;

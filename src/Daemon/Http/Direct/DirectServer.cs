@@ -28,7 +28,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
         IConnectionListener sockets = await new HttpListenerFactory(logger).BindAsync(endpoint, cancellationToken);
         if (endpoint is HttpsEndPoint) return sockets;
         if (_pollers.Length == 0) _pollers = [.. Enumerable.Range(0, PollerCount).Select(static _ => new SocketPoller("http"))];
-        return new DirectListener(sockets, this);
+        return new DirectListener(sockets, this, logger);
     }
 
     /// <summary>Serves fast-path requests, then hands the connection over to Kestrel or closes it.</summary>

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Net.Tasks;
 using Consul.Fast.Net.Tls;
 using Microsoft.Extensions.Logging;
 
@@ -77,7 +78,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
 
     private async Task FollowAsync(string path, Func<JsonElement, string> take, CancellationToken cancellation)
     {
-        TimeSpan pause = TimeSpan.FromSeconds(1);
+        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_pauseMax);
         ulong index = 0;
         while (!cancellation.IsCancellationRequested)
         {
@@ -89,7 +90,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
                 {
                     if (reply.Index != index) ProxyLog.Identity(logger, taken);
                     index = reply.Index;
-                    pause = TimeSpan.FromSeconds(1);
+                    backoff.Reset();
                     if (_certificate is not null && _roots is not null) _ready.TrySetResult();
                     continue;
                 }
@@ -105,8 +106,7 @@ internal sealed class MeshIdentity(ConsulClient client, string service, ILogger 
 
             ProxyLog.NotFollowed(logger, path, error);
             index = 0;
-            await Task.Delay(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            pause = pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
+            await Task.Delay(backoff.Next(), cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 }

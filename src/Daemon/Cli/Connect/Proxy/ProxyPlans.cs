@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using Consul.Fast.Daemon.Cli.Client;
+using Consul.Fast.Net.Tasks;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Cli.Connect.Proxy;
@@ -21,7 +22,7 @@ internal static class ProxyPlans
     public static async IAsyncEnumerable<ProxyPlan> OfAgent(
         ConsulClient client, string proxyId, ILogger logger, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        TimeSpan pause = TimeSpan.FromSeconds(1);
+        var backoff = new Backoff(TimeSpan.FromSeconds(1), s_pauseMax);
         string hash = "";
         string path = $"/v1/agent/service/{QueryText.EscapePath(proxyId)}";
         while (true)
@@ -31,7 +32,7 @@ internal static class ProxyPlans
             {
                 if (reply.ContentHash == hash) continue;
                 hash = reply.ContentHash;
-                pause = TimeSpan.FromSeconds(1);
+                backoff.Reset();
                 if (read.Plan is { } plan) yield return plan;
                 else ProxyLog.NoProxy(logger, proxyId);
                 continue;
@@ -39,8 +40,7 @@ internal static class ProxyPlans
 
             ProxyLog.NotFollowed(logger, path, error);
             hash = "";
-            await Task.Delay(pause, cancellation);
-            pause = pause * 2 < s_pauseMax ? pause * 2 : s_pauseMax;
+            await Task.Delay(backoff.Next(), cancellation);
         }
     }
 
