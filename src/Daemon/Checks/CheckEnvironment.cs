@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Outbound;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Timers;
@@ -46,7 +47,7 @@ internal sealed class CheckEnvironment : IDisposable
     public CheckTls Tls { get; init; } = new(TlsContext.None);
 
     /// <summary>Maximum check output in bytes, unless the check sets a lower limit.</summary>
-    public int OutputMaxSize { get; init; } = 4096;
+    public int OutputMaxSize { get; init; } = KeyDefaults.Int("check_output_max_size");
 
     /// <summary>Shortest time between two runs; shorter intervals are raised to it.</summary>
     public TimeSpan MinInterval { get; init; } = TimeSpan.FromSeconds(1);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Consul.Fast.Daemon.Acl;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging;
@@ -23,7 +24,7 @@ internal sealed class RemoteTokenResolver(
     /// <summary>Limits the retries for a token that changes while its policies are being fetched.</summary>
     private const int RoundsMax = 5;
 
-    private static readonly TimeSpan RoleTtlUsual = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan RoleTtlUsual = KeyDefaults.Duration("acl.role_ttl");
 
     /// <summary>How long ACLs are assumed to be disabled after a server reported that they are.</summary>
     private static readonly TimeSpan OffTime = TimeSpan.FromSeconds(120);

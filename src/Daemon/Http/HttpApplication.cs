@@ -138,7 +138,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
     private static bool IsAdmitted(HttpExchange exchange, Route route)
     {
         HttpOptions options = exchange.Options;
-        foreach (string prefix in options.BlockEndpoints)
+        foreach (string prefix in options.Http.BlockEndpoints)
         {
             if (!exchange.PathStartsWith(prefix)) continue;
             exchange.Text(StatusCodes.Status403Forbidden, "Endpoint is blocked by agent configuration");
@@ -154,7 +154,8 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             return false;
         }
 
-        if (options.AllowWriteFrom.Count == 0 || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsOptions(method))
+        if (options.Http.AllowWriteFrom.Count == 0
+            || HttpMethods.IsGet(method) || HttpMethods.IsHead(method) || HttpMethods.IsOptions(method))
             return true;
         if (exchange.RemoteAddress is not { } address)
         {
@@ -162,7 +163,7 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
             return false;
         }
 
-        foreach (System.Net.IPNetwork network in options.AllowWriteFrom)
+        foreach (System.Net.IPNetwork network in options.Http.AllowWriteFrom)
         {
             if (network.Contains(address)) return true;
         }
@@ -178,13 +179,13 @@ internal sealed class HttpApplication(RouteTable routes, HttpOptions options, IL
         HttpOptions options = exchange.Options;
         IHeaderDictionary headers = exchange.Headers;
         headers.Vary = "Accept-Encoding";
-        if (options.TranslateWanAddresses) headers["X-Consul-Translate-Addresses"] = "true";
-        headers["X-Consul-Default-Acl-Policy"] = options.DefaultAclPolicy;
+        if (options.Node.TranslateWanAddresses) headers["X-Consul-Translate-Addresses"] = "true";
+        headers["X-Consul-Default-Acl-Policy"] = options.Acl.AppliedPolicy;
     }
 
     private static void SetConfiguredHeaders(HttpExchange exchange)
     {
-        IReadOnlyList<KeyValuePair<string, string>> configured = exchange.Options.ResponseHeaders;
+        IReadOnlyList<KeyValuePair<string, string>> configured = exchange.Options.Http.ResponseHeaders;
         for (int i = 0; i < configured.Count; i++) exchange.Headers[configured[i].Key] = configured[i].Value;
     }
 

@@ -42,7 +42,7 @@ internal sealed partial class HttpExchange
     public bool TryParseQueryOptions(QueryRequest request)
     {
         if (RejectsPartitionOrPeer()) return false;
-        if (_query.Count == 0 && _options.DiscoveryMaxStale == TimeSpan.Zero && RequestHeaders.CacheControl.Count == 0)
+        if (_query.Count == 0 && _options.Http.DiscoveryMaxStale == TimeSpan.Zero && RequestHeaders.CacheControl.Count == 0)
         {
             request.Token = Token();
             return true;
@@ -58,7 +58,7 @@ internal sealed partial class HttpExchange
         bool explicitMode = _query.Has("leader");
         if (_query.Has("stale")) request.AllowStale = explicitMode = true;
         if (_query.Has("consistent")) request.RequireConsistent = explicitMode = true;
-        if (_options.UseCache && _query.Has("cached")) request.UseCache = explicitMode = true;
+        if (_options.Http.UseCache && _query.Has("cached")) request.UseCache = explicitMode = true;
         if (_query.Get("max_stale") is { Length: > 0 } maxStale)
         {
             if (!GoDuration.TryParse(maxStale, out long nanoseconds, out _))
@@ -71,10 +71,10 @@ internal sealed partial class HttpExchange
             if (nanoseconds > 0) request.AllowStale = explicitMode = true;
         }
 
-        if (!explicitMode && _options.DiscoveryMaxStale > TimeSpan.Zero
+        if (!explicitMode && _options.Http.DiscoveryMaxStale > TimeSpan.Zero
             && (PathStartsWith("/v1/catalog") || PathStartsWith("/v1/health")))
         {
-            request.MaxStale = _options.DiscoveryMaxStale;
+            request.MaxStale = _options.Http.DiscoveryMaxStale;
             request.AllowStale = true;
         }
 

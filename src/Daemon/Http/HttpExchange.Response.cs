@@ -59,7 +59,7 @@ internal sealed partial class HttpExchange
     internal bool TakesItsTime => _isStream || (_query.Count > 0 && _query.Has("index"));
 
     /// <summary>Whether JSON output is indented.</summary>
-    public bool IsPretty => _options.PrettyAlways || (_query.Count > 0 && _query.Has("pretty"));
+    public bool IsPretty => _options.Node.DevMode || (_query.Count > 0 && _query.Has("pretty"));
 
     public void SetHeader(string name, string value) => Headers[name] = HeaderText.Clean(value);
 

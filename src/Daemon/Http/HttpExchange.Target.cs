@@ -86,7 +86,7 @@ internal sealed partial class HttpExchange
             return false;
         }
 
-        if (!_options.DisableUnprintableFilter && UrlPath.HasUnprintable(bytes.AsSpan(0, length)))
+        if (!_options.Http.DisableUnprintableCharFilter && UrlPath.HasUnprintable(bytes.AsSpan(0, length)))
         {
             Empty(StatusCodes.Status400BadRequest);
             return false;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Net.Tls;
@@ -18,7 +19,7 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>The number of bytes by which request headers may exceed the configured limit.</summary>
     private const int HeaderSlop = 4096;
 
-    private const int DefaultHeaderBytes = 1024 * 1024;
+    private static readonly int DefaultHeaderBytes = KeyDefaults.Int("http_config.max_header_bytes");
 
     /// <summary>Kestrel copies all earlier values of a header for each repetition, on the connection thread.</summary>
     public const int MaxHeaderCount = 2048;
@@ -56,16 +57,16 @@ internal sealed class HttpServer : IAsyncDisposable
         _options = options;
         _logger = logger;
         _application = new HttpApplication(routes, options, logger, meter);
-        _limiter = new HttpConnectionLimiter(options.MaxConnectionsPerClient);
+        _limiter = new HttpConnectionLimiter(options.Limits.HttpMaxConnectionsPerClient);
         _tls = tls ?? TlsContext.None;
-        _handshakes = new HttpsHandshakes(_tls, options.HandshakeTimeout, logger);
+        _handshakes = new HttpsHandshakes(_tls, options.Limits.HttpsHandshakeTimeout, logger);
         _direct = new DirectServer(_application, _limiter, HeadMax, logger);
     }
 
     /// <summary>The bound endpoints, with the actual ports where port 0 was requested. Empty before startup.</summary>
     public IReadOnlyList<EndPoint> EndPoints { get; private set; } = [];
 
-    private int HeadMax => (_options.MaxHeaderBytes > 0 ? _options.MaxHeaderBytes : DefaultHeaderBytes) + HeaderSlop;
+    private int HeadMax => (_options.Http.MaxHeaderBytes > 0 ? _options.Http.MaxHeaderBytes : DefaultHeaderBytes) + HeaderSlop;
 
     /// <summary>
     /// Makes socket operations complete inline on the polling thread instead of on the thread pool. Must be called before the process
@@ -118,7 +119,7 @@ internal sealed class HttpServer : IAsyncDisposable
     /// <summary>Applies the reloadable settings. Listeners and header limits do not change.</summary>
     public void Reload(HttpOptions options)
     {
-        _limiter.Limit = options.MaxConnectionsPerClient;
+        _limiter.Limit = options.Limits.HttpMaxConnectionsPerClient;
         _application.Options = options;
     }
 

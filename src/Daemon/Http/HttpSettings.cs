@@ -17,26 +17,15 @@ internal static class HttpSettings
                 IsEncrypted = address.EndPoint is not null,
             }),
         ],
-        HandshakeTimeout = config.Limits.HttpsHandshakeTimeout,
-        MaxHeaderBytes = config.Http.MaxHeaderBytes,
-        MaxConnectionsPerClient = config.Limits.HttpMaxConnectionsPerClient,
-        ResponseHeaders = [.. config.Http.ResponseHeaders.Where(static header => HeaderText.IsName(header.Key))
-            .Select(static header => KeyValuePair.Create(header.Key, HeaderText.Clean(header.Value)))],
-        BlockEndpoints = config.Http.BlockEndpoints,
-        AllowWriteFrom = config.Http.AllowWriteFrom,
-        DisableUnprintableFilter = config.Http.DisableUnprintableCharFilter,
-        UseCache = config.Http.UseCache,
-        DiscoveryMaxStale = config.Http.DiscoveryMaxStale,
-        PrettyAlways = config.Node.DevMode,
-        TranslateWanAddresses = config.Node.TranslateWanAddresses,
-        DefaultAclPolicy = config.Acl.AppliedPolicy,
-        Datacenter = config.Node.Datacenter,
-        NodeName = config.Node.Name,
-        KvMaxValueSize = config.Limits.KvMaxValueSize,
-        TxnMaxRequestLength = config.Limits.TxnMaxRequestLength,
-        UiPath = config.Ui.IsServed ? config.Ui.ContentPath : null,
-        UiDashboards = config.Ui.DashboardUrlTemplates,
-        UiMetrics = config.Ui.Metrics,
+        Http = config.Http with
+        {
+            ResponseHeaders = [.. config.Http.ResponseHeaders.Where(static header => HeaderText.IsName(header.Key))
+                .Select(static header => KeyValuePair.Create(header.Key, HeaderText.Clean(header.Value)))],
+        },
+        Node = config.Node,
+        Limits = config.Limits,
+        Acl = config.Acl,
+        Ui = config.Ui,
     };
 
     private static HttpListenAddress Listener(ListenAddress address, UnixSocketConfig sockets) => address.UnixPath is { } path

@@ -139,8 +139,8 @@ internal sealed class BlockingQuery(IServerContext server, LeaderGate gate)
 
     private TimeSpan WaitLimit(QueryRequest request)
     {
-        TimeSpan limit = request.MaxQueryTime > TimeSpan.Zero ? request.MaxQueryTime : server.Options.DefaultQueryTime;
-        if (limit > server.Options.MaxQueryTime) limit = server.Options.MaxQueryTime;
+        TimeSpan limit = request.MaxQueryTime > TimeSpan.Zero ? request.MaxQueryTime : server.Config.Server.DefaultQueryTime;
+        if (limit > server.Config.Server.MaxQueryTime) limit = server.Config.Server.MaxQueryTime;
         return limit + (limit / JitterFraction * Random.Shared.NextDouble());
     }
 }

@@ -1,5 +1,6 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Daemon.Acl;
+using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Net.Metrics;
 using Consul.Fast.Storage.State;
@@ -13,7 +14,8 @@ internal interface IServerContext
 
     IConsensus Consensus { get; }
 
-    ServerOptions Options { get; }
+    /// <summary>The configuration at startup. Reloads do not change it.</summary>
+    AgentConfig Config { get; }
 
     TimeProvider Time { get; }
 
@@ -52,25 +54,3 @@ internal interface IServerContext
 /// <param name="Node">The server's node name.</param>
 /// <param name="RaftProtocol">The Raft protocol version that the server advertises.</param>
 internal sealed record ServerIdentity(string Node, string RaftProtocol);
-
-/// <summary>Options for the RPC services.</summary>
-internal sealed record ServerOptions
-{
-    /// <summary>How long an RPC waits for a leader to be elected.</summary>
-    public TimeSpan RpcHoldTimeout { get; init; } = TimeSpan.FromSeconds(7);
-
-    /// <summary>The wait time of a blocking query that does not specify one.</summary>
-    public TimeSpan DefaultQueryTime { get; init; } = TimeSpan.FromSeconds(300);
-
-    /// <summary>The maximum wait time of a blocking query.</summary>
-    public TimeSpan MaxQueryTime { get; init; } = TimeSpan.FromSeconds(600);
-
-    /// <summary>Whether listing keys requires the <c>list</c> permission.</summary>
-    public bool EnableKeyListPolicy { get; init; }
-
-    /// <summary>How long legacy ACL clients may cache a token's policy.</summary>
-    public TimeSpan AclTokenTtl { get; init; } = TimeSpan.FromSeconds(30);
-
-    /// <summary>The minimum session TTL.</summary>
-    public TimeSpan SessionTtlMin { get; init; } = TimeSpan.FromSeconds(10);
-}

@@ -58,7 +58,7 @@ internal sealed class LeaderGate(IServerContext server)
     public async ValueTask<string?> AwaitStaleAsync(CancellationToken cancellation)
     {
         if (server.FenceReason is { } fenced) return fenced;
-        var held = new HoldTimer(server.Options.RpcHoldTimeout, server.Time);
+        var held = new HoldTimer(server.Config.Server.RpcHoldTimeout, server.Time);
         while (!CanServeStale)
         {
             if (server.IsLeaving || cancellation.IsCancellationRequested || held.IsOver) return RpcErrors.NoLeader;
@@ -82,7 +82,7 @@ internal sealed class LeaderGate(IServerContext server)
 
     private async ValueTask<string?> AwaitCurrentAsync(CancellationToken cancellation)
     {
-        var held = new HoldTimer(server.Options.RpcHoldTimeout, server.Time);
+        var held = new HoldTimer(server.Config.Server.RpcHoldTimeout, server.Time);
         while (!IsCurrent)
         {
             if (server.IsLeaving || cancellation.IsCancellationRequested || held.IsOver) return RpcErrors.NotReady;

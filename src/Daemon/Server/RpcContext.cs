@@ -12,7 +12,7 @@ internal sealed record RpcContext(
         var gate = new LeaderGate(server);
         var commands = new CommandProposer(server.Consensus, new UnchangedWrites(server, gate));
         var others = new DatacenterCaller(
-            server.Network.Datacenters, server.Network.Pool, server.Options.RpcHoldTimeout, IsLocalToken, server.Time,
+            server.Network.Datacenters, server.Network.Pool, server.Config.Server.RpcHoldTimeout, IsLocalToken, server.Time,
             server.CreateLogger("agent.server.rpc"));
         return new RpcContext(server, gate, new BlockingQuery(server, gate), commands, others);
 

@@ -42,15 +42,7 @@ internal sealed class ServerContext(
 
     public IConsensus Consensus { get; } = raft.Node;
 
-    public ServerOptions Options { get; } = new()
-    {
-        RpcHoldTimeout = agent.Config.Server.RpcHoldTimeout,
-        DefaultQueryTime = agent.Config.Server.DefaultQueryTime,
-        MaxQueryTime = agent.Config.Server.MaxQueryTime,
-        SessionTtlMin = agent.Config.Server.SessionTtlMin,
-        EnableKeyListPolicy = agent.Config.Acl.EnableKeyListPolicy,
-        AclTokenTtl = agent.Config.Acl.TokenTtl,
-    };
+    public AgentConfig Config => agent.Config;
 
     public TimeProvider Time => agent.Time;
 

@@ -21,7 +21,7 @@ public sealed class AclFixture : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Server = await TestServer.StartAsync(
-            new HttpOptions { DefaultAclPolicy = "deny" },
+            new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } },
             time: new FakeTimeProvider(new DateTimeOffset(2026, 12, 18, 15, 0, 0, TimeSpan.Zero)),
             acl: _acl);
         var duty = new AclLeaderRoutine(Server.AclContext!, Master, NullLogger.Instance);

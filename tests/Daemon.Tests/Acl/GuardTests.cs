@@ -7,7 +7,6 @@ using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
-using Consul.Fast.Daemon.Server;
 using Consul.Fast.Daemon.Tests.Server;
 using Consul.Fast.Storage.Records;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -117,7 +116,7 @@ public sealed class GuardTests(ITestOutputHelper output)
     [Fact]
     public async Task Key_list_policy_requires_the_list_permission()
     {
-        await using GuardedAgent agent = await GuardedAgent.StartAsync(options: new ServerOptions { EnableKeyListPolicy = true });
+        await using GuardedAgent agent = await GuardedAgent.StartAsync(new() { Enabled = true, DefaultPolicy = "deny", EnableKeyListPolicy = true });
         await agent.ManageAsync("PUT", "/v1/kv/foo/a", "v");
         string lists = await agent.SecretAsync(Grant.Rules("key=foo/*:list"));
         string reads = await agent.SecretAsync(Grant.Rules("key=foo/*:read"));

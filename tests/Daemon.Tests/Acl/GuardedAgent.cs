@@ -40,17 +40,17 @@ internal sealed class GuardedAgent : IAsyncDisposable
     /// <summary>The secret ID of a management token.</summary>
     public string Manager { get; private set; } = "";
 
-    public static async Task<GuardedAgent> StartAsync(AclConfig? acl = null, ServerOptions? options = null)
+    public static async Task<GuardedAgent> StartAsync(AclConfig? acl = null)
     {
         acl ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
-        TestServer server = await TestServer.StartAsync(name: Node, access: acl, options: options);
+        TestServer server = await TestServer.StartAsync(name: Node, access: acl);
         var connect = new ConnectContext(server, server.Commands, server.OtherDatacenters, new ConnectOptions());
         new ConnectCaService(connect, server.Queries, new CertificateAuthority(connect, NullLogger.Instance)).AddTo(server.Local);
         server.Local.Serve(OperatorMethods.Servers, static _ => new ValueTask<RpcResult<IReadOnlyList<ServerCondition>>>(
             RpcResult<IReadOnlyList<ServerCondition>>.Ok([new ServerCondition { Node = Node }])));
         AgentApi api = await AgentApi.StartAsync(config => config with { Node = config.Node with { Name = Node }, Acl = acl });
         var agent = new GuardedAgent(server, api);
-        agent._http = await HttpTestServer.StartAsync(agent.Map, new HttpOptions { NodeName = Node, Datacenter = "dc1" });
+        agent._http = await HttpTestServer.StartAsync(agent.Map, new HttpOptions { Node = new() { Name = Node, Datacenter = "dc1" } });
         agent.Manager = await agent.SecretAsync(AclPolicy.GlobalManagementRules);
         return agent;
     }

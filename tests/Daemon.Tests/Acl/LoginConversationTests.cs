@@ -35,7 +35,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     {
         _nobody.Bind(new IPEndPoint(IPAddress.Loopback, 0));
         _provider = await Provider.StartAsync(_accounts.Map);
-        _server = await TestServer.StartAsync(new HttpOptions { DefaultAclPolicy = "deny" }, time: _clock, acl: _acl);
+        _server = await TestServer.StartAsync(new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } }, time: _clock, acl: _acl);
     }
 
     public async Task DisposeAsync()

@@ -24,7 +24,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _acl = new TestAcl { DataDirectory = _directory };
-        _server = await TestServer.StartAsync(new HttpOptions { DefaultAclPolicy = "deny" }, time: _clock, acl: _acl);
+        _server = await TestServer.StartAsync(new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } }, time: _clock, acl: _acl);
     }
 
     public async Task DisposeAsync()

@@ -48,7 +48,7 @@ public sealed partial class RecordedCacheTests : IAsyncLifetime, IDisposable
             new CatalogEndpoint(_servers.Services, _cache, memory).Map(routes);
             new HealthEndpoint(_servers.Services, _cache, _views, memory).Map(routes);
         },
-        new HttpOptions { DefaultAclPolicy = "deny", NodeName = "agent" });
+        new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" }, Node = new() { Name = "agent" } });
 
     public async Task DisposeAsync() => await _agent.DisposeAsync();
 

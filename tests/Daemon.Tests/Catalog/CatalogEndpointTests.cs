@@ -14,7 +14,7 @@ public sealed class CatalogEndpointTests : IAsyncLifetime
     private HttpTestServer _server = null!;
 
     public async Task InitializeAsync() =>
-        _server = await HttpTestServer.StartAsync(new CatalogEndpoint(_catalog.Calls, Caches.Of(_catalog.Calls), new ResponseCacheBudget()).Map, new HttpOptions { Datacenter = "dc1" });
+        _server = await HttpTestServer.StartAsync(new CatalogEndpoint(_catalog.Calls, Caches.Of(_catalog.Calls), new ResponseCacheBudget()).Map, new HttpOptions { Node = new() { Datacenter = "dc1" } });
 
     public async Task DisposeAsync() => await _server.DisposeAsync();
 

@@ -2,7 +2,6 @@ using System.IO.Compression;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
-using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Net.Transport;
 
 namespace Consul.Fast.Daemon.Tests.Http;

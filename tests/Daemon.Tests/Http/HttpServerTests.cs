@@ -60,7 +60,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Connection_above_the_limit_gets_the_fixed_reply()
     {
-        var options = new HttpOptions { MaxConnectionsPerClient = 2 };
+        var options = new HttpOptions { Limits = new() { HttpMaxConnectionsPerClient = 2 } };
         await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { }, options);
         using Socket first = await server.ConnectAsync();
         using Socket second = await server.ConnectAsync();
@@ -97,10 +97,10 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Limit_changes_on_reload()
     {
-        await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { }, new HttpOptions { MaxConnectionsPerClient = 1 });
+        await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { }, new HttpOptions { Limits = new() { HttpMaxConnectionsPerClient = 1 } });
         using Socket first = await server.ConnectAsync();
         Assert.Equal(200, (await RoundTripAsync(first)).Status);
-        server.Server.Reload(new HttpOptions { MaxConnectionsPerClient = 0 });
+        server.Server.Reload(new HttpOptions { Limits = new() { HttpMaxConnectionsPerClient = 0 } });
         using Socket second = await server.ConnectAsync();
         Assert.Equal(200, (await RoundTripAsync(second)).Status);
     }
@@ -113,7 +113,7 @@ public sealed class HttpServerTests
             exchange.SetHeader("X-Echo", exchange.Argument);
             exchange.Empty();
             return default;
-        }), new HttpOptions { DisableUnprintableFilter = true });
+        }), new HttpOptions { Http = new() { DisableUnprintableCharFilter = true } });
         Assert.Equal("a\u00e9 b c\u20ac", (await server.GetRawAsync("/v1/echo/a%C3%A9%0Ab%01c%E2%82%AC%0D%0A")).Header("X-Echo"));
         for (int unit = 1; unit < 256; unit++)
         {
@@ -124,7 +124,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Headers_above_the_limit_get_431()
     {
-        await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { }, new HttpOptions { MaxHeaderBytes = 1000 });
+        await using HttpTestServer server = await HttpTestServer.StartAsync(static _ => { }, new HttpOptions { Http = new() { MaxHeaderBytes = 1000 } });
         Assert.Equal(200, (await server.GetRawAsync("/", "X-Fill: " + new string('x', 4000))).Status);
         RawAnswer refused = await server.GetRawAsync("/", "X-Fill: " + new string('x', 6000));
         Assert.Equal((431, "431 Request Header Fields Too Large"), (refused.Status, refused.Body));
@@ -151,7 +151,7 @@ public sealed class HttpServerTests
     [Fact]
     public async Task Configured_headers_are_on_every_handled_reply()
     {
-        var options = new HttpOptions { ResponseHeaders = [new("X-Mine", "1")], BlockEndpoints = ["/v1/blocked"], TranslateWanAddresses = true };
+        var options = new HttpOptions { Http = new() { ResponseHeaders = [new("X-Mine", "1")], BlockEndpoints = ["/v1/blocked"] }, Node = new() { TranslateWanAddresses = true } };
         await using HttpTestServer server = await HttpTestServer.StartAsync(
             static r =>
             {
@@ -174,7 +174,7 @@ public sealed class HttpServerTests
     [InlineData("10.0.0.0/8", 403)]
     public async Task Writes_are_denied_from_other_networks(string network, int status)
     {
-        var options = new HttpOptions { AllowWriteFrom = [IPNetwork.Parse(network)] };
+        var options = new HttpOptions { Http = new() { AllowWriteFrom = [IPNetwork.Parse(network)] } };
         await using HttpTestServer server = await HttpTestServer.StartAsync(
             static r => r.Add("/v1/text", "GET,PUT", Answer(static e => e.Text(200, "ok"))), options);
         Assert.Equal(200, (await server.GetRawAsync("/v1/text")).Status);
@@ -191,7 +191,7 @@ public sealed class HttpServerTests
         var options = new HttpOptions
         {
             Listeners = [new HttpListenAddress { UnixPath = path, Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite }],
-            AllowWriteFrom = [IPNetwork.Parse("127.0.0.0/8")],
+            Http = new() { AllowWriteFrom = [IPNetwork.Parse("127.0.0.0/8")] },
         };
         await using HttpTestServer server = await HttpTestServer.StartAsync(
             static r => r.Add("/v1/text", "GET,PUT", Answer(static e => e.Text(200, e.RemoteIp))), options);

@@ -114,7 +114,7 @@ public sealed class HttpsServerTests : IDisposable
     public async Task Plaintext_client_gets_400_or_is_disconnected(string sent, string expected)
     {
         // Only a client that stalls needs the timeout. The others must not run into it.
-        var options = new HttpOptions { HandshakeTimeout = expected.Length == 0 ? TimeSpan.FromMilliseconds(300) : Until.Deadline };
+        var options = new HttpOptions { Limits = new() { HttpsHandshakeTimeout = expected.Length == 0 ? TimeSpan.FromMilliseconds(300) : Until.Deadline } };
         await using HttpTestServer server = await StartAsync(static _ => { }, options: options);
         using Socket socket = await server.ConnectAsync();
         await socket.SendAsync(Encoding.Latin1.GetBytes(sent));
@@ -125,10 +125,10 @@ public sealed class HttpsServerTests : IDisposable
     [Fact]
     public async Task Connection_may_be_idle_after_the_handshake()
     {
-        var options = new HttpOptions { HandshakeTimeout = TimeSpan.FromSeconds(3) };
+        var options = new HttpOptions { Limits = new() { HttpsHandshakeTimeout = TimeSpan.FromSeconds(3) } };
         await using HttpTestServer server = await StartAsync(static _ => { }, options: options);
         await using SslStream connection = await HandshakeAsync(server);
-        await Task.Delay(options.HandshakeTimeout + TimeSpan.FromMilliseconds(500));
+        await Task.Delay(options.Limits.HttpsHandshakeTimeout + TimeSpan.FromMilliseconds(500));
         await connection.WriteAsync("GET / HTTP/1.0\r\n\r\n"u8.ToArray());
         using var reader = new StreamReader(connection);
         Assert.EndsWith("Consul Agent", await reader.ReadToEndAsync(), StringComparison.Ordinal);
@@ -137,7 +137,7 @@ public sealed class HttpsServerTests : IDisposable
     [Fact]
     public async Task Connection_above_the_limit_gets_429_over_tls()
     {
-        await using HttpTestServer server = await StartAsync(static _ => { }, options: new HttpOptions { MaxConnectionsPerClient = 1 });
+        await using HttpTestServer server = await StartAsync(static _ => { }, options: new HttpOptions { Limits = new() { HttpMaxConnectionsPerClient = 1 } });
         await using SslStream first = await HandshakeAsync(server);
         string answer = "";
         // Only a client that completes the handshake quickly gets the response, so retry in case the machine is busy.

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Http.Routing;
-using Consul.Fast.Daemon.Rpc.Messages;
 
 namespace Consul.Fast.Daemon.Tests.Http;
 

@@ -23,7 +23,7 @@ internal sealed class RecordedMesh : IAsyncDisposable
     /// <param name="after">The index of the last log entry to apply, or 0 for an empty server.</param>
     public static async Task<RecordedMesh> StartAsync(ulong after, TimeProvider? time = null)
     {
-        TestServer server = await TestServer.StartAsync(new HttpOptions { DefaultAclPolicy = "allow" }, time: time, isEmpty: true);
+        TestServer server = await TestServer.StartAsync(new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "allow" } }, time: time, isEmpty: true);
         var mesh = new RecordedMesh(server);
         mesh.Follow(after);
         return mesh;

@@ -107,7 +107,7 @@ public sealed class BlockingTests : IAsyncLifetime
     {
         await _server.PutAsync("/v1/kv/shared", "1");
         ulong index = (await _server.GetAsync("/v1/kv/shared")).Index;
-        _server.Http.Server.Reload(new Daemon.Http.HttpOptions { MaxConnectionsPerClient = 0, Datacenter = "dc1", NodeName = "n1" });
+        _server.Http.Server.Reload(new Daemon.Http.HttpOptions { Limits = new() { HttpMaxConnectionsPerClient = 0 }, Node = new() { Datacenter = "dc1", Name = "n1" } });
         Task<Reply>[] watches = [.. Enumerable.Range(0, 1000).Select(_ => _server.GetAsync($"/v1/kv/shared?index={index}&wait=60s"))];
         await AsleepAsync(1000);
         await _server.PutAsync("/v1/kv/shared", "2");

@@ -241,7 +241,7 @@ public sealed class KvTests : IAsyncLifetime
     [Fact]
     public async Task Waiting_rpc_proceeds_when_this_server_becomes_leader()
     {
-        await using TestServer server = await TestServer.StartAsync(options: new Consul.Fast.Daemon.Server.ServerOptions { RpcHoldTimeout = TimeSpan.FromSeconds(30) });
+        await using TestServer server = await TestServer.StartAsync(options: new() { RpcHoldTimeout = TimeSpan.FromSeconds(30) });
         server.Raft.Role = Consul.Fast.Consensus.RaftRole.Candidate;
         Task<Reply> put = server.PutAsync("/v1/kv/k", "v");
         Assert.False(put.IsCompleted);
@@ -265,7 +265,7 @@ public sealed class KvTests : IAsyncLifetime
     [Fact]
     public async Task Default_read_waits_until_a_new_leader_has_applied_earlier_entries()
     {
-        await using TestServer server = await TestServer.StartAsync(options: new Consul.Fast.Daemon.Server.ServerOptions { RpcHoldTimeout = TimeSpan.FromSeconds(30) });
+        await using TestServer server = await TestServer.StartAsync(options: new() { RpcHoldTimeout = TimeSpan.FromSeconds(30) });
         await server.PutAsync("/v1/kv/k", "v");
         server.ConsistentReadReady = false;
         Task<Reply> get = server.GetAsync("/v1/kv/k?raw");

@@ -54,23 +54,18 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     private readonly TestAcl? _acl;
     private HttpTestServer _http = null!;
 
-    private TestServer(ServerOptions options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? place)
+    private TestServer(ServerConfig options, TimeProvider time, string name, string datacenter, TestAcl? acl, AclConfig? access, PrimaryRouting? place)
     {
         Acl = acl?.Place ?? place ?? new PrimaryRouting(isEnabled: false, datacenter, datacenter, static () => false) { HasMesh = true };
         Datacenter = datacenter;
-        Options = options;
         Time = time;
         NodeName = name;
         Store = new StateStore(new WatchHub(_timers), TimeProvider.System, Metrics);
         Snapshots = new MemorySnapshotStore(TimeProvider.System);
         Raft = new FakeConsensus(Store, Snapshots);
         if (acl is not null) access ??= new AclConfig { Enabled = true, DefaultPolicy = "deny" };
-        if (access is { Enabled: true })
-        {
-            var config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Acl = access };
-            Tokens = new LocalTokenResolver(config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
-        }
-
+        Config = new AgentConfig { Node = new NodeConfig { Name = name, Datacenter = datacenter }, Server = options, Acl = access ?? new() };
+        if (access is { Enabled: true }) Tokens = new LocalTokenResolver(Config, Store, () => access.Tokens.AgentMaster, time, NullLogger.Instance);
         Commands = new CommandProposer(Raft);
         Gate = new LeaderGate(this);
         Queries = new BlockingQuery(this, Gate);
@@ -158,7 +153,7 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
 
     public bool CoordinatesDisabled { get; set; }
 
-    public ServerOptions Options { get; }
+    public AgentConfig Config { get; }
 
     public TimeProvider Time { get; }
 
@@ -192,13 +187,14 @@ internal sealed class TestServer : IServerContext, ISessionTimers, IAsyncDisposa
     IMetrics IServerContext.Metrics => Metrics;
 
     public static async Task<TestServer> StartAsync(
-        HttpOptions? http = null, ServerOptions? options = null, TimeProvider? time = null, string name = "n1",
+        HttpOptions? http = null, ServerConfig? options = null, TimeProvider? time = null, string name = "n1",
         string datacenter = "dc1", TestAcl? acl = null, AclConfig? access = null, bool isEmpty = false, PrimaryRouting? place = null)
     {
         var server = new TestServer(
-            options ?? new ServerOptions { RpcHoldTimeout = TimeSpan.FromMilliseconds(300) }, time ?? TimeProvider.System, name, datacenter, acl, access,
+            options ?? new ServerConfig { RpcHoldTimeout = TimeSpan.FromMilliseconds(300) }, time ?? TimeProvider.System, name, datacenter, acl, access,
             place);
-        server._http = await HttpTestServer.StartAsync(server.Map, (http ?? new HttpOptions()) with { NodeName = "n1", Datacenter = datacenter });
+        http ??= new HttpOptions();
+        server._http = await HttpTestServer.StartAsync(server.Map, http with { Node = http.Node with { Name = "n1", Datacenter = datacenter } });
         if (isEmpty) return server;
         var node = new RegisterRequest
         {

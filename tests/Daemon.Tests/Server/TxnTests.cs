@@ -215,7 +215,7 @@ public sealed class TxnTests : IAsyncLifetime
     [Fact]
     public async Task Value_above_the_limit_names_its_key()
     {
-        await using TestServer server = await TestServer.StartAsync(new HttpOptions { KvMaxValueSize = 10, TxnMaxRequestLength = 100_000 });
+        await using TestServer server = await TestServer.StartAsync(new HttpOptions { Limits = new() { KvMaxValueSize = 10, TxnMaxRequestLength = 100_000 } });
         string value = Convert.ToBase64String(new byte[11]);
         Reply reply = await server.PutAsync("/v1/txn", $$$"""[{"KV":{"Verb":"set","Key":"k","Value":"{{{value}}}"}}]""");
         Assert.Equal((413, "Value for key \"k\" is too large (11 > 10 bytes)"), Both(reply));

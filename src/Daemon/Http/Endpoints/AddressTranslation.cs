@@ -12,7 +12,7 @@ internal static class AddressTranslation
     /// <summary>Returns whether a response's addresses must be translated to WAN addresses.</summary>
     /// <param name="datacenter">The datacenter that the result comes from; empty for the local datacenter.</param>
     public static bool IsTranslated(this ReadResponse response, string datacenter) =>
-        response.Options.TranslateWanAddresses && datacenter.Length > 0 && datacenter != response.Options.Datacenter;
+        response.Options.Node.TranslateWanAddresses && datacenter.Length > 0 && datacenter != response.Options.Datacenter;
 
     /// <summary>Returns the rows, with their addresses translated if required.</summary>
     /// <param name="isCached">Whether the list is cached, in which case its translation is cached too.</param>

@@ -44,7 +44,7 @@ internal static class DiscoveryParameters
         request.Source = new QuerySource(
             request.Datacenter.Length == 0 ? exchange.Options.Datacenter : request.Datacenter,
             Segment: "",
-            near == "_agent" ? exchange.Options.NodeName : near,
+            near == "_agent" ? exchange.Options.Node.Name : near,
             Ip: "");
         return true;
     }

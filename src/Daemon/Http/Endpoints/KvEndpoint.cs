@@ -129,7 +129,8 @@ internal sealed class KvEndpoint
             if (query.Get("release") is { } release) (op, session) = (KvsOp.Unlock, release);
         }
 
-        ReadOnlyMemory<byte> body = await exchange.ReadRawBodyAsync(new BodyLimit(exchange.Options.KvMaxValueSize, "kv_max_value_size"));
+        var limit = new BodyLimit(exchange.Options.Limits.KvMaxValueSize, "kv_max_value_size");
+        ReadOnlyMemory<byte> body = await exchange.ReadRawBodyAsync(limit);
         var entry = new DirEntry
         {
             Key = exchange.ArgumentBytes.ToArray(),

@@ -25,7 +25,7 @@ internal sealed class MetricsProxyEndpoint(AgentAuthorization rights, ILogger lo
 
     private async ValueTask HandleAsync(HttpExchange exchange)
     {
-        UiMetricsConfig config = exchange.Options.UiMetrics;
+        UiMetricsConfig config = exchange.Options.Ui.Metrics;
         if (exchange.Options.UiPath is null || config.BaseUrl.Length == 0)
         {
             exchange.NotFound(exchange.Options.UiPath is null ? "UI is not enabled" : "Metrics proxy is not enabled");

@@ -120,12 +120,12 @@ internal sealed class PreparedQueryEndpoint(RpcServices services, AgentCache cac
     private static bool ParseSourceAndLimit(HttpExchange exchange, PreparedQueryExecuteRequest request)
     {
         HttpOptions options = exchange.Options;
-        request.Agent = new QuerySource(options.Datacenter, Segment: "", options.NodeName, Ip: "");
+        request.Agent = new QuerySource(options.Datacenter, Segment: "", options.Node.Name, Ip: "");
         string near = exchange.Query.Get("near") ?? "";
         request.Source = new QuerySource(
             request.Datacenter.Length == 0 ? options.Datacenter : request.Datacenter,
             Segment: "",
-            near == PreparedQueryExecuteRequest.NearAgent ? options.NodeName : near,
+            near == PreparedQueryExecuteRequest.NearAgent ? options.Node.Name : near,
             SourceIp(exchange));
         if (exchange.Query.Get("limit") is not { Length: > 0 } limit) return true;
         if (int.TryParse(limit, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out int most))

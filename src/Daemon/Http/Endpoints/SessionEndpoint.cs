@@ -38,7 +38,7 @@ internal sealed class SessionEndpoint(RpcServices services)
     private async ValueTask CreateAsync(HttpExchange exchange)
     {
         if (exchange.RejectsNamespace()) return;
-        Session session = SessionInput.Default(exchange.Options.NodeName);
+        Session session = SessionInput.Default(exchange.Options.Node.Name);
         // The body is read only if the request has a Content-Length.
         if (exchange.ContentLength > 0)
         {

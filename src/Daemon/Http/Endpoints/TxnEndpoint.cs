@@ -16,9 +16,9 @@ internal sealed class TxnEndpoint(RpcServices services)
 
     private async ValueTask HandleAsync(HttpExchange exchange)
     {
-        long limit = Math.Max(exchange.Options.TxnMaxRequestLength, exchange.Options.KvMaxValueSize);
+        long limit = Math.Max(exchange.Options.Limits.TxnMaxRequestLength, exchange.Options.Limits.KvMaxValueSize);
         ReadOnlyMemory<byte> body = await exchange.ReadBodyAsync(new BodyLimit(limit, "txn_max_req_len"));
-        var input = new TxnInput(exchange.Options.KvMaxValueSize, exchange.Options.Datacenter);
+        var input = new TxnInput(exchange.Options.Limits.KvMaxValueSize, exchange.Options.Datacenter);
         if (!input.TryRead(body))
         {
             exchange.Text(input.Status, input.Error);

@@ -41,7 +41,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
     {
         string address = exchange.Argument;
         exchange.Headers.Vary = "Accept-Encoding";
-        bool isFrame = address == ProviderFrame.Address && exchange.Options.UiMetrics.NeedsFiles;
+        bool isFrame = address == ProviderFrame.Address && exchange.Options.Ui.Metrics.NeedsFiles;
         if (_folder is null && _files.IsValueCreated && !isFrame)
         {
             AnswerBuiltIn(exchange, address);
@@ -68,7 +68,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
         UiFiles files = _files.Value;
         // Response headers configured by the operator take precedence.
         if (exchange.Headers.ContentSecurityPolicy.Count == 0)
-            exchange.Headers.ContentSecurityPolicy = exchange.Options.UiMetrics.NeedsFiles ? Policy + "; frame-src 'self'" : Policy;
+            exchange.Headers.ContentSecurityPolicy = exchange.Options.Ui.Metrics.NeedsFiles ? Policy + "; frame-src 'self'" : Policy;
         foreach ((string name, string value) in s_guards)
         {
             if (exchange.Headers[name].Count == 0) exchange.Headers[name] = value;
@@ -95,7 +95,7 @@ internal sealed class UiEndpoint(UiConfig ui, bool hasAccessControl)
 
     private void AnswerProviderFrame(HttpExchange exchange)
     {
-        ProviderFrame frame = ProviderFrame.Read(_files.Value.ProviderHost, exchange.Options.UiMetrics.ProviderFiles);
+        ProviderFrame frame = ProviderFrame.Read(_files.Value.ProviderHost, exchange.Options.Ui.Metrics.ProviderFiles);
         exchange.Headers.CacheControl = "no-cache";
         exchange.Headers.ContentSecurityPolicy = frame.Policy;
         exchange.Headers.XFrameOptions = "SAMEORIGIN";

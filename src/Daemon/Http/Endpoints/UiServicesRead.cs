@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Text;
 using System.Text.Json;
 using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Json;
@@ -8,7 +7,6 @@ using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Daemon.Server.Summaries;
 using Consul.Fast.Storage.Records;
-using Microsoft.AspNetCore.Http;
 
 namespace Consul.Fast.Daemon.Http.Endpoints;
 

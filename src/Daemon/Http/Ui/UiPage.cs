@@ -38,9 +38,9 @@ internal static class UiPage
     {
         // The relative path from the UI root to the agent's root.
         string root = string.Concat(Enumerable.Repeat("../", (options.UiPath ?? "/").AsSpan().Count('/') - 1));
-        UiMetricsConfig metrics = options.UiMetrics;
+        UiMetricsConfig metrics = options.Ui.Metrics;
         var settings = new PageSettings(
-            options.Datacenter, options.NodeName, root + "v1/", hasAccessControl, options.UiDashboards,
+            options.Datacenter, options.Node.Name, root + "v1/", hasAccessControl, options.Ui.DashboardUrlTemplates,
             new PageMetrics(metrics.Provider, metrics.ProviderOptionsJson, metrics.BaseUrl.Length > 0, metrics.NeedsFiles));
         using var output = new MemoryStream();
         using (var writer = new Utf8JsonWriter(output)) RecordJson.Write(writer, settings);

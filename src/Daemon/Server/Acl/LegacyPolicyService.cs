@@ -26,7 +26,7 @@ internal sealed class LegacyPolicyService(AclContext acl)
         LegacyPolicy policy = Merge(rules);
         string id = Convert.ToHexStringLower(AclHash.Of(policy, LegacyPolicyCodec.Write));
         string tag = $"{parent}:{id}";
-        var response = new LegacyPolicyResponse { ETag = tag, Ttl = acl.Server.Options.AclTokenTtl };
+        var response = new LegacyPolicyResponse { ETag = tag, Ttl = acl.Server.Config.Acl.TokenTtl };
         return request.ETag == tag ? response : response with { Parent = parent, Policy = policy with { Id = id } };
     }
 

@@ -52,7 +52,7 @@ internal sealed partial class CertificateAuthority
 
     private async ValueTask<RpcResult<IndexedCARoots>> WatchRootsAsync(PrimaryReader primary, CancellationToken leading)
     {
-        var request = new DcSpecificRequest { MaxQueryTime = context.Server.Options.MaxQueryTime, Cancellation = leading };
+        var request = new DcSpecificRequest { MaxQueryTime = context.Server.Config.Server.MaxQueryTime, Cancellation = leading };
         RpcResult<IndexedCARoots> roots = await primary.WatchAsync(ConnectCaMethods.Roots, request);
         if (roots.Error is not { } error) return roots;
         return RpcResult<IndexedCARoots>.Fail(RpcErrors.IsNoPathToDatacenter(error)

@@ -1,6 +1,7 @@
 using System.Net;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Daemon.Mesh;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc.Messages;
@@ -22,7 +23,7 @@ namespace Consul.Fast.Daemon.Server.Enrollment;
 internal sealed class AutoConfigService(
     AgentConfig config, LeaderCaller leader, AclContext acl, ConnectCaService authority, IGossipPool lan, TlsContext tls)
 {
-    private static readonly TimeSpan s_roleTtl = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_roleTtl = KeyDefaults.Duration("acl.role_ttl");
 
     private readonly IntroTokens _intro = new(config.AutoConfig, acl.Server.Time);
 

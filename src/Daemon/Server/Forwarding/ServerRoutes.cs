@@ -30,7 +30,7 @@ internal sealed class ServerRoutes : IAsyncDisposable
         ILogger logger)
     {
         LeaderRoute route = _route = new LeaderRoute(server, gate, servers.ByAddress, logger);
-        LeaderCaller leader = Leader = new LeaderCaller(route, pool, server.Options.RpcHoldTimeout, server.Time, _stopping.Token);
+        LeaderCaller leader = Leader = new LeaderCaller(route, pool, server.Config.Server.RpcHoldTimeout, server.Time, _stopping.Token);
         var archives = new SnapshotCaller(dialer, server.Datacenter);
         var remoteArchives = new DatacenterSnapshots(others.Routes, archives, others.IsLocalToken);
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, server.Time), server.Metrics);

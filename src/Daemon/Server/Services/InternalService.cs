@@ -58,7 +58,7 @@ internal sealed class InternalService(IServerContext server, BlockingQuery queri
 
     private ValueTask<RpcResult<KeyPage>> KeyPageAsync(KeyPageRequest request, ResolvedToken caller)
     {
-        if (server.Options.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(request.Prefix.Span))
+        if (server.Config.Acl.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(request.Prefix.Span))
             return new(RpcResult<KeyPage>.Fail(AccessErrors.PermissionDenied));
         return queries.RunAsync(
             request,

@@ -90,7 +90,7 @@ internal sealed class KvsService(IServerContext server, BlockingQuery queries, C
     }
 
     private string? RefuseList(ResolvedToken caller, ReadOnlyMemory<byte> prefix) =>
-        server.Options.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span)
+        server.Config.Acl.EnableKeyListPolicy && !caller.Authorizer.MayListKeys(prefix.Span)
             ? Denial.Of(caller, prefix, static (rights, asked) => rights.MayListKeys(asked.Span)) : null;
 
     /// <summary>Validates an operation before it is proposed.</summary>

@@ -124,7 +124,7 @@ internal sealed class SessionService(
     {
         if (text.Length == 0) return null;
         if (!GoDuration.TryParse(text, out long ttl, out string error)) return $"Session TTL '{text}' invalid: {error}";
-        TimeSpan minimum = server.Options.SessionTtlMin;
+        TimeSpan minimum = server.Config.Server.SessionTtlMin;
         if (ttl == 0 || (ttl >= GoDuration.ToNanoseconds(minimum) && ttl <= GoDuration.ToNanoseconds(TtlMax))) return null;
         return $"Invalid Session TTL '{ttl}', must be between [{GoDuration.Format(minimum)}={GoDuration.Format(TtlMax)}]";
     }

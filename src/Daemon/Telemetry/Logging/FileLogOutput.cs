@@ -1,5 +1,6 @@
 using System.Buffers;
 using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Config.Schema;
 using Consul.Fast.Net;
 
 namespace Consul.Fast.Daemon.Telemetry.Logging;
@@ -16,7 +17,7 @@ internal sealed class FileLogOutput : ILogOutput
     // The errno values ENOSPC and EDQUOT.
     private const int NoSpace = 28;
     private const int NoQuota = 122;
-    private static readonly TimeSpan DefaultRotateDuration = TimeSpan.FromHours(24);
+    private static readonly TimeSpan DefaultRotateDuration = KeyDefaults.Duration("log_rotate_duration");
 
     private readonly ArrayBufferWriter<byte> _joined = new();
     private readonly LogFileNames _names;

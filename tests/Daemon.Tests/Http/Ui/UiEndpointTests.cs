@@ -13,7 +13,7 @@ public sealed partial class UiEndpointTests
 {
     private const int MostCompressedBytes = 60_000;
 
-    private static readonly HttpOptions s_options = new() { UiPath = "/ui/", Datacenter = "dc1", NodeName = "n1" };
+    private static readonly HttpOptions s_options = new() { Ui = new() { Enabled = true, ContentPath = "/ui/" }, Node = new() { Datacenter = "dc1", Name = "n1" } };
 
     [Theory]
     [InlineData("/ui/", "./")]
@@ -69,7 +69,7 @@ public sealed partial class UiEndpointTests
         RawAnswer answer = await server.GetRawAsync("/ui/");
         Assert.StartsWith("default-src 'none'; script-src 'self';", answer.Header("Content-Security-Policy"), StringComparison.Ordinal);
         Assert.Equal(("nosniff", "no-referrer", "DENY"), (answer.Header("X-Content-Type-Options"), answer.Header("Referrer-Policy"), answer.Header("X-Frame-Options")));
-        await using HttpTestServer own = await StartAsync(s_options with { ResponseHeaders = [new("Content-Security-Policy", "default-src 'self'")] });
+        await using HttpTestServer own = await StartAsync(s_options with { Http = new() { ResponseHeaders = [new("Content-Security-Policy", "default-src 'self'")] } });
         Assert.Equal("default-src 'self'", (await own.GetRawAsync("/ui/")).Header("Content-Security-Policy"));
     }
 
@@ -88,7 +88,7 @@ public sealed partial class UiEndpointTests
     [InlineData("/", "v1/")]
     public async Task Ui_finds_the_api_from_any_content_path(string root, string interfaceRoot)
     {
-        await using HttpTestServer server = await StartAsync(s_options with { UiPath = root }, new UiConfig { Enabled = true, ContentPath = root });
+        await using HttpTestServer server = await StartAsync(s_options with { Ui = new() { Enabled = true, ContentPath = root } }, new UiConfig { Enabled = true, ContentPath = root });
         string page = (await server.GetRawAsync(root + "dc1/services")).Body;
         string settings = System.Net.WebUtility.HtmlDecode(Settings().Match(page).Groups[1].Value);
         Assert.Equal(interfaceRoot, JsonDocument.Parse(settings).RootElement.GetProperty("api").GetString());
@@ -100,7 +100,7 @@ public sealed partial class UiEndpointTests
     [Fact]
     public async Task Settings_are_html_escaped()
     {
-        await using HttpTestServer server = await StartAsync(s_options with { UiDashboards = SortedMap<string>.Create([new("service", "http://x/\"><script>alert(1)</script>")]) });
+        await using HttpTestServer server = await StartAsync(s_options with { Ui = new() { DashboardUrlTemplates = SortedMap<string>.Create([new("service", "http://x/\"><script>alert(1)</script>")]) } });
         Assert.DoesNotContain("<script>alert", (await server.GetRawAsync("/ui/")).Body, StringComparison.Ordinal);
     }
 

@@ -171,9 +171,8 @@ public sealed class ForwardingTests : IAsyncLifetime
     {
         _follower.Http.Server.Reload(new Daemon.Http.HttpOptions
         {
-            DiscoveryMaxStale = TimeSpan.FromMinutes(1),
-            Datacenter = "dc1",
-            NodeName = "n2",
+            Http = new() { DiscoveryMaxStale = TimeSpan.FromMinutes(1) },
+            Node = new() { Datacenter = "dc1", Name = "n2" },
         });
         Reply fresh = await _follower.GetAsync("/v1/health/state/any");
         Assert.Equal("stale", fresh.Header("X-Consul-Effective-Consistency"));
