@@ -254,11 +254,11 @@ def gc(options, programs):
         body = json.dumps([{"KV": {"Verb": "set", "Key": name, "Value": value}} for name in names]).encode()
         until("a transaction", lambda: leader.call("/v1/txn", body))
 
-    yield [f"{options.minutes / 5:g} min, three servers, a million keys", "Consul.Fast"]
+    yield ["1.5 min, three servers, a million keys", "Consul.Fast"]
     with cluster(programs[0], 3, raft_multiplier=1) as (leader, *_), concurrent.futures.ThreadPoolExecutor(3) as pool:
         before = term()
         list(pool.map(write, range(0, keys, batch)))
-        reading = pool.submit(bench, [leader], 12 * options.minutes, "-work=path", "-path=/v1/kv/ready?stale", "-rate=1000")
+        reading = pool.submit(bench, [leader], 90, "-work=path", "-path=/v1/kv/ready?stale", "-rate=1000")
         written = 0
         while not reading.done():
             write(written)
