@@ -165,8 +165,7 @@ internal sealed class CatalogSync(
         }
 
         SyncReport report = SyncReport.Of(work);
-        string? error = work.Action == SyncAction.Deregister
-            ? await DeregisterAsync(work).ConfigureAwait(false) : await RegisterAsync(work).ConfigureAwait(false);
+        string? error = await SendAsync(work).ConfigureAwait(false);
         if (error is null)
         {
             report.Synced(logger, work.Id);
@@ -191,6 +190,24 @@ internal sealed class CatalogSync(
         if (byAcl) report.Blocked(logger, work.Id, await Callers.AccessorOfAsync(work.Token).ConfigureAwait(false));
         else report.Failed(logger, work.Id, error);
         return null;
+    }
+
+    /// <summary>
+    /// Sends a change with its own token. If that is denied, removals and check updates are retried with the agent token, because the
+    /// catalog would otherwise keep a dead instance as passing.
+    /// </summary>
+    private async Task<string?> SendAsync(SyncWork work)
+    {
+        bool isRemoval = work.Action == SyncAction.Deregister;
+        string? error = await WriteAsync(work).ConfigureAwait(false);
+        if (error is null || !RpcErrors.IsAclDenied(error) || work.Token == tokens.Agent || !(isRemoval || work.IsCheck)) return error;
+        // A token that still exists must have the permission itself to update a check.
+        if (!isRemoval && !RpcErrors.IsTokenNotFound(error)) return error;
+        string? retried = await WriteAsync(work with { Token = tokens.Agent }).ConfigureAwait(false);
+        // Report the first denial, because that token is the one to fix.
+        return retried is null || CatalogRefusal.IsOutage(retried) ? retried : error;
+
+        Task<string?> WriteAsync(SyncWork attempt) => isRemoval ? DeregisterAsync(attempt) : RegisterAsync(attempt);
     }
 
     /// <summary>Registers a check's service again, and then the check if it was not included in that request.</summary>

@@ -28,11 +28,19 @@ internal static class CatalogAuthorization
                 return $"Unknown service '{check.ServiceId}' for check '{check.CheckId}'";
             bool mayWrite = check.ServiceId.Length == 0
                 ? writesNode : rights.MayWrite(AccessResource.Service, state.NodeService(request.Node, check.ServiceId)!.Service);
-            if (!mayWrite) return AccessErrors.PermissionDenied;
+            if (!mayWrite && !(writesNode && ChangesStatus(check, state))) return AccessErrors.PermissionDenied;
         }
 
         return null;
     }
+
+    /// <summary>
+    /// Returns whether a check changes the status of a registered check of the same service. Write permission on the node allows deleting
+    /// that check, so it also allows this. An agent needs it once the service's own token is gone.
+    /// </summary>
+    private static bool ChangesStatus(HealthCheck check, ClusterState state) =>
+        state.NodeCheck(check.Node, check.CheckId) is { } registered
+        && registered.ServiceId == check.ServiceId && registered.Status != check.Status;
 
     /// <summary>
     /// Checks a deregistration. Write permission on the node covers all its services and checks, so that its agent can clean up.
