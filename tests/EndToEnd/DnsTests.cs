@@ -128,6 +128,38 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
     }
 
     [Fact]
+    public async Task Host_name_resolves_to_both_families_although_the_first_recursor_refuses()
+    {
+        using var knowing = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
+        Task answering = AnswerAsync(knowing);
+        // The shared agent has no recursors, so it refuses names outside its domain.
+        string config = $$"""{"recursors":["127.0.0.1:{{Agent.DnsPort}}","{{knowing.Client.LocalEndPoint}}"]}""";
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = config });
+        const string Registration = """{"Node":"db","Address":"192.0.2.1","Service":{"Service":"db","Port":1,"Address":"example.com"}}""";
+        (await agent.Api.Put("/v1/catalog/register", Registration)).Expect(200);
+        const string Alias = "db.service.consul. 0 IN CNAME example.com.";
+        const string V4 = "example.com. 0 IN A 192.0.2.99", V6 = "example.com. 0 IN AAAA 2001:db8::63";
+
+        Assert.Equal([Alias, V4], (await DnsClient.Ask(agent.DnsPort, "db.service.consul", "A")).Answers);
+        Assert.Equal([Alias, V6], (await DnsClient.Ask(agent.DnsPort, "db.service.consul", "AAAA")).Answers);
+        Assert.Equal([V4, V6], (await DnsClient.Ask(agent.DnsPort, "db.service.consul", "SRV")).Additional[..2]);
+        knowing.Close();
+        await answering;
+    }
+
+    [Fact]
+    public async Task Recursor_that_is_the_agent_itself_yields_servfail()
+    {
+        int port = Ports.Free();
+        string config = $$$"""{"recursors":["127.0.0.1:{{{port}}}"],"dns_config":{"recursor_timeout":"10m"}}""";
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Config = config, Flags = [$"-dns-port={port}"] });
+
+        Assert.Equal("SERVFAIL", (await DnsClient.Ask(port, "example.com", "A")).Code);
+        Assert.Equal("SERVFAIL", (await DnsClient.AskTogether(port, DnsMessage.Query("example.com", "A")))[0].Code);
+        await Until.True(() => agent.Output.Contains("a recursor sends queries back to this agent"), "the loop is logged");
+    }
+
+    [Fact]
     public async Task Port_in_use_is_reported()
     {
         using var taken = new UdpClient(new IPEndPoint(IPAddress.Loopback, 0));
@@ -137,7 +169,7 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
         Assert.Contains($"listen udp 127.0.0.1:{port}: bind: address already in use", agent.Output.Text);
     }
 
-    /// <summary>Answers every query with an A record until the socket is closed.</summary>
+    /// <summary>Answers every query with an A or AAAA record until the socket is closed.</summary>
     private static async Task AnswerAsync(UdpClient server)
     {
         try
@@ -149,7 +181,10 @@ public sealed class DnsTests(SharedAgent shared) : IClassFixture<SharedAgent>
                 int end = 12;
                 while (message[end] != 0) end += message[end] + 1;
                 end += 5;
-                byte[] answer = [.. message[..2], 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0, .. message[12..end], 0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 60, 0, 4, 192, 0, 2, 99];
+                byte type = message[end - 3];
+                byte[] address = IPAddress.Parse(type == 1 ? "192.0.2.99" : "2001:db8::63").GetAddressBytes();
+                byte[] record = [0xc0, 12, 0, type, 0, 1, 0, 0, 0, 60, 0, (byte)address.Length, .. address];
+                byte[] answer = [.. message[..2], 0x81, 0x80, 0, 1, 0, 1, 0, 0, 0, 0, .. message[12..end], .. record];
                 await server.SendAsync(answer, question.RemoteEndPoint);
             }
         }

@@ -16,16 +16,11 @@ internal sealed class DnsSettings
         Datacenter = config.Node.Datacenter;
         NodeName = config.Node.Name;
         TranslatesWanAddresses = running?.TranslatesWanAddresses ?? config.Node.TranslateWanAddresses;
-        Domain = running?.Domain ?? NameOf(config.Dns.Domain);
-        AltDomain = running is not null ? running.AltDomain : config.Dns.AltDomain.Length == 0 ? null : NameOf(config.Dns.AltDomain);
+        Zone = new DnsZone(running?.Zone.Domain ?? NameOf(config.Dns.Domain), config.Dns.Soa);
+        byte[]? alt = running is not null ? running.AltZone?.Domain
+            : config.Dns.AltDomain.Length == 0 ? null : NameOf(config.Dns.AltDomain);
+        AltZone = alt is null ? null : new DnsZone(alt, config.Dns.Soa);
         NodeTtl = Seconds(config.Dns.NodeTtl);
-        Authority = DnsRecords.Authority(
-            Domain,
-            [.. NameOf("ns")[..^1], .. Domain],
-            [.. NameOf("hostmaster")[..^1], .. Domain],
-            (config.Dns.Soa.Refresh, config.Dns.Soa.Retry, config.Dns.Soa.Expire, config.Dns.Soa.MinTtl));
-        Unknown = Negative(ResponseCode.NameError);
-        NoData = Negative(ResponseCode.NoError);
     }
 
     /// <summary>The unprocessed DNS configuration.</summary>
@@ -38,36 +33,27 @@ internal sealed class DnsSettings
 
     public bool TranslatesWanAddresses { get; }
 
-    /// <summary>The primary domain in lowercase, used for all target names in answers.</summary>
-    public byte[] Domain { get; }
+    /// <summary>The primary domain, which PTR records point into.</summary>
+    public DnsZone Zone { get; }
 
     /// <summary>The alternate domain, which serves the same names; null for none.</summary>
-    public byte[]? AltDomain { get; }
+    public DnsZone? AltZone { get; }
 
     /// <summary>The TTL of node lookups. All TTLs in this class are in seconds.</summary>
     public uint NodeTtl { get; }
 
     public bool IsRecursive => _config.Recursors.Count > 0;
 
-    /// <summary>The zone's SOA record.</summary>
-    public ResourceRecord Authority { get; }
-
-    /// <summary>The NXDOMAIN response: the name does not exist.</summary>
-    public StoredAnswer Unknown { get; }
-
-    /// <summary>The NODATA response: the name exists but has no records of the requested type.</summary>
-    public StoredAnswer NoData { get; }
-
-    /// <summary>Returns whether a name is in the primary or the alternate domain.</summary>
+    /// <summary>Returns the zone that contains a name, or null. If both do, the more specific one takes precedence.</summary>
     /// <param name="name">The name, in lowercase.</param>
     /// <param name="labels">The length in bytes of the labels before the domain.</param>
-    public bool IsOurs(ReadOnlySpan<byte> name, out int labels)
+    public DnsZone? FindZone(ReadOnlySpan<byte> name, out int labels)
     {
-        bool isInDomain = DnsName.IsWithin(name, Domain, out labels);
-        if (AltDomain is null || !DnsName.IsWithin(name, AltDomain, out int others)) return isInDomain;
-        // If both domains match, the more specific one takes precedence.
-        labels = isInDomain ? Math.Min(labels, others) : others;
-        return true;
+        bool isInPrimary = DnsName.IsWithin(name, Zone.Domain, out labels);
+        if (AltZone is null || !DnsName.IsWithin(name, AltZone.Domain, out int altLabels) || (isInPrimary && labels <= altLabels))
+            return isInPrimary ? Zone : null;
+        labels = altLabels;
+        return AltZone;
     }
 
     /// <summary>Returns a service's TTL: from an exact match, or else from the longest matching prefix.</summary>
@@ -87,9 +73,6 @@ internal sealed class DnsSettings
 
     /// <summary>Converts a TTL to whole seconds, rounding down.</summary>
     public static uint Seconds(TimeSpan ttl) => (uint)Math.Clamp(ttl.TotalSeconds, 0, int.MaxValue);
-
-    private StoredAnswer Negative(ResponseCode code) =>
-        new(code, AnswerSection.Empty, new AnswerSection([new AnswerPart(Authority)]));
 
     private static byte[] NameOf(string domain) =>
         DnsName.Parse(domain.ToLowerInvariant()) ?? throw new ConfigException($"\"{domain}\" is not a valid domain name");

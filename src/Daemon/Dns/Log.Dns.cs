@@ -75,4 +75,8 @@ internal static partial class DnsLog
 
     [LoggerMessage(5916, LogLevel.Error, "DNS query failed: client={Client}")]
     public static partial void Broken(ILogger logger, Exception fault, string client);
+
+    [LoggerMessage(5917, LogLevel.Error,
+        "a recursor sends queries back to this agent; remove it from recursors: question={Question}")]
+    public static partial void RecursorLoop(ILogger logger, string question);
 }

@@ -76,6 +76,7 @@ internal sealed class Responder
         QueryStatus status = DnsQuery.TryRead(message, out DnsQuery query);
         if (status == QueryStatus.Dropped) return 0;
         if (status != QueryStatus.Valid) return ReplyWriter.WriteError(message, status, target);
+        if (query.Edns.Version != 0) return ReplyWriter.WriteBadVersion(query, target);
         DnsSettings settings = _settings;
         Span<byte> question = stackalloc byte[DnsName.BytesMax + 3];
         question = question[..WriteKey(query, question)];

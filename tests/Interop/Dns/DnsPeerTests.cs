@@ -10,6 +10,14 @@ public sealed class DnsPeerTests
         {"node_name":"same","alt_domain":"other.zone","dns_config":{"node_ttl":"7s","service_ttl":{"web":"3s","*":"1s"},"enable_truncate":true}}
         """;
 
+    /// <summary>The queries whose responses differ on purpose, as do all reverse lookups; see the DNS section of <c>docs/divergence.md</c>.</summary>
+    private static readonly string[] s_diverging =
+    [
+        "consul A", "node.consul A", "_web._tcp.consul A", "inner.node.consul A", "web.service.consul TXT", "0a010001.addr.consul AAAA",
+        "0a010001.addr.consul SRV", "0A010001.addr.dc9.x.consul A", "20010db8000000000000000000000006.addr.dc1.consul A",
+        "_web.consul SRV",
+    ];
+
     [PeerFact(ConsulAgent.Name)]
     public async Task Responses_match_Consul()
     {
@@ -29,9 +37,9 @@ public sealed class DnsPeerTests
             await Until.True(async () => (await agent.Get("/v1/health/service/consul?passing")).Json.GetArrayLength() == 1, "the server is in the catalog");
         var expected = new StringBuilder();
         var actual = new StringBuilder();
-        foreach ((string name, string types) in DnsSamples.Questions)
+        foreach ((string name, string types) in DnsSamples.Questions.Where(static query => !query.Name.EndsWith(".arpa", StringComparison.Ordinal)))
         {
-            foreach (string type in types.Split(' '))
+            foreach (string type in types.Split(' ').Where(type => !s_diverging.Contains($"{name} {type}")))
             {
                 foreach (int? payload in (int?[])[null, 4096])
                 {

@@ -45,7 +45,7 @@ internal static class AddressChoice
     /// <summary>Returns whether an address of this family belongs in the answer for this query type.</summary>
     public static bool Suits(RecordType type, byte[] address) => type switch
     {
-        RecordType.Srv or RecordType.Any or RecordType.Ns or RecordType.Txt => true,
+        RecordType.Srv or RecordType.Any => true,
         RecordType.A => address.Length == DnsRecords.AddressBytesV4,
         RecordType.Aaaa => address.Length != DnsRecords.AddressBytesV4,
         _ => false,

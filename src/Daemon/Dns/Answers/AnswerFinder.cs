@@ -1,4 +1,3 @@
-using System.Net;
 using Consul.Fast.Daemon.Dns.Wire;
 
 namespace Consul.Fast.Daemon.Dns.Answers;
@@ -6,7 +5,7 @@ namespace Consul.Fast.Daemon.Dns.Answers;
 /// <summary>Routes a query to the local zone or the recursors, and builds the response for the local zone. Thread safe.</summary>
 internal sealed class AnswerFinder(ZoneSearch zone)
 {
-    /// <summary>The SERVFAIL response for when all recursors failed or none is configured.</summary>
+    /// <summary>The SERVFAIL response for when all recursors failed.</summary>
     public static readonly StoredAnswer NobodyKnows =
         new(ResponseCode.ServerFailure, AnswerSection.Empty, AnswerSection.Empty) { IsAuthoritative = false, IsRecursive = true };
 
@@ -20,7 +19,7 @@ internal sealed class AnswerFinder(ZoneSearch zone)
     public ValueTask<StoredAnswer?> FindAsync(Inquiry inquiry)
     {
         DnsSettings settings = inquiry.Settings;
-        if (settings.IsOurs(inquiry.Name, out int labels))
+        if (settings.FindZone(inquiry.Name, out int labels) is not null)
             return inquiry.Type == RecordType.Ds && settings.IsRecursive ? default : FindInZoneAsync(inquiry, labels);
         if (DnsName.IsWithin(inquiry.Name, ReverseName.Zone, out _)) return FindReverseAsync(inquiry);
         inquiry.IsStorable = false;
@@ -29,11 +28,10 @@ internal sealed class AnswerFinder(ZoneSearch zone)
 
     private async ValueTask<StoredAnswer?> FindInZoneAsync(Inquiry inquiry, int labels)
     {
-        DnsSettings settings = inquiry.Settings;
         switch (inquiry.Type)
         {
             case RecordType.Soa:
-                var authority = new AnswerSection([new AnswerPart(settings.Authority)]);
+                var authority = new AnswerSection([new AnswerPart(inquiry.Zone.Authority)]);
                 return new StoredAnswer(ResponseCode.NoError, authority, await zone.FindServersAsync(inquiry));
             case RecordType.Ns:
                 return new StoredAnswer(ResponseCode.NoError, await zone.FindServersAsync(inquiry), AnswerSection.Empty);
@@ -42,28 +40,31 @@ internal sealed class AnswerFinder(ZoneSearch zone)
         }
 
         Finding finding = await zone.FindAsync(inquiry, labels);
-        if (inquiry.IsUnchanged) return inquiry.Known;
-        // Don't cache nonexistent names; their number is unbounded.
-        if (finding.Kind is FindingKind.Unknown or FindingKind.Failed) inquiry.IsStorable = false;
-        return finding.Kind switch
-        {
-            FindingKind.Unknown => settings.Unknown,
-            FindingKind.NoData => settings.NoData,
-            FindingKind.Failed => s_failed,
-            _ => new StoredAnswer(ResponseCode.NoError, finding.Answers, finding.Others) { IsForSubnet = finding.IsForSubnet },
-        };
+        return inquiry.IsUnchanged ? inquiry.Known : ToResponse(finding, inquiry);
     }
 
     private async ValueTask<StoredAnswer?> FindReverseAsync(Inquiry inquiry)
     {
-        IPAddress? address = ReverseName.Address(inquiry.Name);
-        if (address is null || await zone.FindByAddressAsync(address, inquiry) is not { } pointer)
-        {
-            inquiry.IsStorable = false;
-            return null;
-        }
+        // An incomplete address is an ancestor of complete ones, so it must not be reported as nonexistent.
+        Finding finding = ReverseName.Address(inquiry.Name) is { } address
+            ? await zone.FindByAddressAsync(address, inquiry) : Finding.NoData;
+        if (finding.Kind == FindingKind.Found)
+            return inquiry.Type is RecordType.Ptr or RecordType.Any ? ToResponse(finding, inquiry) : inquiry.Zone.NoData;
+        inquiry.IsStorable = false;
+        // If the catalog cannot be read, a recursor must not get the chance to deny the address of a node.
+        return finding.Kind != FindingKind.Failed && inquiry.Settings.IsRecursive ? null : ToResponse(finding, inquiry);
+    }
 
-        AnswerPart[] authority = inquiry.Type == RecordType.Soa ? [new AnswerPart(inquiry.Settings.Authority)] : [];
-        return new StoredAnswer(ResponseCode.NoError, new AnswerSection([new AnswerPart(pointer)]), new AnswerSection(authority));
+    private static StoredAnswer ToResponse(in Finding finding, Inquiry inquiry)
+    {
+        // Don't cache nonexistent names; their number is unbounded.
+        if (finding.Kind is FindingKind.Unknown or FindingKind.Failed) inquiry.IsStorable = false;
+        return finding.Kind switch
+        {
+            FindingKind.Unknown => inquiry.Zone.Unknown,
+            FindingKind.NoData => inquiry.Zone.NoData,
+            FindingKind.Failed => s_failed,
+            _ => new StoredAnswer(ResponseCode.NoError, finding.Answers, finding.Others) { IsForSubnet = finding.IsForSubnet },
+        };
     }
 }

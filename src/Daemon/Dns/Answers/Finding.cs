@@ -30,6 +30,8 @@ internal readonly record struct Finding(FindingKind Kind, AnswerSection Answers,
 
     public static readonly Finding Unknown = Empty with { Kind = FindingKind.Unknown };
 
+    public static readonly Finding NoData = Empty with { Kind = FindingKind.NoData };
+
     /// <summary>Returns a result with the given records, or NODATA if there are none.</summary>
     public static Finding Of(AnswerSection answers) =>
         new(answers.Parts.Count > 0 ? FindingKind.Found : FindingKind.NoData, answers, AnswerSection.Empty);

@@ -10,6 +10,9 @@ internal sealed record Inquiry(DnsSettings Settings, byte[] Name, RecordType Typ
     /// <summary>The maximum length of a CNAME chain within the local domains.</summary>
     private const int FollowedMax = 3;
 
+    /// <summary>The zone that contains the name, and in which the response names its targets. The primary zone for other names.</summary>
+    public DnsZone Zone { get; } = Settings.FindZone(Name, out _) ?? Settings.Zone;
+
     /// <summary>The client's address: the EDNS client subnet if present, otherwise the source address.</summary>
     public IPAddress Client { get; init; } = IPAddress.None;
 

@@ -6,16 +6,6 @@ namespace Consul.Fast.Daemon.Dns.Answers;
 /// <summary>Builds DNS records for nodes.</summary>
 internal static class NodeRecords
 {
-    /// <summary>Returns a node's name in the zone, or null if it is not a valid DNS name.</summary>
-    public static byte[]? NameOf(string node, string datacenter, DnsSettings settings)
-    {
-        Span<byte> name = stackalloc byte[DnsName.BytesMax];
-        int length = 0;
-        bool isName = DnsName.TryAppend(node, name, ref length) && DnsName.TryAppend("node", name, ref length)
-            && DnsName.TryAppend(datacenter, name, ref length) && length + settings.Domain.Length <= DnsName.BytesMax;
-        return isName ? [.. name[..length], .. settings.Domain] : null;
-    }
-
     /// <summary>
     /// Returns a node's address record. If the node's address is a host name, returns a CNAME and the records it resolves to.
     /// </summary>
@@ -28,7 +18,7 @@ internal static class NodeRecords
         string address = AddressChoice.Of(node, type, IsWan(node.Datacenter, settings));
         if (AddressChoice.Parse(address) is { } ip) return AddressChoice.Suits(type, ip) ? [DnsRecords.Address(owner, ttl, ip)] : [];
         if (node.Address.Length == 0 || DnsName.Parse(node.Address) is not { } host) return [];
-        return [DnsRecords.Name(owner, RecordType.Cname, ttl, host), .. await aliases.FollowAsync(host, inquiry)];
+        return [DnsRecords.Name(owner, RecordType.Cname, ttl, host), .. await aliases.FollowAsync(host, type, inquiry)];
     }
 
     /// <summary>Returns whether the given datacenter is reached through WAN addresses.</summary>

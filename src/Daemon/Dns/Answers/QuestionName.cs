@@ -8,6 +8,9 @@ internal enum NameKind
 {
     /// <summary>An invalid name.</summary>
     None,
+
+    /// <summary>A name without records that has names below it, such as <c>service.dc1</c>, provided that its datacenter exists.</summary>
+    Parent,
     Node,
     Service,
 
@@ -30,6 +33,10 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
 {
     private static readonly QuestionName s_none = new(NameKind.None);
 
+    /// <summary>Whether the subject may be the protocol or tag label of an RFC 2782 name, as in <c>_tcp.service</c>.</summary>
+    public bool MayBeParent =>
+        Kind is NameKind.Service or NameKind.Query && Tag.Length == 0 && Subject.StartsWith('_') && !Subject.Contains('.');
+
     /// <param name="labels">The name without the domain, in lowercase.</param>
     /// <param name="type">The query type. SRV queries may omit the <c>service</c> label.</param>
     public static QuestionName Parse(ReadOnlySpan<byte> labels, RecordType type)
@@ -39,15 +46,19 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
         for (int i = words.Count - 1; i >= 0; i--)
         {
             NameKind kind = KindOf(words[i]);
-            bool isShort = kind == NameKind.None && type == RecordType.Srv && words[i].StartsWith('_');
+            bool isShort = kind == NameKind.None && words[i].StartsWith('_');
+            // Other query types use the short form only while a resolver walks down to an SRV name.
+            if (isShort && type != RecordType.Srv && (i > 1 || words.Take(i).Any(static word => !word.StartsWith('_')))) continue;
             if (kind == NameKind.None && !isShort) continue;
             string[] subject = [.. words[..(isShort ? i + 1 : i)]];
             string[] suffix = [.. words[(i + 1)..]];
-            if (subject.Length == 0 || (suffix.Length > 1 && kind != NameKind.Address)) return s_none;
-            return Make(isShort ? NameKind.Service : kind, subject, suffix.Length == 1 ? suffix[0] : "");
+            if (suffix.Length > 1 && (kind != NameKind.Address || subject.Length == 0)) return s_none;
+            string datacenter = suffix.Length == 1 ? suffix[0] : "";
+            if (subject.Length == 0 || (isShort && type != RecordType.Srv)) return new(NameKind.Parent, Datacenter: datacenter);
+            return Make(isShort ? NameKind.Service : kind, subject, datacenter);
         }
 
-        return s_none;
+        return words.Count <= 1 ? new(NameKind.Parent, Datacenter: words.FirstOrDefault("")) : s_none;
     }
 
     private static NameKind KindOf(string word) => word switch
@@ -65,6 +76,7 @@ internal sealed record QuestionName(NameKind Kind, string Subject = "", string T
     {
         NameKind.Service when subject is [['_', .. var service], ['_', .. var tag]] =>
             new(kind, service, tag == "tcp" ? "" : tag, datacenter),
+        NameKind.Query when subject is [['_', ..], .., ['_', ..]] => new(kind, string.Join('.', subject[..^1])[1..], "", datacenter),
         // Tags, like node and query names, may contain dots.
         NameKind.Service => new(kind, subject[^1], string.Join('.', subject[..^1]), datacenter),
         NameKind.Connect or NameKind.Ingress => new(kind, subject[^1], "", datacenter),

@@ -59,10 +59,11 @@ internal sealed class ServiceRecords(IAliases aliases)
             ushort port = AddressChoice.PortOf(instance.Service, isWan);
             if (!seen.Add((instance.Node.Name, AddressChoice.Of(instance.Service, RecordType.Srv, isWan), port))) continue;
             InstanceTarget target = InstanceTarget.Of(instance, datacenter, inquiry);
-            byte[]? node = NodeRecords.NameOf(instance.Node.Name, datacenter, inquiry.Settings);
+            byte[]? node = inquiry.Zone.NameOf(instance.Node.Name, "node", datacenter);
             // Fall back to an addr name, which is always valid, unlike a node name.
             byte[]? name = target.Host ?? (target.IsNode ? node : null);
-            if (name is null && target.Address is not null) name = NameOf(target.Address, datacenter, inquiry.Settings);
+            if (name is null && target.Address is not null)
+                name = inquiry.Zone.NameOf(Convert.ToHexStringLower(target.Address), "addr", datacenter);
             if (name is null) continue;
             var part = new AnswerPart(DnsRecords.Service(null, ttl, ServiceHealth.Weight(instance), port, name));
             if (target.Address is { } address) part.Glue.Add(DnsRecords.Address(name, ttl, address));
@@ -92,24 +93,13 @@ internal sealed class ServiceRecords(IAliases aliases)
     /// <summary>Resolves a host name. Keeps only CNAME and address records, and gives them the service's TTL.</summary>
     private async ValueTask<IReadOnlyList<ResourceRecord>> FollowAsync(byte[] host, uint ttl, Inquiry inquiry)
     {
-        IReadOnlyList<ResourceRecord> found = await aliases.FollowAsync(host, inquiry);
+        IReadOnlyList<ResourceRecord> found = await aliases.FollowAsync(host, inquiry.Type, inquiry);
         return
         [
             .. found.Where(static record => record.Type is RecordType.Cname or RecordType.A or RecordType.Aaaa)
                 .Take(inquiry.HasEdns ? int.MaxValue : FollowedMax)
                 .Select(record => record with { Ttl = ttl }),
         ];
-    }
-
-    /// <summary>Returns the <c>addr</c> name for an address, which encodes it in hexadecimal.</summary>
-    private static byte[]? NameOf(byte[] address, string datacenter, DnsSettings settings)
-    {
-        Span<byte> name = stackalloc byte[DnsName.BytesMax];
-        int length = 0;
-        bool isName = DnsName.TryAppend(Convert.ToHexStringLower(address), name, ref length)
-            && DnsName.TryAppend("addr", name, ref length) && DnsName.TryAppend(datacenter, name, ref length)
-            && length + settings.Domain.Length <= DnsName.BytesMax;
-        return isName ? [.. name[..length], .. settings.Domain] : null;
     }
 
     /// <summary>Returns a key for deduplication, mapping an IPv4 address to its IPv6 equivalent.</summary>

@@ -32,20 +32,16 @@ internal sealed class ZoneSearch : IAliases
     public async ValueTask<Finding> FindAsync(Inquiry inquiry, int labels)
     {
         var name = QuestionName.Parse(inquiry.Name.AsSpan(0, labels), inquiry.Type);
-        switch (name.Kind)
+        Finding finding = name.Kind switch
         {
-            case NameKind.Node:
-                return await FindNodeAsync(name, inquiry);
-            case NameKind.Service or NameKind.Connect or NameKind.Ingress:
-                return await FindServiceAsync(name, inquiry);
-            case NameKind.Query:
-                return await RunQueryAsync(name, inquiry);
-            case NameKind.Address:
-                return FindAddress(name, labels, inquiry);
-            default:
-                if (DnsLog.MayTell(_logger, LogLevel.Warning)) DnsLog.InvalidName(_logger, DnsName.Format(inquiry.Name));
-                return Finding.Unknown;
-        }
+            NameKind.Parent => await FindParentAsync(name, inquiry),
+            NameKind.Node => await FindNodeAsync(name, inquiry),
+            NameKind.Service or NameKind.Connect or NameKind.Ingress => await FindServiceAsync(name, inquiry),
+            NameKind.Query => await RunQueryAsync(name, inquiry),
+            NameKind.Address => FindAddress(name, inquiry),
+            _ => RejectName(inquiry),
+        };
+        return finding.Kind == FindingKind.Unknown && name.MayBeParent ? await FindParentAsync(name, inquiry) : finding;
     }
 
     /// <summary>Returns the zone's NS records with their glue addresses; empty if no server is known.</summary>
@@ -66,14 +62,14 @@ internal sealed class ZoneSearch : IAliases
         {
             string node = server.Node.Name.ToLowerInvariant();
             byte[]? name = node.All(static c => char.IsAsciiLetterOrDigit(c) || c is '-' or '\\')
-                ? NodeRecords.NameOf(node, server.Node.Datacenter, settings) : null;
+                ? inquiry.Zone.NameOf(node, "node", server.Node.Datacenter) : null;
             if (name is null)
             {
                 if (DnsLog.MayTell(_logger, LogLevel.Warning)) DnsLog.InvalidServer(_logger, server.Node.Name);
                 continue;
             }
 
-            var part = new AnswerPart(DnsRecords.Name(settings.Domain, RecordType.Ns, settings.NodeTtl, name));
+            var part = new AnswerPart(DnsRecords.Name(inquiry.Zone.Domain, RecordType.Ns, settings.NodeTtl, name));
             part.Glue.AddRange(await NodeRecords.AddressesAsync(server.Node, RecordType.Any, name, inquiry, this));
             parts.Add(part);
         }
@@ -81,53 +77,58 @@ internal sealed class ZoneSearch : IAliases
         return new AnswerSection(parts, ServersMax, IsShuffled: true);
     }
 
-    /// <summary>Returns a PTR record for the first node with the address, or else the first service; null if there is neither.</summary>
-    public async ValueTask<ResourceRecord?> FindByAddressAsync(IPAddress address, Inquiry inquiry)
+    /// <summary>Finds a PTR record for the first node with the address, or else for the first service.</summary>
+    public async ValueTask<Finding> FindByAddressAsync(IPAddress address, Inquiry inquiry)
     {
         DnsSettings settings = inquiry.Settings;
         string text = address.ToString();
-        // An IPv6 address has many textual forms, so all nodes must be scanned.
-        string filter = address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork ? $"Address == \"{text}\"" : "";
-        RpcResult<IReadOnlyList<Node>> nodes =
-            await _catalog.ReadAsync(CatalogMethods.ListNodes, new DcSpecificRequest { Filter = filter }, inquiry);
+        bool isV4 = address.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork;
+        // An IPv6 address has many textual forms, and may be a tagged address, so all nodes must be scanned.
+        var request = new DcSpecificRequest { Filter = isV4 ? $"Address == \"{text}\"" : "" };
+        RpcResult<IReadOnlyList<Node>> nodes = await _catalog.ReadAsync(CatalogMethods.ListNodes, request, inquiry);
+        if (nodes.Error is not null) return Fail(nodes.Error, inquiry);
         byte[] bytes = address.GetAddressBytes();
-        foreach (Node node in nodes.Error is null ? nodes.Value : [])
+        foreach (Node node in nodes.Value)
         {
-            bool isHere = node.Address == text
-                || (filter.Length == 0 && AddressChoice.Parse(node.Address)?.AsSpan().SequenceEqual(bytes) == true);
-            if (isHere && NodeRecords.NameOf(node.Name, settings.Datacenter, settings) is { } name)
-                return DnsRecords.Name(null, RecordType.Ptr, 0, name);
+            bool isHere = IsAddress(node.Address) || IsAddress(AddressChoice.Of(node, RecordType.Aaaa, isWan: false));
+            if (isHere && settings.Zone.NameOf(node.Name, "node", settings.Datacenter) is { } name) return Pointer(name, settings.NodeTtl);
         }
 
         RpcResult<IReadOnlyList<ServiceInstance>> services =
             await _catalog.ReadAsync(CatalogMethods.ServiceNodes, new ServiceSpecificRequest { ServiceAddress = text }, inquiry);
-        foreach (ServiceInstance instance in services.Error is null ? services.Value : [])
+        if (services.Error is not null) return Fail(services.Error, inquiry);
+        foreach (NodeService service in services.Value.Select(static instance => instance.Service))
         {
-            if (instance.Service.Address != text) continue;
-            if (DnsName.Parse($"{instance.Service.Service}.service.{settings.Datacenter}") is not { } name) continue;
-            if (name.Length - 1 + settings.Domain.Length > DnsName.BytesMax) continue;
-            return DnsRecords.Name(null, RecordType.Ptr, 0, [.. name[..^1], .. settings.Domain]);
+            if (service.Address == text && settings.Zone.NameOf(service.Service, "service", settings.Datacenter) is { } name)
+                return Pointer(name, settings.ServiceTtl(service.Service.ToLowerInvariant()));
         }
 
-        return null;
+        return Finding.Unknown;
+
+        bool IsAddress(string candidate) => AddressChoice.Parse(candidate)?.AsSpan().SequenceEqual(bytes) == true;
+
+        static Finding Pointer(byte[] name, uint ttl) =>
+            Finding.Of(new AnswerSection([new AnswerPart(DnsRecords.Name(null, RecordType.Ptr, ttl, name))]));
     }
 
-    async ValueTask<IReadOnlyList<ResourceRecord>> IAliases.FollowAsync(byte[] name, Inquiry inquiry)
+    async ValueTask<IReadOnlyList<ResourceRecord>> IAliases.FollowAsync(byte[] name, RecordType type, Inquiry inquiry)
     {
         // The resolved records can change independently of the state, so don't cache the response.
         inquiry.IsStorable = false;
+        if (type == RecordType.Srv) type = RecordType.Any;
+        if (type is not (RecordType.A or RecordType.Aaaa or RecordType.Any)) return [];
         DnsSettings settings = inquiry.Settings;
         byte[] lower = new byte[name.Length];
         DnsName.ToLower(name, lower);
-        if (!settings.IsOurs(lower, out int labels) || labels == 0)
-            return settings.IsRecursive ? await _recursors.FindAddressesAsync(name, settings.Config, inquiry.Cancellation) : [];
+        if (settings.FindZone(lower, out int labels) is null || labels == 0)
+            return settings.IsRecursive ? await RecurseAsync(name, type, inquiry) : [];
         if (inquiry.Level < 1)
         {
             if (DnsLog.MayTell(_logger, LogLevel.Error)) DnsLog.EndlessAlias(_logger, DnsName.Format(name));
             return [];
         }
 
-        var inner = new Inquiry(settings, lower, RecordType.Any)
+        var inner = new Inquiry(settings, lower, type)
         {
             Client = inquiry.Client,
             HasEdns = inquiry.HasEdns,
@@ -138,6 +139,35 @@ internal sealed class ZoneSearch : IAliases
         ResourceRecord[] records = [.. answers.Parts.Select(part => part.Main! with { Owner = part.Main.Owner ?? name })];
         if (answers.IsShuffled) Random.Shared.Shuffle(records);
         return records.Length > answers.Max ? records[..answers.Max] : records;
+    }
+
+    /// <param name="type">A, AAAA, or ANY for both.</param>
+    private async ValueTask<IReadOnlyList<ResourceRecord>> RecurseAsync(byte[] name, RecordType type, Inquiry inquiry)
+    {
+        if (type != RecordType.Any) return [.. await ResolveAsync(type)];
+        IEnumerable<ResourceRecord>[] both = await Task.WhenAll(ResolveAsync(RecordType.A), ResolveAsync(RecordType.Aaaa));
+        // Both responses contain the same chain of CNAME records.
+        return [.. both[0], .. both[0].Any() ? both[1].Where(static record => record.Type != RecordType.Cname) : both[1]];
+
+        Task<IEnumerable<ResourceRecord>> ResolveAsync(RecordType family) =>
+            _recursors.FindAddressesAsync(name, family, inquiry.Settings.Config, inquiry.Cancellation);
+    }
+
+    /// <summary>Resolvers that minimize query names stop at the first NXDOMAIN, so every ancestor of a valid name must exist.</summary>
+    private async ValueTask<Finding> FindParentAsync(QuestionName name, Inquiry inquiry)
+    {
+        // Any label that starts with an underscore is a parent, so the number of these names is unbounded.
+        inquiry.IsStorable = false;
+        if (name.Datacenter.Length == 0 || name.Datacenter == inquiry.Settings.Datacenter) return Finding.NoData;
+        RpcResult<IReadOnlyList<string>> known = await _catalog.ReadAsync(CacheTypes.CatalogDatacenters, new DatacentersRequest(), inquiry);
+        if (known.Error is { } error) return Fail(error, inquiry);
+        return known.Value.Contains(name.Datacenter, StringComparer.OrdinalIgnoreCase) ? Finding.NoData : Finding.Unknown;
+    }
+
+    private Finding RejectName(Inquiry inquiry)
+    {
+        if (DnsLog.MayTell(_logger, LogLevel.Warning)) DnsLog.InvalidName(_logger, DnsName.Format(inquiry.Name));
+        return Finding.Unknown;
     }
 
     private async ValueTask<Finding> FindNodeAsync(QuestionName name, Inquiry inquiry)
@@ -222,15 +252,14 @@ internal sealed class ZoneSearch : IAliases
     }
 
     /// <summary>Decodes the address from the name itself, without an RPC.</summary>
-    private static Finding FindAddress(QuestionName name, int labels, Inquiry inquiry)
+    private static Finding FindAddress(QuestionName name, Inquiry inquiry)
     {
         string digits = name.Subject;
         if ((digits.Length / 2) is not (4 or 16)) return Finding.Empty;
         if (digits.Length % 2 != 0 || !digits.All(char.IsAsciiHexDigit)) return Finding.Unknown;
-        if (labels + inquiry.Settings.Domain.Length > DnsName.BytesMax) return Finding.Unknown;
-        byte[] owner = [.. inquiry.Name.AsSpan(0, labels), .. inquiry.Settings.Domain];
-        ResourceRecord record = DnsRecords.Address(owner, inquiry.Settings.NodeTtl, Convert.FromHexString(digits));
-        return Finding.Of(new AnswerSection([new AnswerPart(record)]));
+        byte[] address = Convert.FromHexString(digits);
+        if (inquiry.Type == RecordType.Srv || !AddressChoice.Suits(inquiry.Type, address)) return Finding.NoData;
+        return Finding.Of(new AnswerSection([new AnswerPart(DnsRecords.Address(null, inquiry.Settings.NodeTtl, address))]));
     }
 
     private Finding Fail(string error, Inquiry inquiry)

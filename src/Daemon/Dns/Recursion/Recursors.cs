@@ -11,6 +11,7 @@ namespace Consul.Fast.Daemon.Dns.Recursion;
 /// </summary>
 internal sealed class Recursors(ILogger logger)
 {
+    private readonly LoopDetector _loops = new();
     private volatile Recursor[] _servers = [];
 
     /// <summary>Applies a new recursor list, preserving the state of the recursors that remain.</summary>
@@ -29,6 +30,36 @@ internal sealed class Recursors(ILogger logger)
     public async ValueTask<byte[]> ForwardAsync(
         ReadOnlyMemory<byte> message, bool isStream, DnsConfig config, CancellationToken cancellation)
     {
+        if (!_loops.TryEnter(message.Span, out int key))
+        {
+            if (DnsLog.MayTell(logger, LogLevel.Error)) DnsLog.RecursorLoop(logger, TextOf(message));
+            return [];
+        }
+
+        try
+        {
+            return await AskEachAsync(message, isStream, config, cancellation);
+        }
+        finally
+        {
+            _loops.Exit(key);
+        }
+    }
+
+    /// <summary>Resolves a host name to its CNAME records and its address records of one type.</summary>
+    /// <param name="type">A or AAAA.</param>
+    public async Task<IEnumerable<ResourceRecord>> FindAddressesAsync(
+        byte[] name, RecordType type, DnsConfig config, CancellationToken cancellation)
+    {
+        byte[] message = DnsQuery.Make((ushort)Random.Shared.Next(ushort.MaxValue + 1), name, type);
+        byte[] response = await AskEachAsync(message, isStream: false, config, cancellation);
+        return (ReplyReader.TryReadAddresses(response) ?? []).Where(record => record.Type == type || record.Type == RecordType.Cname);
+    }
+
+    /// <returns>The first response that is not a failure; empty if there is none.</returns>
+    private async ValueTask<byte[]> AskEachAsync(
+        ReadOnlyMemory<byte> message, bool isStream, DnsConfig config, CancellationToken cancellation)
+    {
         foreach (Recursor server in InOrder(config))
         {
             byte[] answer = await AskAsync(server, message, isStream, config.RecursorTimeout, cancellation);
@@ -40,19 +71,6 @@ internal sealed class Recursors(ILogger logger)
 
         if (!cancellation.IsCancellationRequested && DnsLog.MayTell(logger, LogLevel.Error))
             DnsLog.AllRecursorsFailed(logger, TextOf(message));
-        return [];
-    }
-
-    /// <summary>Resolves a host name to its CNAME and IPv4 address records.</summary>
-    public async ValueTask<IReadOnlyList<ResourceRecord>> FindAddressesAsync(byte[] name, DnsConfig config, CancellationToken cancellation)
-    {
-        byte[] message = DnsQuery.Make((ushort)Random.Shared.Next(ushort.MaxValue + 1), name, RecordType.A);
-        foreach (Recursor server in InOrder(config))
-        {
-            byte[] answer = await AskAsync(server, message, isStream: false, config.RecursorTimeout, cancellation);
-            if (answer.Length > 0 && ReplyReader.TryReadAddresses(answer) is { } records) return records;
-        }
-
         return [];
     }
 

@@ -41,6 +41,9 @@ internal readonly struct Edns
 
     public bool IsThere { get; }
 
+    /// <summary>The EDNS version. Only version 0 exists.</summary>
+    public byte Version { get; private init; }
+
     /// <summary>The maximum UDP response size that the client advertises.</summary>
     public ushort PayloadSize { get; }
 
@@ -62,6 +65,13 @@ internal readonly struct Edns
         edns = new Edns(record.Class);
         // An OPT record applies to the whole message, so its owner must be the root.
         if (message[record.NameAt] != 0) return false;
+        if ((byte)(record.Ttl >> 16) is > 0 and var version)
+        {
+            // The options of an unknown version cannot be interpreted.
+            edns = edns with { Version = version };
+            return true;
+        }
+
         ReadOnlySpan<byte> options = message.Slice(record.DataAt, record.DataLength);
         while (options.Length > 0)
         {
@@ -106,6 +116,14 @@ internal readonly struct Edns
         Span<byte> address = stackalloc byte[AddressBytesMax];
         WriteSubnet(address);
         address[..SubnetBytes].CopyTo(option[(OptionHeadBytes + SubnetHeadBytes)..]);
+    }
+
+    /// <summary>Writes an OPT record with the extended response code BADVERS, which is <see cref="ReplyBytes"/> long.</summary>
+    public void WriteBadVersion(Span<byte> target)
+    {
+        const int ExtendedCodeAt = 5;
+        WriteReply(target, isForSubnet: false);
+        target[ExtendedCodeAt] = 1;
     }
 
     private static bool TryReadSubnet(ReadOnlySpan<byte> option, ushort payloadSize, out Edns edns)

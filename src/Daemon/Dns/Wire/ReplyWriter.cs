@@ -62,6 +62,19 @@ internal sealed partial class ReplyWriter(ulong seed)
         return DnsHeader.Bytes;
     }
 
+    /// <summary>Writes the response to a query with an unknown EDNS version (RFC 6891, section 6.1.3).</summary>
+    /// <returns>The response length in bytes; 0 if it does not fit.</returns>
+    public static int WriteBadVersion(in DnsQuery query, Span<byte> target)
+    {
+        const int Echoed = DnsHeader.OpcodeMask | DnsHeader.RecursionDesired | DnsHeader.CheckingDisabled;
+        int ednsAt = DnsHeader.Bytes + query.Question.Length;
+        if (ednsAt + query.Edns.ReplyBytes > target.Length) return 0;
+        DnsHeader.Write(target, query.Id, DnsHeader.Response | (query.Flags & Echoed), 1, 0, 0, 1);
+        query.Question.CopyTo(target[DnsHeader.Bytes..]);
+        query.Edns.WriteBadVersion(target[ednsAt..]);
+        return ednsAt + query.Edns.ReplyBytes;
+    }
+
     private int Flags(StoredAnswer answer, int asked, in AnswerForm form)
     {
         int flags = DnsHeader.Response | (asked & DnsHeader.OpcodeMask) | (int)answer.Code;

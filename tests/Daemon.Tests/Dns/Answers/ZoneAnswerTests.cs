@@ -66,10 +66,6 @@ public sealed class ZoneAnswerTests
         inner.node.consul A
         NOERROR qr aa rd
         = alpha.node.consul. 5 IN A 10.1.0.1
-        = alpha.node.consul. 5 IN TXT "` lead` =x"
-        = alpha.node.consul. 5 IN TXT "a`=b``=c``d"
-        = alpha.node.consul. 5 IN TXT "os=linux"
-        = alpha.node.consul. 5 IN TXT "v=spf1"
         = inner.node.consul. 5 IN CNAME alpha.node.consul.
 
         nobody.node.consul A
@@ -84,11 +80,55 @@ public sealed class ZoneAnswerTests
         NXDOMAIN qr aa rd
         @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
+        consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
         node.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        dc1.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        service.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        service.dc1.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        addr.dc1.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        _tcp.service.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        _tcp.query.dc1.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        _tcp.consul A
+        NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        dc2.consul A
         NXDOMAIN qr aa rd
         @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
-        consul A
+        service.dc2.consul A
+        NXDOMAIN qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        _tcp.service.dc2.consul A
+        NXDOMAIN qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
+
+        x.y.consul A
         NXDOMAIN qr aa rd
         @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
         """;
@@ -111,9 +151,7 @@ public sealed class ZoneAnswerTests
 
         web.service.consul TXT
         NOERROR qr aa rd
-        = web.service.consul. 3 IN A 10.1.0.1
-        = web.service.consul. 3 IN A 192.0.2.10
-        = web.service.consul. 3 IN AAAA 2001:db8::6
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
         web.service.consul MX
         NOERROR qr aa rd
@@ -158,7 +196,7 @@ public sealed class ZoneAnswerTests
         @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
         _web._tcp.consul A
-        NXDOMAIN qr aa rd
+        NOERROR qr aa rd
         @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
         db.service.consul SRV
@@ -220,6 +258,10 @@ public sealed class ZoneAnswerTests
         = alias.service.consul. 0 IN CNAME web.service.consul.
         = web.service.consul. 0 IN A 10.1.0.1
         = web.service.consul. 0 IN A 192.0.2.10
+
+        alias.service.consul AAAA
+        NOERROR qr aa rd
+        = alias.service.consul. 0 IN CNAME web.service.consul.
         = web.service.consul. 0 IN AAAA 2001:db8::6
 
         alias.service.consul SRV
@@ -238,13 +280,25 @@ public sealed class ZoneAnswerTests
         """;
 
     private const string OtherAnswers = """
-        0A010001.addr.consul SRV
+        0A010001.addr.consul A
         NOERROR qr aa rd
-        = 0a010001.addr.consul. 9 IN A 10.1.0.1
+        = 0A010001.addr.consul. 9 IN A 10.1.0.1
 
-        20010db8000000000000000000000006.addr.x.y.z.other.zone A
+        0a010001.addr.consul AAAA
         NOERROR qr aa rd
-        = 20010db8000000000000000000000006.addr.x.y.z.consul. 9 IN AAAA 2001:db8::6
+        @ consul. 4 IN SOA ns.consul. hostmaster.consul. SERIAL 1 2 3 4
+
+        0a010001.addr.consul SRV
+        NOERROR qr aa rd
+        @ consul. 4 IN SOA ns.consul. hostmaster.consul. SERIAL 1 2 3 4
+
+        20010db8000000000000000000000006.addr.x.y.z.other.zone AAAA
+        NOERROR qr aa rd
+        = 20010db8000000000000000000000006.addr.x.y.z.other.zone. 9 IN AAAA 2001:db8::6
+
+        nothing.service.other.zone A
+        NXDOMAIN qr aa rd
+        @ other.zone. 4 IN SOA ns.other.zone. hostmaster.other.zone. SERIAL 1 2 3 4
 
         0a01000.addr.consul A
         NOERROR qr aa rd
@@ -269,36 +323,39 @@ public sealed class ZoneAnswerTests
 
         OTHER.zone NS
         NOERROR qr aa rd
-        = consul. 9 IN NS alpha.node.dc1.consul.
-        + alpha.node.dc1.consul. 9 IN A 10.1.0.1
+        = other.zone. 9 IN NS alpha.node.dc1.other.zone.
+        + alpha.node.dc1.other.zone. 9 IN A 10.1.0.1
 
         consul AXFR
         NOTIMP qr aa rd
 
         web.service.other.zone SRV
         NOERROR qr aa rd
-        = web.service.other.zone. 0 IN SRV 1 1 8081 Alpha.node.dc1.consul.
-        = web.service.other.zone. 0 IN SRV 1 1 8082 six.node.dc1.consul.
-        = web.service.other.zone. 0 IN SRV 1 5 8080 c000020a.addr.dc1.consul.
-        + Alpha.node.dc1.consul. 0 IN A 10.1.0.1
-        + Alpha.node.dc1.consul. 0 IN TXT "` lead` =x"
-        + Alpha.node.dc1.consul. 0 IN TXT "` lead` =x"
-        + Alpha.node.dc1.consul. 0 IN TXT "a`=b``=c``d"
-        + Alpha.node.dc1.consul. 0 IN TXT "a`=b``=c``d"
-        + Alpha.node.dc1.consul. 0 IN TXT "os=linux"
-        + Alpha.node.dc1.consul. 0 IN TXT "os=linux"
-        + Alpha.node.dc1.consul. 0 IN TXT "v=spf1"
-        + Alpha.node.dc1.consul. 0 IN TXT "v=spf1"
-        + c000020a.addr.dc1.consul. 0 IN A 192.0.2.10
-        + six.node.dc1.consul. 0 IN AAAA 2001:db8::6
+        = web.service.other.zone. 0 IN SRV 1 1 8081 Alpha.node.dc1.other.zone.
+        = web.service.other.zone. 0 IN SRV 1 1 8082 six.node.dc1.other.zone.
+        = web.service.other.zone. 0 IN SRV 1 5 8080 c000020a.addr.dc1.other.zone.
+        + Alpha.node.dc1.other.zone. 0 IN A 10.1.0.1
+        + Alpha.node.dc1.other.zone. 0 IN TXT "` lead` =x"
+        + Alpha.node.dc1.other.zone. 0 IN TXT "` lead` =x"
+        + Alpha.node.dc1.other.zone. 0 IN TXT "a`=b``=c``d"
+        + Alpha.node.dc1.other.zone. 0 IN TXT "a`=b``=c``d"
+        + Alpha.node.dc1.other.zone. 0 IN TXT "os=linux"
+        + Alpha.node.dc1.other.zone. 0 IN TXT "os=linux"
+        + Alpha.node.dc1.other.zone. 0 IN TXT "v=spf1"
+        + Alpha.node.dc1.other.zone. 0 IN TXT "v=spf1"
+        + c000020a.addr.dc1.other.zone. 0 IN A 192.0.2.10
+        + six.node.dc1.other.zone. 0 IN AAAA 2001:db8::6
 
         1.0.1.10.in-addr.arpa PTR
         NOERROR qr aa rd
-        = 1.0.1.10.in-addr.arpa. 0 IN PTR Alpha.node.dc1.consul.
+        = 1.0.1.10.in-addr.arpa. 9 IN PTR Alpha.node.dc1.consul.
 
         1.0.1.10.IN-ADDR.arpa SOA
         NOERROR qr aa rd
-        = 1.0.1.10.IN-ADDR.arpa. 0 IN PTR Alpha.node.dc1.consul.
+        @ consul. 4 IN SOA ns.consul. hostmaster.consul. SERIAL 1 2 3 4
+
+        1.10.in-addr.arpa A
+        NOERROR qr aa rd
         @ consul. 4 IN SOA ns.consul. hostmaster.consul. SERIAL 1 2 3 4
 
         10.2.0.192.in-addr.arpa PTR
@@ -307,10 +364,15 @@ public sealed class ZoneAnswerTests
 
         6.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa PTR
         NOERROR qr aa rd
-        = 6.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa. 0 IN PTR six.node.dc1.consul.
+        = 6.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa. 9 IN PTR six.node.dc1.consul.
+
+        9.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa PTR
+        NOERROR qr aa rd
+        = 9.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa. 9 IN PTR under_score.node.dc1.consul.
 
         9.9.9.9.in-addr.arpa PTR
-        SERVFAIL qr rd ra
+        NXDOMAIN qr aa rd
+        @ consul. 4 IN SOA ns.consul. hostmaster.consul. SERIAL 1 2 3 4
 
         example.com A
         REFUSED qr rd
@@ -332,6 +394,30 @@ public sealed class ZoneAnswerTests
         var ttl = SortedMap<TimeSpan>.Create([new("we*", TimeSpan.FromSeconds(3)), new("w*", TimeSpan.FromSeconds(2)), new("db", TimeSpan.FromSeconds(1))]);
         await using DnsLab lab = await DnsLab.StartAsync(new DnsConfig { ServiceTtl = ttl, EnableAdditionalNodeMetaTxt = false });
         await AnswerScript.CheckAsync(lab, ServiceAnswers);
+    }
+
+    [Fact]
+    public async Task Prepared_query_has_an_rfc_2782_name()
+    {
+        await using DnsLab lab = await DnsLab.StartAsync();
+        byte[] query = """{"Name":"a.b","Service":{"Service":"db"}}"""u8.ToArray();
+        Assert.Equal(200, (await lab.Server.SendAsync(HttpMethod.Post, "/v1/query", query)).Status);
+
+        Assert.Equal(
+            ["_a.b._tcp.query.consul. 0 IN SRV 1 1 1 Alpha.node.dc1.consul."], (await lab.AskAsync("_a.b._tcp.query.consul", "SRV")).Answers);
+    }
+
+    [Fact]
+    public async Task Unknown_edns_version_gets_badvers()
+    {
+        await using DnsLab lab = await DnsLab.StartAsync();
+        byte[] query = DnsMessage.Query("web.service.consul", "A", payload: 1232);
+        query[^5] = 1;
+
+        byte[] response = await lab.AnswerAsync(query);
+
+        // The question and an OPT record with extended code 1 and version 0.
+        Assert.Equal([.. query[..2], 0x81, 0, .. query[4..^6], 1, 0, 0, 0, 0, 0], response);
     }
 
     [Fact]
