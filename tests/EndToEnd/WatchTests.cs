@@ -28,13 +28,13 @@ public sealed class WatchTests
         await Until.True(() => Lines("key") is [.., { } line] && line == expected, "the call after a change");
 
         int calls = Lines("key").Length;
-        agent.Send(Signal.Hangup);
-        await Until.True(() => Lines("key").Length == calls + 1, "the call after a reload");
-        Assert.Equal(expected, Lines("key")[^1]);
+        Assert.Equal(0, (await agent.Run("reload")).Exit);
         await File.WriteAllTextAsync(agent.ConfigFile, """{"watches":[{"type":"zz","args":["true"]}]}""");
         Assert.Contains("Unsupported watch type: zz", (await agent.Run("reload")).Error);
         await agent.Api.Put("/v1/kv/k", "y");
-        await Until.True(() => Lines("key").Length == calls + 2, "the refused configuration changes nothing");
+        await Until.True(() => Lines("key")[^1].Contains("eQ==", StringComparison.Ordinal), "the rejected configuration changes nothing");
+        // Neither reload ran the handler.
+        Assert.Equal(calls + 1, Lines("key").Length);
 
         // The handler that never exits was not started a second time.
         string[] running = Assert.Single(Lines("pids")).Split(' ');

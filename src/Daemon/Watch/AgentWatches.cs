@@ -9,8 +9,8 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Watch;
 
 /// <summary>
-/// Runs the watches in the agent's configuration. A reload restarts all watches, but lets a running handler finish first, so a watch never
-/// has two handlers running at once. Handlers are terminated when the agent stops. Not thread safe.
+/// Runs the watches in the agent's configuration. After a reload, an unchanged watch reconnects with the new settings and continues from
+/// its last result, once its running handler has finished. Handlers are terminated when the agent stops. Not thread safe.
 /// </summary>
 /// <param name="scripts">Launches scripts. Shared with the health checks, and outlives the watches.</param>
 internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory loggers, TimeProvider time) : IDisposable
@@ -57,9 +57,12 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
                 continue;
             }
 
-            Task previous = before.Find(watch => FreeMap.Same(watch.Source, definition.Source))?.Run ?? Task.CompletedTask;
+            Running? previous = before.Find(watch => FreeMap.Same(watch.Source, definition.Source));
+            if (previous is not null) before.Remove(previous);
+            WatchProgress progress = previous?.Progress ?? new WatchProgress();
             var stop = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
-            _running.Add(new Running(definition.Source, stop, RunAsync(definition, client!, previous, stop.Token)));
+            Task run = RunAsync(definition, client!, previous?.Run ?? Task.CompletedTask, progress, stop.Token);
+            _running.Add(new Running(definition.Source, progress, stop, run));
         }
     }
 
@@ -81,18 +84,18 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
         _running = [];
     }
 
-    private async Task RunAsync(WatchDefinition definition, ConsulClient client, Task previous, CancellationToken stop)
+    private async Task RunAsync(
+        WatchDefinition definition, ConsulClient client, Task previous, WatchProgress progress, CancellationToken stop)
     {
         using ConsulClient own = client;
         Func<WatchResult, Task> handle = HandlerOf(definition);
         WatchPlan plan = definition.Plan;
         await previous.ConfigureAwait(false);
-        await BackgroundTask.SuperviseAsync($"{plan.Type} watch", RunOnceAsync, time, _logger, stop).ConfigureAwait(false);
-
-        // A restart gets a new runner, which passes the current result to the handler again.
-        Task RunOnceAsync(CancellationToken token) =>
-            new WatchRunner(plan, client, handle, (error, retry) => _watchLogger.WatchErrored(plan.Type, error, retry), time)
-                .RunAsync(token);
+        var runner = new WatchRunner(plan, client, handle, (error, retry) => _watchLogger.WatchErrored(plan.Type, error, retry), time)
+        {
+            Progress = progress,
+        };
+        await BackgroundTask.SuperviseAsync($"{plan.Type} watch", runner.RunAsync, time, _logger, stop).ConfigureAwait(false);
     }
 
     private Func<WatchResult, Task> HandlerOf(WatchDefinition definition)
@@ -111,5 +114,5 @@ internal sealed class AgentWatches(ScriptLauncher scripts, ILoggerFactory logger
     }
 
     /// <summary>A running watch, or a stopped watch whose handler has not finished.</summary>
-    private sealed record Running(FreeMap Source, CancellationTokenSource Stop, Task Run);
+    private sealed record Running(FreeMap Source, WatchProgress Progress, CancellationTokenSource Stop, Task Run);
 }

@@ -10,6 +10,15 @@ namespace Consul.Fast.Daemon.Watch;
 /// <param name="Json">The result as one line of JSON, with a trailing newline.</param>
 internal readonly record struct WatchResult(ulong Index, ReadOnlyMemory<byte> Json);
 
+/// <summary>The last result that a watch has passed to its handler.</summary>
+internal sealed class WatchProgress
+{
+    /// <summary>Its index and hash. Null before the first result and after an error, so that the next result is treated as new.</summary>
+    public (ulong Index, string Hash)? Seen { get; set; }
+
+    public ReadOnlyMemory<byte> Last { get; set; }
+}
+
 /// <summary>Runs a watch plan: sends blocking queries to the agent, and passes each new result to the handler in order.</summary>
 /// <param name="handle">Runs the handler. No query is sent until it completes.</param>
 /// <param name="failed">Called with the error of a failed query and the delay before the retry.</param>
@@ -24,11 +33,8 @@ internal sealed class WatchRunner(
 
     private static readonly JsonWriterOptions s_json = JsonLayout.Compact;
 
-    /// <summary>
-    /// The index and hash of the last result. Null before the first result and after an error, so that the next result is treated as new.
-    /// </summary>
-    private (ulong Index, string Hash)? _seen;
-    private ReadOnlyMemory<byte> _last;
+    /// <summary>What the handler has already received. Set it to continue the work of an earlier runner.</summary>
+    public WatchProgress Progress { private get; init; } = new();
 
     /// <summary>Runs until <paramref name="stop"/> is cancelled and any running handler has finished.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -46,7 +52,7 @@ internal sealed class WatchRunner(
                 if (Read(reply, out ReadOnlyMemory<byte> json) is { } error)
                 {
                     failures++;
-                    _seen = null;
+                    Progress.Seen = null;
                     TimeSpan retry = RetryFirst * Math.Min((double)failures * failures, RetryMax / RetryFirst);
                     failed(error, retry);
                     await Task.Delay(retry, time, stop).ConfigureAwait(false);
@@ -54,23 +60,29 @@ internal sealed class WatchRunner(
                 }
 
                 failures = 0;
-                (ulong, string)? before = _seen;
-                _seen = plan.Query.ByHash ? (0, reply.ContentHash) : (reply.Index, "");
-                if (before == _seen)
+                (ulong, string)? before = Progress.Seen;
+                Progress.Seen = plan.Query.ByHash ? (0, reply.ContentHash) : (reply.Index, "");
+                if (before == Progress.Seen)
                 {
                     if (time.GetElapsedTime(asked) < AskAgainMin) await Task.Delay(AskAgainMin, time, stop).ConfigureAwait(false);
                     continue;
                 }
 
                 // Many objects share an index, so it may have advanced for an unrelated change.
-                if (before is not null && json.Span.SequenceEqual(_last.Span)) continue;
-                _last = json;
-                await handle(new WatchResult(_seen.Value.Index, json)).ConfigureAwait(false);
+                if (before is not null && json.Span.SequenceEqual(Progress.Last.Span)) continue;
+                Progress.Last = json;
+                await handle(new WatchResult(Progress.Seen.Value.Index, json)).ConfigureAwait(false);
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The query was cancelled.
+        }
+        catch (Exception)
+        {
+            // The handler may have missed the last result, so a restart must pass it again.
+            Progress.Seen = null;
+            throw;
         }
     }
 
@@ -79,8 +91,8 @@ internal sealed class WatchRunner(
         if (plan.Query.Fault is { } fault) return Task.FromResult(Reply.Unreachable(fault));
         var query = new QueryText().AddIf(plan.Query.Stale, "stale");
         foreach ((string name, string value) in plan.Query.Parameters) query.Add(name, value);
-        if (_seen is { Index: > 0 } seen) query.Add("index", $"{seen.Index}");
-        if (_seen is { Hash.Length: > 0 } known) query.Add("hash", known.Hash);
+        if (Progress.Seen is { Index: > 0 } seen) query.Add("index", $"{seen.Index}");
+        if (Progress.Seen is { Hash.Length: > 0 } known) query.Add("hash", known.Hash);
         return client.GetAsync(plan.Query.Path, query, stop);
     }
 
@@ -97,7 +109,7 @@ internal sealed class WatchRunner(
     private ArrayBufferWriter<byte> Write(JsonElement answer)
     {
         var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer, s_json)) plan.Query.Shape(_seen?.Index ?? 0).Write(writer, answer);
+        using (var writer = new Utf8JsonWriter(buffer, s_json)) plan.Query.Shape(Progress.Seen?.Index ?? 0).Write(writer, answer);
         buffer.Write("\n"u8);
         return buffer;
     }
