@@ -60,6 +60,7 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
         }
 
         ServiceProxy proxy = Complete(asked.Proxy ?? ServiceProxy.None, definition, serviceId);
+        string address = asked.Address.Length > 0 ? asked.Address : definition.Address;
         ServiceDefinition complete = asked with
         {
             Kind = KindOf(asked),
@@ -67,10 +68,11 @@ internal sealed record SidecarRegistration(NodeService Service, IReadOnlyList<Ch
             Name = NameOf(definition, asked),
             Tags = asked.Tags is { Count: > 0 } ? asked.Tags : definition.Tags,
             Meta = asked.Meta is { Count: > 0 } ? asked.Meta : definition.Meta,
-            Address = asked.Address.Length > 0 ? asked.Address : definition.Address,
+            Address = address,
             Port = port,
             Proxy = proxy,
-            Checks = asked.AllChecks.Any() ? asked.Checks : DefaultChecks(serviceId, proxy.LocalServiceAddress, port),
+            Checks = asked.AllChecks.Any()
+                ? asked.Checks : DefaultChecks(serviceId, address.Length > 0 ? address : proxy.LocalServiceAddress, port),
         };
         return new SidecarRegistration(
             ServiceConversion.ToService(complete) with { LocallyRegisteredAsSidecar = true },

@@ -70,7 +70,8 @@ public sealed class AclCommandTests(AclFixture acl) : IClassFixture<AclFixture>
         string appended = await OutAsync("token", "update", "-accessor-id", id, "-append-policy-name", "global-management", "-append-role-name", "r1");
         Assert.Contains("- p1\n   00000000-0000-0000-0000-000000000001 - global-management\nRoles:\n", appended, StringComparison.Ordinal);
         Assert.DoesNotContain("Service Identities", appended, StringComparison.Ordinal);
-        Assert.DoesNotContain("Policies", await OutAsync("token", "update", "-id", id, "-description", "x"), StringComparison.Ordinal);
+        Assert.Contains("Policies", await OutAsync("token", "update", "-id", id, "-description", "x"), StringComparison.Ordinal);
+        Assert.DoesNotContain("Policies", await OutAsync("token", "update", "-id", id, "-role-name", "r1"), StringComparison.Ordinal);
         Assert.Equal($"Token \"{id}\" deleted successfully\n", await OutAsync("token", "delete", "-id", id));
     }
 

@@ -30,7 +30,7 @@ public sealed class SidecarRegistrationTests
         Assert.Equal(("127.0.0.1", 8080), (service.Proxy.LocalServiceAddress, service.Proxy.LocalServicePort));
         Assert.Equal("own", sidecar.Token);
         Assert.Equal(
-            [("service:web-1-sidecar-proxy:1", "127.0.0.1:21000", ""), ("service:web-1-sidecar-proxy:2", "", "web-1")],
+            [("service:web-1-sidecar-proxy:1", "10.0.0.1:21000", ""), ("service:web-1-sidecar-proxy:2", "", "web-1")],
             sidecar.Checks.Select(static check => (check.CheckId, check.Tcp, check.AliasService)));
     }
 

@@ -54,20 +54,19 @@ public sealed class OperatorTests
     }
 
     [Theory]
-    [InlineData("null", 0, 0)]
+    [InlineData("null", 200_000_000, 2)]
     [InlineData("{\"LastContactThreshold\":5000000,\"minquorum\":4}", 5_000_000, 4)]
-    [InlineData("{\"LastContactThreshold\":1.5e9,\"CreateIndex\":77,\"ModifyIndex\":88} trailing", 1_500_000_000, 0)]
-    [InlineData("{\"LastContactThreshold\":null,\"MinQuorum\":1}", 0, 1)]
-    [InlineData("{\"LastContactThreshold\":\"1m\"}", 60_000_000_000, 0)]
-    public async Task Settings_are_replaced_as_a_whole(string body, long contactNs, int quorum)
+    [InlineData("{\"LastContactThreshold\":1.5e9,\"CreateIndex\":77,\"ModifyIndex\":88} trailing", 1_500_000_000, 2)]
+    [InlineData("{\"LastContactThreshold\":null,\"MinQuorum\":1}", 200_000_000, 1)]
+    [InlineData("{\"LastContactThreshold\":\"1m\"}", 60_000_000_000, 2)]
+    public async Task Update_keeps_the_settings_that_it_omits(string body, long contactNs, int quorum)
     {
         await using TestServer server = await TestServer.StartAsync();
         await StoreAsync(server);
+        AutopilotConfiguration before = server.Store.Current.Autopilot!;
         Reply reply = await server.PutAsync(Configuration, body);
         Assert.Equal((200, "true"), (reply.Status, reply.Body));
-        AutopilotConfiguration stored = server.Store.Current.Autopilot!;
-        Assert.Equal(
-            new AutopilotConfiguration { LastContactThresholdNs = contactNs, MinQuorum = (ulong)quorum, CreateIndex = 2, ModifyIndex = 3 }, stored);
+        Assert.Equal(before with { LastContactThresholdNs = contactNs, MinQuorum = (ulong)quorum, ModifyIndex = 3 }, server.Store.Current.Autopilot);
     }
 
     [Theory]

@@ -45,8 +45,9 @@ internal sealed class TokenUpdateCommand : AclCommand
 
           Updates a token and prints it. The specified policies, roles and identities
           replace the existing ones, unless the -merge-* or -append-* flags are used.
+          Changing only the description keeps all of them.
 
-              $ consul acl token update -id abcd -description "replica" -merge-policies
+              $ consul acl token update -id abcd -description "replica"
               $ consul acl token update -id abcd -append-policy-name "token-replication"
         """;
 
@@ -65,7 +66,8 @@ internal sealed class TokenUpdateCommand : AclCommand
             if (_upgradeLegacy.Value && token.Rules.Length == 0) return context.Fail("Can't use -upgrade-legacy on a non-legacy token");
             if (_upgradeLegacy.Value) token = token with { Rules = "" };
             if (_description.Value.Length > 0) token = token with { Description = _description.Value };
-            (token, string? fault) = await LinkAsync(finder, token);
+            bool changesOnlyDescription = _description.Value.Length > 0 && !_links.HasAny && !_appended.HasAny;
+            (token, string? fault) = changesOnlyDescription ? (token, null) : await LinkAsync(finder, token);
             if (fault is not null) return context.Fail(fault);
             Reply changed = await client.PutAsync($"{Kind.Path}/{id}", body: Body(token, RecordJson.Write));
             return Print(context, changed, $"Failed to update token {id}: ");

@@ -31,7 +31,7 @@ internal sealed class ClientFlags
     {
         _address = Shared("http-addr", "The `address` and port of the Consul HTTP agent, an IP address or host name with a port. "
             + "Overrides CONSUL_HTTP_ADDR. The default is http://127.0.0.1:8500. Use https:// for TLS and unix:// for a Unix socket.");
-        _token = Shared("token", "ACL token to use in the request. Overrides CONSUL_HTTP_TOKEN.");
+        _token = Shared("token", "ACL token to use in the request. Overrides CONSUL_HTTP_TOKEN and CONSUL_HTTP_TOKEN_FILE.");
         _tokenFile = Shared("token-file", "File containing the ACL token to use in the request. Overrides CONSUL_HTTP_TOKEN_FILE.");
         _caFile = Shared("ca-file", "Path to a CA file to use for TLS when communicating with Consul. Overrides CONSUL_CACERT.");
         _caPath = Shared("ca-path", "Path to a directory of CA certificates to use for TLS. Overrides CONSUL_CAPATH.");
@@ -64,7 +64,8 @@ internal sealed class ClientFlags
         Ssl = Switch("CONSUL_HTTP_SSL", false, context),
         SslVerify = Switch("CONSUL_HTTP_SSL_VERIFY", true, context),
         Token = Pick(_token, "CONSUL_HTTP_TOKEN", context),
-        TokenFile = Pick(_tokenFile, "CONSUL_HTTP_TOKEN_FILE", context),
+        // A token file takes precedence over a token, but a flag takes precedence over the environment.
+        TokenFile = _token.Value.Length > 0 ? _tokenFile.Value : Pick(_tokenFile, "CONSUL_HTTP_TOKEN_FILE", context),
         BasicAuth = context.Environment("CONSUL_HTTP_AUTH") ?? "",
         CaFile = Pick(_caFile, "CONSUL_CACERT", context),
         CaPath = Pick(_caPath, "CONSUL_CAPATH", context),

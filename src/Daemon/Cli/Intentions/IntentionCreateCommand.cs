@@ -79,7 +79,10 @@ internal sealed class IntentionCreateCommand : IntentionCommand
                 if (!old.TryRead(static root => root.Text("ID"), out string? id, out string unread))
                     return $"Error looking up intention for replacement {between}: {unread}";
                 using ByteArrayContent changed = Body(intention);
-                Reply replaced = await client.PutAsync($"{Path}/{id}", body: changed);
+                // An intention that was written by name, or in a config entry, has no ID.
+                Reply replaced = id.Length == 0
+                    ? await client.PutAsync(ExactPath, Between(source, destination), changed)
+                    : await client.PutAsync($"{Path}/{id}", body: changed);
                 return replaced.Error is { } refused ? $"Error replacing intention {between}: {refused}" : null;
             }
         }

@@ -32,7 +32,8 @@ internal sealed class KvGetCommand : KvCommand
 
           Retrieves the value from Consul's key-value store at the given key name. If
           no key exists with that name, an error is returned. With -recurse, or -keys,
-          the name is a prefix and may be omitted.
+          the name is a prefix and may be omitted. With both, all key names under the
+          prefix are listed.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -44,7 +45,7 @@ internal sealed class KvGetCommand : KvCommand
         if (client is null) return ExitCode.Error;
 
         var query = new QueryText().AddIf(Shared.Stale, "stale");
-        if (_keys.Value) query.Add("keys").Add("separator", _separator.Value);
+        if (_keys.Value) query.Add("keys").Add("separator", _recurse.Value && _separator.Value == "/" ? "" : _separator.Value);
         else if (_recurse.Value) query.Add("recurse");
         Reply reply = await client.GetAsync(PathOf(key), query);
         if (reply.Status == 404)

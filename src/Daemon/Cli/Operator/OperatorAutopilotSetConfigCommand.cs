@@ -70,7 +70,7 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
         if (client is null) return ExitCode.Error;
         Reply present = await client.GetAsync(Path);
         if (present.Error is { } unread) return context.Fail($"Error querying Autopilot configuration: {unread}");
-        if (!AutopilotInput.TryRead(present.Body, out AutopilotConfiguration configuration, out string malformed, lenient: true)
+        if (!AutopilotInput.TryRead(present.Body, new(), out AutopilotConfiguration configuration, out string malformed, lenient: true)
             || !present.TryRead(IndexOf, out string? index, out malformed))
         {
             return context.Fail($"Error querying Autopilot configuration: {malformed}");

@@ -35,7 +35,10 @@ internal sealed class OperatorAutopilotEndpoint(RpcServices services)
 
     private async ValueTask SetAsync(HttpExchange exchange)
     {
-        if (!AutopilotInput.TryRead(await exchange.ReadBodyAsync(), out AutopilotConfiguration configuration, out string fault))
+        var read = new DcSpecificRequest { Datacenter = exchange.Datacenter(), Token = exchange.Token() };
+        RpcResult<AutopilotConfiguration> current = await services.CallAsync(OperatorMethods.AutopilotGetConfiguration, read);
+        AutopilotConfiguration basis = current.Error is null ? current.Value : new();
+        if (!AutopilotInput.TryRead(await exchange.ReadBodyAsync(), basis, out AutopilotConfiguration configuration, out string fault))
         {
             exchange.BadRequest("Error parsing autopilot config: " + fault);
             return;
@@ -43,6 +46,13 @@ internal sealed class OperatorAutopilotEndpoint(RpcServices services)
 
         bool cas = exchange.Query.Has("cas");
         if (cas && !TryReadIndex(exchange, ref configuration)) return;
+        // Write permission includes read permission, so after a denial the write fails too, and names the permission to grant.
+        if (current.Error is { } unread && !RpcErrors.IsPermissionDenied(unread) && !OperatorMethods.IsAutopilotUnset(unread))
+        {
+            exchange.Error(unread);
+            return;
+        }
+
         var request = new AutopilotRequest
         {
             Datacenter = exchange.Datacenter(),

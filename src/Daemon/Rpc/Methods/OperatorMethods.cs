@@ -8,6 +8,8 @@ namespace Consul.Fast.Daemon.Rpc.Methods;
 /// <summary>The <c>Operator</c> RPC service.</summary>
 internal static class OperatorMethods
 {
+    public const string AutopilotUnset = "autopilot config not initialized yet";
+
     public static readonly ServiceMethod<DcSpecificRequest, RaftConfiguration> RaftGetConfiguration = new(
         "Operator.RaftGetConfiguration", MethodRoute.Read, RpcScheduling.Inline,
         DcSpecificRequestCodec.Write, DcSpecificRequestCodec.Read,
@@ -106,6 +108,8 @@ internal static class OperatorMethods
         HasEffect = true,
         IsServedWhileFenced = true,
     };
+
+    public static bool IsAutopilotUnset(string error) => error.EndsWith(AutopilotUnset, StringComparison.Ordinal);
 
     private static ServiceMethod<RaftRemovePeerRequest, bool> RemovePeer(string by) => new(
         "Operator.RaftRemovePeer" + by, MethodRoute.Write, RpcScheduling.Inline,

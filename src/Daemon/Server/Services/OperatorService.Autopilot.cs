@@ -1,6 +1,7 @@
 using Consul.Fast.Consensus;
 using Consul.Fast.Consensus.Autopilot;
 using Consul.Fast.Daemon.Rpc.Messages;
+using Consul.Fast.Daemon.Rpc.Methods;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Storage.Commands;
 using Consul.Fast.Storage.Records;
@@ -15,7 +16,7 @@ internal sealed partial class OperatorService
     private ValueTask<RpcResult<AutopilotConfiguration>> AutopilotGetConfigurationAsync(DcSpecificRequest request) => new(
         server.Store.Current.Autopilot is { } configuration
             ? RpcResult<AutopilotConfiguration>.Ok(configuration)
-            : RpcResult<AutopilotConfiguration>.Fail("autopilot config not initialized yet"));
+            : RpcResult<AutopilotConfiguration>.Fail(OperatorMethods.AutopilotUnset));
 
     private async ValueTask<RpcResult<bool>> AutopilotSetConfigurationAsync(AutopilotRequest request)
     {
