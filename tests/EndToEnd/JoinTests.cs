@@ -142,6 +142,23 @@ public sealed class JoinTests
     }
 
     [Fact]
+    public async Task Service_manager_is_notified_of_readiness_when_another_agent_joins()
+    {
+        string path = Path.Combine(Leftovers.NewFolder("notify"), "socket");
+        using var socket = new Socket(AddressFamily.Unix, SocketType.Dgram, ProtocolType.Unspecified);
+        socket.Bind(new UnixDomainSocketEndPoint(path));
+        using Agent server = await Agent.StartAsync(
+            new AgentOptions { Environment = { ["NOTIFY_SOCKET"] = path }, Flags = ["-retry-join=127.0.0.1:1"] });
+        Assert.Equal(0, socket.Available);
+
+        using Agent client = Launch("c1", "{}", [], $"-join=127.0.0.1:{Text(server.LanPort)}");
+
+        byte[] message = new byte[64];
+        int length = await socket.ReceiveAsync(message).WaitAsync(Until.Deadline);
+        Assert.Equal("READY=1", Encoding.ASCII.GetString(message, 0, length));
+    }
+
+    [Fact]
     public async Task Encrypted_pool_requires_its_key_and_persists_it()
     {
         using Agent server = await Agent.StartAsync(new AgentOptions { Config = $$"""{"encrypt":"{{First}}"}""" });

@@ -58,6 +58,16 @@ public sealed class RobustnessTests(RobustnessTests.WideAgent wide) : IClassFixt
     [Fact]
     public async Task Http_1_0_is_answered() => Assert.Contains(" 200 ", await Raw("GET /v1/status/leader HTTP/1.0\r\n\r\n"));
 
+    [Theory]
+    [InlineData("Host: a\r\nConnection: close\r\n\r\n", "")]
+    [InlineData("\r\n", "")]
+    [InlineData("content-length: 1\r\n\r\nx", "x")]
+    public async Task Http_1_0_put_needs_no_length(string rest, string value)
+    {
+        Assert.Contains(" 200 ", await Raw("PUT /v1/kv/nginx HTTP/1.0\r\n" + rest));
+        Assert.EndsWith("\r\n\r\n" + value, await Raw("GET /v1/kv/nginx?raw HTTP/1.0\r\n\r\n"), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Pipelined_requests_are_answered_in_order()
     {

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Runtime.InteropServices;
 using System.Text;
+using Consul.Fast.Net.Transport;
 using Microsoft.Win32.SafeHandles;
 
 namespace Consul.Fast.Daemon.Checks;
@@ -92,7 +93,8 @@ internal sealed unsafe partial class OwnProcess
     private static string[] EnvironmentWith(IReadOnlyDictionary<string, string> more) =>
     [
         .. Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-            .Where(pair => !more.ContainsKey((string)pair.Key)).Select(static pair => $"{pair.Key}={pair.Value}"),
+            .Where(pair => !more.ContainsKey((string)pair.Key) && !SocketRuntime.IsInternal((string)pair.Key))
+            .Select(static pair => $"{pair.Key}={pair.Value}"),
         .. more.Select(static pair => $"{pair.Key}={pair.Value}"),
     ];
 

@@ -16,6 +16,7 @@ using Consul.Fast.Daemon.Telemetry;
 using Consul.Fast.Daemon.Watch;
 using Consul.Fast.Gossip.Membership;
 using Consul.Fast.Net.Timers;
+using Consul.Fast.Net.Transport;
 using Consul.Fast.Storage.Records;
 using Consul.Fast.Storage.State;
 using Microsoft.Extensions.Logging;
@@ -60,7 +61,7 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
     /// <exception cref="IOException">The data directory cannot be opened; the message is for the user.</exception>
     public AgentProcess(AgentProcessContext context)
     {
-        HttpServer.PreferInlineCompletions();
+        SocketRuntime.Configure();
         AgentConfig config = context.Config;
         _context = context;
         _config = config;

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Server;
@@ -20,11 +21,25 @@ internal static class StartupChecks
             throw new ConfigException($"unexpected ACL default policy value of \"{config.Acl.DefaultPolicy}\"");
         }
 
+        CheckOpenSsl();
         CheckProtocol(config.Node.Protocol);
         if (IntroTokens.Check(config.AutoConfig) is { } fault) throw new ConfigException(fault);
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (config.Server.Enabled) ServerStorage.CheckOwner(config);
+    }
+
+    /// <summary>The runtime loads OpenSSL for the first hash or certificate, and aborts the process if it is missing.</summary>
+    private static void CheckOpenSsl()
+    {
+        foreach (string library in (string[])["libssl.so.3", "libssl.so.1.1"])
+        {
+            if (!NativeLibrary.TryLoad(library, out nint handle)) continue;
+            NativeLibrary.Free(handle);
+            return;
+        }
+
+        throw new ConfigException("OpenSSL is not installed: cannot load libssl.so.3. Install the libssl3 or openssl-libs package");
     }
 
     private static void CheckProtocol(int version)

@@ -41,6 +41,8 @@ internal sealed class HttpConnectionListener : IConnectionListener
         _listener = listener;
         _logger = logger;
         EndPoint = listener.LocalEndPoint!;
+        // Otherwise the connections of a host that lost power would count against its limit forever.
+        if (EndPoint is IPEndPoint) SocketTuning.EnableKeepAlive(listener);
     }
 
     /// <summary>The bound endpoint, with the actual port if port 0 was requested.</summary>

@@ -53,11 +53,13 @@ internal sealed partial class HttpExchange
         return ReadBodySlowAsync(reader, limit);
     }
 
-    /// <summary>Responds 413, then drains the rest of the body so that the client can read the response.</summary>
+    /// <summary>Responds 413, then drains the rest of the body so that an HTTP/1 client can read the response.</summary>
     internal async ValueTask RefuseBodyAsync(string text)
     {
         Text(StatusCodes.Status413PayloadTooLarge, text);
         await CompleteAsync();
+        // An HTTP/2 client stops sending at an error status and waits for the end of the stream, which Kestrel then resets.
+        if (HttpProtocol.IsHttp2(_request.Protocol)) return;
         await _responseBody.Writer.FlushAsync();
         using var enough = new CancellationTokenSource(RefusedBodyTime);
         try

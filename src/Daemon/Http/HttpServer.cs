@@ -68,16 +68,6 @@ internal sealed class HttpServer : IAsyncDisposable
 
     private int HeadMax => (_options.Http.MaxHeaderBytes > 0 ? _options.Http.MaxHeaderBytes : DefaultHeaderBytes) + HeaderSlop;
 
-    /// <summary>
-    /// Makes socket operations complete inline on the polling thread instead of on the thread pool. Must be called before the process
-    /// creates its first socket, because the runtime reads the setting once.
-    /// </summary>
-    public static void PreferInlineCompletions()
-    {
-        const string Name = "DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS";
-        if (Environment.GetEnvironmentVariable(Name) is null) Environment.SetEnvironmentVariable(Name, "1");
-    }
-
     /// <summary>Opens the listeners. HTTPS listeners open only if there is a certificate.</summary>
     /// <exception cref="IOException">An address cannot be bound.</exception>
     public async Task StartAsync(CancellationToken cancellation = default)
@@ -164,6 +154,8 @@ internal sealed class HttpServer : IAsyncDisposable
         var server = new KestrelServerOptions { AddServerHeader = false, AllowHostHeaderOverride = true };
         // By default, Kestrel accepts only ASCII in response headers and otherwise drops the connection.
         server.ResponseHeaderEncodingSelector = static _ => Encoding.UTF8;
+        // By default, it also rejects a request with a header that is not valid UTF-8. This encoding replaces such bytes instead.
+        server.RequestHeaderEncodingSelector = static _ => Encoding.UTF8;
         server.Limits.MaxRequestHeadersTotalSize = head;
         server.Limits.MaxRequestLineSize = head;
         server.Limits.MaxRequestHeaderCount = MaxHeaderCount;

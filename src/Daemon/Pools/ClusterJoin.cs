@@ -27,6 +27,7 @@ internal sealed class ClusterJoin(
     private const string WanDisabled = "WAN Federation is disabled";
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly TaskCompletionSource _hasPeer = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Task _retrying = Task.CompletedTask;
     private int _disposed;
 
@@ -36,8 +37,13 @@ internal sealed class ClusterJoin(
         string parent = config.Server.Enabled ? "agent.server.memberlist" : "agent.client.memberlist";
         PoolJoiner? wan = pools.Wan is null ? null : Joiner("WAN", pools.Wan, loggers.CreateLogger($"{parent}.wan"));
         var systemd = new SystemdNotifier(Environment.GetEnvironmentVariable(SystemdNotifier.Variable) ?? "");
-        return new ClusterJoin(
+        var join = new ClusterJoin(
             config, Joiner("LAN", pools.Lan, loggers.CreateLogger($"{parent}.lan")), wan, systemd, time, logger, exhausted);
+        pools.LanEvents.MemberChanged += change =>
+        {
+            if (change.Kind == MemberEventKind.Join && change.Member.Name != config.Node.Name) join._hasPeer.TrySetResult();
+        };
+        return join;
 
         PoolJoiner Joiner(string name, IGossipPool pool, ILogger memberLogger) =>
             new(name, pool, new JoinAddresses(() => pool.Local.Port), logger, memberLogger);
@@ -53,8 +59,9 @@ internal sealed class ClusterJoin(
         var retryWan = new RetryJoinOptions("WAN", join.RetryWan, join.RetryIntervalWan, join.RetryMaxWan);
         Task ofLan = RetryAsync(new RetryJoin(retryLan, JoinLanAsync, time, logger));
         Task ofWan = config.Server.Enabled ? RetryAsync(new RetryJoin(retryWan, JoinWanAsync, time, logger)) : Task.CompletedTask;
-        bool joins = join.RetryLan.Count + join.StartLan.Count > 0;
-        _retrying = Task.WhenAll(ofLan, ofWan, joins ? Task.CompletedTask : TellReadyAsync());
+        // A failed start join ends the agent, so only its success may report readiness.
+        Task ready = join.StartLan.Count > 0 ? Task.CompletedTask : join.RetryLan.Count > 0 ? TellReadyWithPeerAsync() : TellReadyAsync();
+        _retrying = Task.WhenAll(ofLan, ofWan, ready);
     }
 
     /// <summary>Makes the single join attempts at startup, LAN first.</summary>
@@ -101,6 +108,13 @@ internal sealed class ClusterJoin(
         JoinOutcome outcome = await lan.JoinAsync(addresses, cancellation).ConfigureAwait(false);
         if (outcome.Error is null) await TellReadyAsync().ConfigureAwait(false);
         return outcome;
+    }
+
+    /// <summary>Reports readiness once the pool has another member, even if that member joined this agent and not the reverse.</summary>
+    private async Task TellReadyWithPeerAsync()
+    {
+        await _hasPeer.Task.WaitAsync(_stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!_stop.IsCancellationRequested) await TellReadyAsync().ConfigureAwait(false);
     }
 
     private async Task TellReadyAsync()

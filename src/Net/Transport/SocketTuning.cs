@@ -4,7 +4,7 @@ using System.Net.Sockets;
 namespace Consul.Fast.Net.Transport;
 
 /// <summary>Socket options for all TCP connections, and address normalization.</summary>
-internal static class SocketTuning
+public static class SocketTuning
 {
     /// <summary>
     /// Maximum unsent bytes in the kernel (<c>TCP_NOTSENT_LOWAT</c>). Without a limit, a bulk transfer would queue megabytes ahead of a
@@ -24,15 +24,21 @@ internal static class SocketTuning
         try
         {
             socket.NoDelay = true;
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
+            EnableKeepAlive(socket);
             if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(ProtocolTcp, NotSentLowWater, BitConverter.GetBytes(UnsentMax));
         }
         catch (SocketException)
         {
             // The peer may already have disconnected; the next read will report it.
         }
+    }
+
+    /// <summary>Enables TCP keepalives. Set on a listener, they apply to every connection that it accepts.</summary>
+    public static void EnableKeepAlive(Socket socket)
+    {
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, KeepAliveSeconds);
     }
 
     /// <summary>Converts an IPv4-mapped IPv6 endpoint to IPv4.</summary>

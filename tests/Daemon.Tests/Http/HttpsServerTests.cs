@@ -158,6 +158,36 @@ public sealed class HttpsServerTests : IDisposable
         Assert.StartsWith("HTTP/1.1 429 Too Many Requests\r\n", answer, StringComparison.Ordinal);
     }
 
+    /// <summary>Like a Go client, this one sends no more of the body once it has seen the status.</summary>
+    [Fact]
+    public async Task Oversized_body_is_rejected_over_http2_without_waiting_for_it()
+    {
+        await using HttpTestServer server = await StartAsync(
+            static routes => routes.Add("/v1/body", "PUT", static async exchange => await exchange.ReadRawBodyAsync(new BodyLimit(10, "limit"))));
+        SslClientAuthenticationOptions options = Options(null);
+        options.ApplicationProtocols = [SslApplicationProtocol.Http2];
+        await using var stream = new SslStream(new NetworkStream(await server.ConnectAsync(), ownsSocket: true));
+        await stream.AuthenticateAsClientAsync(options);
+        (string Name, string Value)[] headers =
+            [(":method", "PUT"), (":scheme", "https"), (":authority", "localhost"), (":path", "/v1/body"), ("content-length", "2000000")];
+        byte[] block = Encoding.ASCII.GetBytes(string.Concat(headers.Select(static h => $"\0{(char)h.Name.Length}{h.Name}{(char)h.Value.Length}{h.Value}")));
+        byte[] settingsFrame = [0, 0, 0, 4, 0, 0, 0, 0, 0];
+        byte[] headersFrame = [0, 0, (byte)block.Length, 1, 4, 0, 0, 0, 1, .. block];
+        await stream.WriteAsync((byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. settingsFrame, .. headersFrame]);
+
+        using var deadline = new CancellationTokenSource(s_limit);
+        string body = "";
+        for (byte[] frame = new byte[9]; frame is not [_, _, _, 0, 1, ..];)
+        {
+            await stream.ReadExactlyAsync(frame, deadline.Token);
+            byte[] payload = new byte[(frame[1] << 8) | frame[2]];
+            await stream.ReadExactlyAsync(payload, deadline.Token);
+            if (frame[3] == 0) body += Encoding.ASCII.GetString(payload);
+        }
+
+        Assert.Contains("too large", body, StringComparison.Ordinal);
+    }
+
     private async Task<HttpTestServer> StartAsync(
         Action<RouteTable> map, Func<TlsSettings, TlsSettings>? change = null, HttpOptions? options = null, LogLines? log = null)
     {

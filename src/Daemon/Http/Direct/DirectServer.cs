@@ -15,7 +15,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
     : IConnectionListenerFactory
 {
     /// <summary>Fewer pollers find more requests per poll, and leave the other cores to Raft and the thread pool.</summary>
-    private static readonly int PollerCount = (Environment.ProcessorCount + 1) / 2;
+    private static readonly int PollerCount = Math.Min((Environment.ProcessorCount + 1) / 2, SocketRuntime.MaxPollingThreads);
 
     private readonly HashSet<DirectSession> _sessions = [];
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -43,7 +43,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
             }
             else if ((session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
             {
-                connection.Unread = session.Unread.ToArray();
+                connection.Unread = Http10Request.WithLength(session.Unread.Span);
                 if (webServer.TryWrite(connection)) return;
             }
         }
