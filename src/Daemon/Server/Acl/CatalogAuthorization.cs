@@ -40,7 +40,8 @@ internal static class CatalogAuthorization
     /// </summary>
     private static bool ChangesStatus(HealthCheck check, ClusterState state) =>
         state.NodeCheck(check.Node, check.CheckId) is { } registered
-        && registered.ServiceId == check.ServiceId && registered.Status != check.Status;
+        && registered.ServiceId == check.ServiceId
+        && registered.Status != (check.Status.Length > 0 ? check.Status : CheckStatus.Critical);
 
     /// <summary>
     /// Checks a deregistration. Write permission on the node covers all its services and checks, so that its agent can clean up.
