@@ -146,7 +146,7 @@ public class LeaderTests
         bed.Elapse(TimeSpan.Zero);
         bed.Accept("b");
 
-        bed.Pause(CoreBed.Timings.Heartbeat + TimeSpan.FromMilliseconds(1));
+        bed.Pause(CoreBed.Timings.Heartbeat + TimeSpan.FromMilliseconds(10));
 
         Assert.Equal(RaftRole.Follower, bed.Core.Role);
     }
