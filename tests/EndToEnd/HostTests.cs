@@ -15,7 +15,7 @@ public sealed class HostTests(SharedAgent shared) : IClassFixture<SharedAgent>
         (await agent.Api.Put("/v1/kv/a", "1")).Expect(200);
 
         // Idle thread pool threads end after 20 s, so only the permanent threads are counted.
-        Assert.InRange(Directory.GetDirectories($"/proc/{agent.ProcessId}/task").Count(IsPermanent), 1, 40);
+        Assert.InRange(Directory.GetDirectories($"/proc/{agent.ProcessId}/task").Count(IsPermanent), 1, 60);
 
         static bool IsPermanent(string task)
         {

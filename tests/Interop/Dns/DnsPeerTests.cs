@@ -15,7 +15,8 @@ public sealed class DnsPeerTests
     [
         "consul A", "node.consul A", "_web._tcp.consul A", "inner.node.consul A", "web.service.consul TXT", "0a010001.addr.consul AAAA",
         "0a010001.addr.consul SRV", "0A010001.addr.dc9.x.consul A", "20010db8000000000000000000000006.addr.dc1.consul A",
-        "_web.consul SRV",
+        "_web.consul SRV", "alpha.node.consul AAAA", "alpha.node.consul SRV", "alpha.node.consul MX", "alpha.node.consul CNAME",
+        "six.node.consul A", "nobody.node.consul SRV",
     ];
 
     [PeerFact(ConsulAgent.Name)]

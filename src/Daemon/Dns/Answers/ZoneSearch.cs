@@ -173,7 +173,7 @@ internal sealed class ZoneSearch : IAliases
     private async ValueTask<Finding> FindNodeAsync(QuestionName name, Inquiry inquiry)
     {
         RecordType type = inquiry.Type;
-        if (type is not (RecordType.Any or RecordType.A or RecordType.Aaaa or RecordType.Txt)) return Finding.Empty;
+        if (type is not (RecordType.Any or RecordType.A or RecordType.Aaaa or RecordType.Txt)) return Finding.NoData;
         var request = new NodeSpecificRequest { Node = name.Subject, Datacenter = name.Datacenter };
         RpcResult<NodeServiceList> found = await _catalog.ReadAsync(CacheTypes.NodeServices, request, inquiry);
         if (found.Error is { } error) return Fail(error, inquiry);
@@ -190,9 +190,10 @@ internal sealed class ZoneSearch : IAliases
         if (type is RecordType.Txt or RecordType.Any)
         {
             answers.AddRange(texts.Select(static text => new AnswerPart(text)));
-            return Finding.Empty with { Answers = new AnswerSection(answers) };
+            return Finding.Of(new AnswerSection(answers));
         }
 
+        if (answers.Count == 0) return Finding.NoData;
         var others = new AnswerPart(null);
         if (inquiry.Settings.Config.EnableAdditionalNodeMetaTxt) others.Notes.AddRange(texts);
         return Finding.Empty with { Answers = new AnswerSection(answers), Others = new AnswerSection([others]) };

@@ -17,10 +17,7 @@ public sealed class ZoneAnswerTests
 
         ALPHA.node.dc1.Consul AAAA
         NOERROR qr aa rd
-        + ALPHA.node.dc1.Consul. 5 IN TXT "` lead` =x"
-        + ALPHA.node.dc1.Consul. 5 IN TXT "a`=b``=c``d"
-        + ALPHA.node.dc1.Consul. 5 IN TXT "os=linux"
-        + ALPHA.node.dc1.Consul. 5 IN TXT "v=spf1"
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
         alpha.node.consul ANY
         NOERROR qr aa rd
@@ -39,6 +36,7 @@ public sealed class ZoneAnswerTests
 
         alpha.node.consul SRV
         NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
         six.node.consul AAAA
         NOERROR qr aa rd
@@ -46,6 +44,7 @@ public sealed class ZoneAnswerTests
 
         six.node.consul A
         NOERROR qr aa rd
+        @ consul. 0 IN SOA ns.consul. hostmaster.consul. SERIAL 3600 600 86400 0
 
         with.dots.node.consul A
         NOERROR qr aa rd
