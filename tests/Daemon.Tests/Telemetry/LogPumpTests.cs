@@ -80,7 +80,7 @@ public sealed class LogPumpTests
             writer.Dispose();
         }).WaitAsync(Deadline);
         reader.Set();
-        await Until.True(() => target.Lines == 100, "the lines arrive once somebody reads");
+        await Until.True(() => target.Lines == 100, "the lines arrive once the output is read");
     }
 
     private static int Count(string text, string part) => text.Split(part).Length - 1;
