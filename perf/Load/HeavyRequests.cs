@@ -13,7 +13,7 @@ internal sealed record HeavyRequest(string Name, Func<int, string> Target, param
     public bool AcceptsGzip { get; init; }
 }
 
-/// <summary>The heaviest requests that <c>docs/limits.md</c> allows, and the data that they read.</summary>
+/// <summary>The heaviest requests that <c>docs/reference/limits.md</c> allows, and the data that they read.</summary>
 internal static class HeavyRequests
 {
     private const int Instances = 2000;

@@ -5,7 +5,7 @@ namespace Consul.Fast.Architecture.Tests;
 
 /// <summary>
 /// Structures are declared once, with attributes, and the generator emits their msgpack and JSON codecs
-/// (<c>docs/adding-an-endpoint.md</c>). Hand-written codecs are listed here with the reason, and the lists may only shrink.
+/// (<c>docs/internals/adding-an-endpoint.md</c>). Hand-written codecs are listed here with the reason, and the lists may only shrink.
 /// </summary>
 public sealed class CodecTests
 {

@@ -10,18 +10,18 @@ public sealed partial class DocumentTests
 
     [Fact]
     public void Source_folders_named_in_the_architecture_page_exist() => Offences.None(
-        from match in CodePath().Matches(Repository.Read("docs/architecture.md"))
+        from match in CodePath().Matches(Repository.Read("docs/internals/architecture.md"))
         let path = match.Groups[1].Value.TrimEnd('/')
         where !Directory.Exists(Path.Combine(Repository.Root, path)) && !File.Exists(Path.Combine(Repository.Root, path))
-        select $"docs/architecture.md: {path} does not exist");
+        select $"docs/internals/architecture.md: {path} does not exist");
 
     [Theory]
     [InlineData("README.md")]
     [InlineData("CHANGELOG.md")]
     [InlineData("LICENSE")]
-    [InlineData("docs/architecture.md")]
-    [InlineData("docs/divergence.md")]
-    [InlineData("docs/adding-an-endpoint.md")]
+    [InlineData("docs/internals/architecture.md")]
+    [InlineData("docs/internals/divergence.md")]
+    [InlineData("docs/internals/adding-an-endpoint.md")]
     public void The_documents_exist(string path) => Assert.True(File.Exists(Path.Combine(Repository.Root, path)), path);
 
     private static IEnumerable<string> BrokenLinks(string document)

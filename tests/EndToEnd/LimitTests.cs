@@ -6,7 +6,7 @@ using Consul.Fast.Tests.Harness;
 
 namespace Consul.Fast.EndToEnd.Tests;
 
-/// <summary>Input beyond each request limit of <c>docs/limits.md</c>, against an agent with ACLs and a heap cap of 512 MiB.</summary>
+/// <summary>Input beyond each request limit of <c>docs/reference/limits.md</c>, against an agent with ACLs and a heap cap of 512 MiB.</summary>
 public sealed class LimitTests(LimitTests.CappedAgent capped) : IClassFixture<LimitTests.CappedAgent>
 {
     private const string Register = "/v1/catalog/register";

@@ -9,12 +9,12 @@ using Consul.Fast.Storage.State;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Checks that the values in <c>docs/limits.md</c> match the code.</summary>
+/// <summary>Checks that the values in <c>docs/reference/limits.md</c> match the code.</summary>
 public sealed partial class LimitsPageTests
 {
     private static readonly string[][] s_rows =
     [
-        .. File.ReadLines(Path.Combine(Checkout.Root(), "docs", "limits.md")).Where(static line => line.StartsWith('|'))
+        .. File.ReadLines(Path.Combine(Checkout.Root(), "docs", "reference", "limits.md")).Where(static line => line.StartsWith('|'))
             .Select(static line => line.Split('|', StringSplitOptions.TrimEntries)[1..^1]),
     ];
 
@@ -111,7 +111,7 @@ public sealed partial class LimitsPageTests
     [Fact]
     public void Settings_exist()
     {
-        string reference = File.ReadAllText(Path.Combine(Checkout.Root(), "docs", "configuration.md"));
+        string reference = File.ReadAllText(Path.Combine(Checkout.Root(), "docs", "reference", "configuration.md"));
         string[] settings =
             [.. s_rows.Where(static cells => cells.Length == 4).SelectMany(static cells => Code().Matches(cells[2])).Select(static m => m.Value)];
 

@@ -3,7 +3,7 @@ using Consul.Fast.Daemon.Config.Schema;
 
 namespace Consul.Fast.Daemon.Tests.Config;
 
-/// <summary>Generates the settings table in <c>docs/configuration.md</c> from the key and flag tables.</summary>
+/// <summary>Generates the settings table in <c>docs/reference/configuration.md</c> from the key and flag tables.</summary>
 public sealed class ReferencePageTests
 {
     private const string Variable = "CONSUL_FAST_WRITE_DOCS";
@@ -17,11 +17,11 @@ public sealed class ReferencePageTests
     [Fact]
     public void Settings_table_is_up_to_date()
     {
-        string path = Path.Combine(Checkout.Root(), "docs", "configuration.md");
+        string path = Path.Combine(Checkout.Root(), "docs", "reference", "configuration.md");
         string[] parts = File.ReadAllText(path).Split(Head);
         string table = string.Concat(ListedKeys.Select(FormatRow));
         if (Environment.GetEnvironmentVariable(Variable) == "1") File.WriteAllText(path, parts[0] + Head + table);
-        else Assert.True(table == parts[1], $"docs/configuration.md differs from the key table: run this test with {Variable}=1");
+        else Assert.True(table == parts[1], $"docs/reference/configuration.md differs from the key table: run this test with {Variable}=1");
     }
 
     [Fact]

@@ -56,7 +56,7 @@ internal enum KeyEffect
 
 /// <summary>
 /// The definition of a configuration key. A single table of all keys drives files, flags, environment variables, defaults and the
-/// settings table in <c>docs/configuration.md</c>.
+/// settings table in <c>docs/reference/configuration.md</c>.
 /// </summary>
 /// <param name="Path">The dot-separated path; <c>[]</c> marks list items, and <c>&lt;name&gt;</c> an arbitrary name.</param>
 /// <param name="Reloadable">

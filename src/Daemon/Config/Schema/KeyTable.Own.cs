@@ -6,7 +6,7 @@ internal static partial class KeyTable
     private static readonly ConfigKey[] OwnKeys =
     [
         new("snapshot_schedule", KeyType.Block, Reloadable: true,
-            Description: "Snapshots that a server saves automatically; see [backup](backup.md)."),
+            Description: "Snapshots that a server saves automatically; see [backup](../backup.md)."),
         new("snapshot_schedule.interval", KeyType.Duration, Reloadable: true, Default: "1h",
             Description: "The interval between snapshots. Must be at least `1s`."),
         new("snapshot_schedule.path", KeyType.String, Reloadable: true,
