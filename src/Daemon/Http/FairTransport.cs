@@ -7,13 +7,13 @@ namespace Consul.Fast.Daemon.Http;
 /// A transport that periodically yields to other connections. The thread that finds data on a socket serves it until it is drained, so a
 /// client that never pauses (pipelined requests or an endless body) would otherwise starve all other connections on that thread.
 /// </summary>
-internal sealed class FairTransport(IDuplexPipe connection, Socket socket) : IDuplexPipe
+internal sealed class FairTransport(PipeReader input, PipeWriter output, Socket socket) : IDuplexPipe
 {
-    public PipeReader Input { get; } = new Reader(connection.Input, socket);
+    public PipeReader Input { get; } = new Reader(input, socket);
 
     public PipeWriter Output => Refusals;
 
-    public RefusalWriter Refusals { get; } = new(connection.Output);
+    public RefusalWriter Refusals { get; } = new(output);
 
     private sealed class Reader(PipeReader input, Socket socket) : PipeReader
     {

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Net;
 using System.Text;
+using Consul.Fast.Daemon.Http.Direct;
 using Consul.Fast.Daemon.Http.Routing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -26,6 +27,10 @@ internal sealed partial class HttpExchange
     private IHttpResponseBodyFeature _responseBody = null!;
     private HttpOptions _options = null!;
     private Route? _route;
+
+    // Set only if Kestrel serves the request over HTTP/1.
+    private Http1Reader? _http1;
+    private CancellationTokenSource? _aborted;
 
     // The raw request target, followed by the bounds of its path.
     private string _target = "";
@@ -84,8 +89,19 @@ internal sealed partial class HttpExchange
 
     public QueryParameters Query => _query;
 
-    /// <summary>Canceled when the client disconnects. Accessing it allocates, so only handlers that block use it.</summary>
-    public CancellationToken Aborted => _features.Get<IHttpRequestLifetimeFeature>()!.RequestAborted;
+    /// <summary>
+    /// Canceled when the client disconnects or closes its sending side, like a request's context in Go; a response is still sent.
+    /// Accessing it allocates, so only handlers that block use it.
+    /// </summary>
+    public CancellationToken Aborted => _http1 is null
+        ? RequestAborted
+        : (_aborted ??= CancellationTokenSource.CreateLinkedTokenSource(RequestAborted, _http1.Ended)).Token;
+
+    /// <summary>
+    /// Canceled when the response can no longer be delivered. For work that must finish for a client that has closed its sending side. A
+    /// disconnect may go unnoticed until the next write.
+    /// </summary>
+    public CancellationToken ConnectionLost => _features.Get<DirectExchange>()?.ConnectionLost ?? RequestAborted;
 
     /// <summary>Address of the client, or <c>@</c> for a Unix socket.</summary>
     public string RemoteIp => RemoteAddress is { } address ? address.ToString() : "@";
@@ -111,6 +127,8 @@ internal sealed partial class HttpExchange
     public PipeReader BodyReader => _features.Get<IRequestBodyPipeFeature>()!.Reader;
 
     public Stream BodyStream => _request.Body;
+
+    private CancellationToken RequestAborted => _features.Get<IHttpRequestLifetimeFeature>()!.RequestAborted;
 
     private int ArgumentStart => _pathStart + _route!.Pattern.Length;
 
@@ -142,8 +160,10 @@ internal sealed partial class HttpExchange
             _response = features.Get<IHttpResponseFeature>()!;
             _responseBody = features.Get<IHttpResponseBodyFeature>()!;
             _refusals = features.Get<RefusalWriter>();
+            _http1 = features.Get<Http1Reader>();
         }
 
+        _http1?.BeginRequest(_request.Headers);
         if (_refusals is not null) _refusals.IsAnswering = true;
         _options = options;
         _target = _request.RawTarget;
@@ -162,6 +182,9 @@ internal sealed partial class HttpExchange
         _route = null;
         _target = "";
         if (_refusals is not null) _refusals.IsAnswering = false;
+        _http1?.EndRequest();
+        _aborted?.Dispose();
+        _aborted = null;
         ResetResponse();
         ResetParking();
     }

@@ -154,8 +154,8 @@ internal sealed class HttpServer : IAsyncDisposable
         var server = new KestrelServerOptions { AddServerHeader = false, AllowHostHeaderOverride = true };
         // By default, Kestrel accepts only ASCII in response headers and otherwise drops the connection.
         server.ResponseHeaderEncodingSelector = static _ => Encoding.UTF8;
-        // By default, it also rejects a request with a header that is not valid UTF-8. This encoding replaces such bytes instead.
-        server.RequestHeaderEncodingSelector = static _ => Encoding.UTF8;
+        // By default, it also rejects a request with a header that is not valid UTF-8. Encoding.UTF8 replaces such bytes instead.
+        server.RequestHeaderEncodingSelector = static name => name is "Host" or ":authority" ? HostHeaderEncoding.Instance : Encoding.UTF8;
         server.Limits.MaxRequestHeadersTotalSize = head;
         server.Limits.MaxRequestLineSize = head;
         server.Limits.MaxRequestHeaderCount = MaxHeaderCount;

@@ -39,6 +39,7 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
 
     private readonly Socket _socket;
     private readonly CancellationTokenSource _closed = new();
+    private readonly CancellationTokenSource _inputEnded = new();
     private readonly CancellationTokenSource _deadline = new();
     private SslStream? _stream;
     private string _protocol = "";
@@ -74,9 +75,11 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
     X509Certificate2? ITlsConnectionFeature.ClientCertificate { get; set; }
 
     ReadOnlyMemory<byte> ITlsApplicationProtocolFeature.ApplicationProtocol =>
-        _protocol == "h2" ? SslApplicationProtocol.Http2.Protocol : SslApplicationProtocol.Http11.Protocol;
+        IsHttp2 ? SslApplicationProtocol.Http2.Protocol : SslApplicationProtocol.Http11.Protocol;
 
     MemoryPool<byte> IMemoryPoolFeature.MemoryPool => PinnedBlockPool.Small;
+
+    private bool IsHttp2 => _protocol == "h2";
 
     Task<X509Certificate2?> ITlsConnectionFeature.GetClientCertificateAsync(CancellationToken cancellationToken) =>
         Task.FromResult(((ITlsConnectionFeature)this).ClientCertificate);
@@ -99,10 +102,12 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         _deadline.CancelAfter(Timeout.InfiniteTimeSpan);
         _stream = outcome.Stream;
         _protocol = outcome.Facts!.Alpn;
-        if (_protocol == "h2" && outcome.Facts.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
+        if (IsHttp2 && outcome.Facts.Protocol < SslProtocols.Tls12) return "tls: HTTP/2 needs TLS 1.2 or later";
         ((ITlsConnectionFeature)this).ClientCertificate = outcome.Facts.PeerCertificate;
         var input = new Pipe(s_input);
-        var transport = new FairTransport(new Duplex(input.Reader, PipeWriter.Create(_stream, s_output)), _socket);
+        Http1Reader? http1 = IsHttp2 ? null : new Http1Reader(input.Reader, _inputEnded.Token);
+        var transport = new FairTransport(http1 ?? input.Reader, new HttpsWriter(PipeWriter.Create(_stream, s_output), this), _socket);
+        Features.Set(http1);
         Features.Set(transport.Refusals);
         Transport = transport;
         _receiving = ReceiveAsync(_stream, input.Writer);
@@ -123,6 +128,7 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         }
 
         _socket.Dispose();
+        _ = _closed.CancelAsync();
     }
 
     public override async ValueTask DisposeAsync()
@@ -175,12 +181,12 @@ internal sealed class HttpsConnection : ConnectionContext, ITlsConnectionFeature
         }
 
         await input.CompleteAsync(failure);
-        // Cancel on the thread pool, so that the registered callbacks do not run inline in this method.
-        ThreadPool.UnsafeQueueUserWorkItem(static closed => closed.Cancel(), _closed, preferLocal: false);
+        // Kestrel discards the response once the connection is reported closed, but an HTTP/1 client may still be reading.
+        // CancelAsync runs the registered callbacks on the thread pool, not inline in this method.
+        if (IsHttp2 || failure is not null) _ = _closed.CancelAsync();
+        _ = _inputEnded.CancelAsync();
     }
 
     /// <summary>Waits for data with a zero-byte read, which holds no buffer.</summary>
     private static ValueTask<int> WaitAsync(SslStream stream) => stream.ReadAsync(Memory<byte>.Empty);
-
-    private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;
 }

@@ -168,22 +168,9 @@ public sealed class HttpsServerTests : IDisposable
         options.ApplicationProtocols = [SslApplicationProtocol.Http2];
         await using var stream = new SslStream(new NetworkStream(await server.ConnectAsync(), ownsSocket: true));
         await stream.AuthenticateAsClientAsync(options);
-        (string Name, string Value)[] headers =
-            [(":method", "PUT"), (":scheme", "https"), (":authority", "localhost"), (":path", "/v1/body"), ("content-length", "2000000")];
-        byte[] block = Encoding.ASCII.GetBytes(string.Concat(headers.Select(static h => $"\0{(char)h.Name.Length}{h.Name}{(char)h.Value.Length}{h.Value}")));
-        byte[] settingsFrame = [0, 0, 0, 4, 0, 0, 0, 0, 0];
-        byte[] headersFrame = [0, 0, (byte)block.Length, 1, 4, 0, 0, 0, 1, .. block];
-        await stream.WriteAsync((byte[])[.. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8, .. settingsFrame, .. headersFrame]);
 
-        using var deadline = new CancellationTokenSource(s_limit);
-        string body = "";
-        for (byte[] frame = new byte[9]; frame is not [_, _, _, 0, 1, ..];)
-        {
-            await stream.ReadExactlyAsync(frame, deadline.Token);
-            byte[] payload = new byte[(frame[1] << 8) | frame[2]];
-            await stream.ReadExactlyAsync(payload, deadline.Token);
-            if (frame[3] == 0) body += Encoding.ASCII.GetString(payload);
-        }
+        string body = await RawHttp2.SendAsync(
+            stream, new(":method", "PUT"), new(":authority", "localhost"), new(":path", "/v1/body"), new("content-length", "2000000"));
 
         Assert.Contains("too large", body, StringComparison.Ordinal);
     }

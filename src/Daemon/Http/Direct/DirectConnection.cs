@@ -17,6 +17,9 @@ namespace Consul.Fast.Daemon.Http.Direct;
 internal sealed class DirectConnection(Socket socket, SocketConnectionContextFactory transports) : ConnectionContext
 {
     private ConnectionContext? _inner;
+#pragma warning disable CA2213 // A source without a timer has nothing to dispose, and Kestrel may abort a disposed connection.
+    private CancellationTokenSource? _aborted;
+#pragma warning restore CA2213
     private IDuplexPipe? _transport;
     private IFeatureCollection? _features;
     private IDictionary<object, object?>? _items;
@@ -44,9 +47,13 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
         set => _items = value;
     }
 
+    /// <summary>
+    /// Not canceled by the end of the input, because Kestrel would then discard the response to a client that has only closed its sending
+    /// side. Kestrel detects a lost connection when a read or write fails.
+    /// </summary>
     public override CancellationToken ConnectionClosed
     {
-        get => _inner?.ConnectionClosed ?? CancellationToken.None;
+        get => _aborted?.Token ?? CancellationToken.None;
         set => throw new NotSupportedException("the connection knows when it is closed");
     }
 
@@ -70,6 +77,7 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
     {
         if (_inner is null) Close();
         else _inner.Abort();
+        _ = _aborted?.CancelAsync();
     }
 
     public override async ValueTask DisposeAsync()
@@ -83,10 +91,13 @@ internal sealed class DirectConnection(Socket socket, SocketConnectionContextFac
     private FairTransport HandOver()
     {
         socket.Blocking = true;
+        _aborted = new CancellationTokenSource();
         _inner = transports.Create(socket);
         Features.Set(_inner.Features.Get<IMemoryPoolFeature>());
         IDuplexPipe unread = Unread.IsEmpty ? _inner.Transport : new ResumedTransport(Unread, _inner.Transport);
-        var transport = new FairTransport(unread, socket);
+        var input = new Http1Reader(unread.Input, _inner.ConnectionClosed);
+        var transport = new FairTransport(input, unread.Output, socket);
+        Features.Set(input);
         Features.Set(transport.Refusals);
         return transport;
     }

@@ -29,6 +29,9 @@ internal sealed class DirectExchange
 
     public HttpExchange? HostContext { get; set; }
 
+    /// <inheritdoc cref="HttpExchange.ConnectionLost"/>
+    public CancellationToken ConnectionLost => _session.Output.Gone;
+
     bool IFeatureCollection.IsReadOnly => true;
 
     int IFeatureCollection.Revision => 0;

@@ -43,7 +43,7 @@ internal sealed class DirectServer(HttpApplication application, HttpConnectionLi
             }
             else if ((session = TryAdd(connection)) is not null && !await session.AnswerAllAsync())
             {
-                connection.Unread = Http10Request.WithLength(session.Unread.Span);
+                connection.Unread = session.Unread.ToArray();
                 if (webServer.TryWrite(connection)) return;
             }
         }

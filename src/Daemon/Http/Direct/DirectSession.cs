@@ -131,6 +131,7 @@ internal sealed class DirectSession
     {
         _isAborted = true;
         _connection.Abort();
+        _output.MarkGone();
         _polled.OnClosed();
     }
 

@@ -31,9 +31,6 @@ internal sealed class RequestHead : HeaderLines
 
     private static readonly SearchValues<byte> s_target = SearchValues.Create(Printable("#"));
 
-    private static readonly SearchValues<byte> s_host = SearchValues.Create(
-        "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_:[]"u8);
-
     private static readonly SearchValues<byte> s_name = SearchValues.Create(Printable("\"(),/:;<=>?@[\\]{}"));
 
     private static readonly SearchValues<byte> s_value = SearchValues.Create([.. Printable(""), (byte)' ', (byte)'\t']);
@@ -167,7 +164,7 @@ internal sealed class RequestHead : HeaderLines
         switch (name.Length)
         {
             case 4 when Ascii.EqualsIgnoreCase(name, "Host"u8):
-                if (_hasHost || value.IsEmpty || value.ContainsAnyExcept(s_host)) return false;
+                if (_hasHost || value.IsEmpty || value.ContainsAnyExcept(HostHeaderEncoding.Accepted)) return false;
                 _hasHost = true;
                 return true;
             case 10 when Ascii.EqualsIgnoreCase(name, "Connection"u8):

@@ -10,7 +10,9 @@ namespace Consul.Fast.Daemon.Http.Direct;
 /// Buffers responses and sends them in a single system call if the socket has room. Holds memory only while there is unsent data. Not
 /// thread safe.
 /// </summary>
+#pragma warning disable CA1001 // A CancellationTokenSource without a timer needs no disposal.
 internal sealed class ResponseWriter(Socket socket) : PipeWriter
+#pragma warning restore CA1001
 {
     private const int FirstSize = 4096;
 
@@ -38,9 +40,21 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
     // The offset of the current chunk of a chunked body, or -1.
     private int _piece = -1;
     private bool _isInPieces;
+    private volatile bool _isGone;
+    private CancellationTokenSource? _gone;
 
     /// <summary>Whether the client has disconnected. Further output is discarded.</summary>
-    public bool IsGone { get; private set; }
+    public bool IsGone => _isGone;
+
+    /// <summary>Canceled when <see cref="IsGone"/> becomes true. Allocated on demand.</summary>
+    public CancellationToken Gone
+    {
+        get
+        {
+            if (_gone is null) Interlocked.CompareExchange(ref _gone, new CancellationTokenSource(), null);
+            return _isGone ? new CancellationToken(canceled: true) : _gone.Token;
+        }
+    }
 
     public override bool CanGetUnflushedBytes => true;
 
@@ -48,6 +62,14 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
 
     /// <summary>Whether the buffer holds unsent data, but only a small amount.</summary>
     public bool HoldsLittle => _length is > 0 and < UncopiedMin;
+
+    /// <summary>Records that the connection is lost. Thread safe.</summary>
+    public void MarkGone()
+    {
+        _isGone = true;
+        Interlocked.MemoryBarrier();
+        _ = _gone?.CancelAsync();
+    }
 
     /// <summary>The bytes of the last response; empty unless the response is fully buffered.</summary>
     public ReadOnlySpan<byte> LastAnswer => _answer < 0 ? default : _array.AsSpan(_answer.._length);
@@ -177,7 +199,7 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
     private int Noted(int sent, SocketError error)
     {
         _answer = -1;
-        IsGone = error is not (SocketError.Success or SocketError.WouldBlock);
+        if (error is not (SocketError.Success or SocketError.WouldBlock)) MarkGone();
         return sent;
     }
 
@@ -190,12 +212,12 @@ internal sealed class ResponseWriter(Socket socket) : PipeWriter
         }
         catch (Exception gone) when (gone is SocketException or ObjectDisposedException)
         {
-            IsGone = true;
+            MarkGone();
         }
         finally
         {
             // A partial send cannot be retried.
-            IsGone |= sent < _length;
+            if (sent < _length) MarkGone();
             Release();
         }
 

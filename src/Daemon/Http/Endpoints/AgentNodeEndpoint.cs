@@ -126,7 +126,7 @@ internal sealed class AgentNodeEndpoint(LocalAgent agent, IAgentControl control,
     private async ValueTask JoinAsync(HttpExchange exchange)
     {
         bool wan = exchange.Query.Get("wan") is { Length: > 0 };
-        exchange.Finish(await control.JoinAsync(exchange.Argument, wan, exchange.Aborted));
+        exchange.Finish(await control.JoinAsync(exchange.Argument, wan, exchange.ConnectionLost));
     }
 
     private async ValueTask ForceLeaveAsync(HttpExchange exchange) =>

@@ -16,7 +16,7 @@ internal sealed class SnapshotEndpoint(ISnapshots snapshots)
         var request = new DcSpecificRequest { AllowStale = exchange.Query.Has("stale") };
         request.Token = exchange.Token();
         request.Datacenter = exchange.Datacenter();
-        request.Cancellation = exchange.Aborted;
+        request.Cancellation = exchange.ConnectionLost;
         return HttpMethods.IsGet(exchange.Method) ? SaveAsync(exchange, request) : RestoreAsync(exchange, request);
     }
 
