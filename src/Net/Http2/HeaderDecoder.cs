@@ -2,11 +2,23 @@ using System.Text;
 
 namespace Consul.Fast.Net.Http2;
 
+/// <summary>The outcome of decoding a header block.</summary>
+internal enum HeaderBlockResult
+{
+    Decoded,
+
+    /// <summary>The header list exceeds the limit, so some fields were dropped. The dynamic table is still up to date.</summary>
+    TooLarge,
+
+    /// <summary>The block is invalid, so later blocks on the connection cannot be decoded either.</summary>
+    Malformed,
+}
+
 /// <summary>HPACK decoder (RFC 7541) for one connection. Not thread safe.</summary>
 internal sealed class HeaderDecoder
 {
     /// <summary>Maximum size of a request's header list, in HPACK's accounting. Real requests have only a few short fields.</summary>
-    public const int ListMax = 16 * 1024;
+    public const int ListMax = 64 * 1024;
 
     private const byte Indexed = 0x80;
     private const byte Kept = 0x40;
@@ -19,26 +31,24 @@ internal sealed class HeaderDecoder
     private readonly HeaderTable _table = new();
 
     /// <summary>Decodes a complete header block.</summary>
-    /// <returns>False if the block is malformed, in which case later blocks on the connection cannot be decoded either.</returns>
-    public bool TryDecode(ReadOnlySpan<byte> block, List<HeaderField> fields)
+    public HeaderBlockResult Decode(ReadOnlySpan<byte> block, List<HeaderField> fields)
     {
-        int size = 0;
+        long size = 0;
         while (!block.IsEmpty)
         {
             byte kind = block[0];
             if ((kind & (Indexed | Kept | Resize)) == Resize)
             {
-                if (fields.Count > 0 || !TryNumber(ref block, 5, out int limit) || !_table.TryLimit(limit)) return false;
+                if (size > 0 || !TryNumber(ref block, 5, out int limit) || !_table.TryLimit(limit)) return HeaderBlockResult.Malformed;
                 continue;
             }
 
-            if (!TryField(ref block, kind, out HeaderField field)) return false;
+            if (!TryField(ref block, kind, out HeaderField field)) return HeaderBlockResult.Malformed;
             size += HeaderTable.SizeOf(field);
-            if (size > ListMax) return false;
-            fields.Add(field);
+            if (size <= ListMax) fields.Add(field);
         }
 
-        return true;
+        return size <= ListMax ? HeaderBlockResult.Decoded : HeaderBlockResult.TooLarge;
     }
 
     private bool TryField(ref ReadOnlySpan<byte> block, byte kind, out HeaderField field)

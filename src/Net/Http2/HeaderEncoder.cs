@@ -8,6 +8,9 @@ public static class HeaderEncoder
     /// <summary>The static table entry for <c>:status: 200</c>, which every response uses.</summary>
     private const byte Ok = 0x88;
 
+    /// <summary>A dynamic table size update to 0, which is within any limit that a peer can set.</summary>
+    internal static ReadOnlySpan<byte> EmptyTableUpdate => [0x20];
+
     /// <summary>Encodes response headers with status 200.</summary>
     public static byte[] Answer(params ReadOnlySpan<HeaderField> fields) => [Ok, .. Encode(fields)];
 

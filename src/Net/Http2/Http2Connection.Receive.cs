@@ -15,17 +15,26 @@ public sealed partial class Http2Connection
     /// <summary>The protocol's default initial window size.</summary>
     private const int FirstWindow = 65_535;
 
-    /// <summary>Maximum size of a header block that is split across CONTINUATION frames.</summary>
-    private const int BlockMax = HeaderDecoder.ListMax;
+    /// <summary>
+    /// Maximum size of a header block's frames. Their frame headers count too, which bounds a flood of empty frames. The limit is well
+    /// above the header list limit, because exceeding it closes the connection instead of failing one request.
+    /// </summary>
+    internal const int BlockMax = 4 * HeaderDecoder.ListMax;
+
+    /// <summary>Maximum length of a request's path, the only header that a stream retains.</summary>
+    internal const int PathMax = 16 * 1024;
 
     private const int SettingSize = 6;
     private const int PrioritySize = 5;
 
+    private static readonly byte[] s_headersTooLarge = HeaderEncoder.Encode(new HeaderField(":status", "431"));
+
     private readonly HeaderDecoder _headers = new();
 
     /// <summary>The header block received so far, and the HEADERS frame that started it.</summary>
-    private byte[]? _block;
+    private ArrayBufferWriter<byte>? _block;
     private Http2FrameHeader _blockBegin;
+    private int _blockFrameBytes;
     private int _lastId;
     private int _receiveWindow = ReceiveWindow;
     private int _credit;
@@ -101,18 +110,20 @@ public sealed partial class Http2Connection
 
         _blockBegin = header;
         if (header.Has(Http2Flags.EndHeaders)) return TakeBlock(payload);
-        _block = payload.ToArray();
+        _blockFrameBytes = Http2FrameHeader.Size + header.Length;
+        _block = new ArrayBufferWriter<byte>();
+        _block.Write(payload);
         return null;
     }
 
     private Http2Fault? TakeContinuation(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (_block is null) return Wrong("CONTINUATION without HEADERS");
-        if (_block.Length + payload.Length > BlockMax || payload.IsEmpty)
-            return new Http2Fault(Http2Error.EnhanceYourCalm, "too many CONTINUATION frames");
-        _block = [.. _block, .. payload];
+        _blockFrameBytes += Http2FrameHeader.Size + header.Length;
+        if (_blockFrameBytes > BlockMax) return new Http2Fault(Http2Error.EnhanceYourCalm, $"header block exceeds {BlockMax} bytes");
+        _block.Write(payload);
         if (!header.Has(Http2Flags.EndHeaders)) return null;
-        byte[] whole = _block;
+        ReadOnlySpan<byte> whole = _block.WrittenSpan;
         _block = null;
         return TakeBlock(whole);
     }
@@ -120,7 +131,8 @@ public sealed partial class Http2Connection
     private Http2Fault? TakeBlock(ReadOnlySpan<byte> block)
     {
         var fields = new List<HeaderField>(8);
-        if (!_headers.TryDecode(block, fields)) return new Http2Fault(Http2Error.Compression, "header block cannot be decoded");
+        HeaderBlockResult result = _headers.Decode(block, fields);
+        if (result == HeaderBlockResult.Malformed) return new Http2Fault(Http2Error.Compression, "header block cannot be decoded");
         bool isOver = _blockBegin.Has(Http2Flags.EndStream);
         int id = _blockBegin.Stream;
         if (id <= _lastId)
@@ -132,6 +144,12 @@ public sealed partial class Http2Connection
 
         _lastId = id;
         string? path = fields.Find(static field => field.Name == ":path").Value;
+        if (result == HeaderBlockResult.TooLarge || path?.Length > PathMax)
+        {
+            lock (_gate) QueueLastHeaders(id, isOver, s_headersTooLarge);
+            return null;
+        }
+
         Http2Stream? stream = path is null ? null : Add(new Http2Stream(this, id, path));
         if (stream is null) QueueReset(id, path is null ? Http2Error.Protocol : Http2Error.RefusedStream);
         else if (isOver) TakeEnd(stream);
@@ -188,7 +206,7 @@ public sealed partial class Http2Connection
     private Http2Fault? TakePing(in Http2FrameHeader header, ReadOnlySpan<byte> payload)
     {
         if (payload.Length != PingSize) return WrongSize(header);
-        if (!header.Has(Http2Flags.Ack)) QueueAnswer(Http2FrameType.Ping, payload);
+        if (!header.Has(Http2Flags.Ack)) QueuePingAck(payload);
         return null;
     }
 
@@ -198,16 +216,18 @@ public sealed partial class Http2Connection
         if (payload.Length % SettingSize != 0 || (header.Has(Http2Flags.Ack) && !payload.IsEmpty)) return WrongSize(header);
         _hasSettings = true;
         if (header.Has(Http2Flags.Ack)) return null;
+        bool reducesTable = false;
         for (; !payload.IsEmpty; payload = payload[SettingSize..])
         {
-            // Only the initial window size affects the server, which uses no dynamic table, no push and only small frames.
-            if (BinaryPrimitives.ReadUInt16BigEndian(payload) != (int)Http2Setting.InitialWindowSize) continue;
-            uint window = BinaryPrimitives.ReadUInt32BigEndian(payload[2..]);
-            if (window > int.MaxValue || !TryChangeWindows((int)window))
-                return new Http2Fault(Http2Error.FlowControl, $"a window of {window} bytes");
+            // The other settings do not affect the server, which uses no push and only small frames.
+            var setting = (Http2Setting)BinaryPrimitives.ReadUInt16BigEndian(payload);
+            uint value = BinaryPrimitives.ReadUInt32BigEndian(payload[2..]);
+            reducesTable |= setting == Http2Setting.HeaderTableSize && value < HeaderTable.SizeMax;
+            if (setting == Http2Setting.InitialWindowSize && (value > int.MaxValue || !TryChangeWindows((int)value)))
+                return new Http2Fault(Http2Error.FlowControl, $"a window of {value} bytes");
         }
 
-        QueueAnswer(Http2FrameType.Settings, []);
+        QueueSettingsAck(reducesTable);
         return null;
     }
 

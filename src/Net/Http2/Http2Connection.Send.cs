@@ -32,6 +32,7 @@ public sealed partial class Http2Connection
     private long _sendWindow = FirstWindow;
     private int _firstSendWindow = FirstWindow;
     private bool _isWriting;
+    private bool _needsTableUpdate;
     private bool _isAsked;
     private volatile bool _isSilent;
     private IMemoryOwner<byte>? _written;
@@ -70,9 +71,7 @@ public sealed partial class Http2Connection
         {
             if (stream.IsClosed) return;
             ReadOnlySpan<byte> head = stream.HasHead ? default : _service.ResponseHead.Span;
-            QueueFrame(Http2FrameType.Headers, Http2Flags.EndHeaders | Http2Flags.EndStream, stream.Id, head, trailers);
-            // The response finished before the request did, so tell the peer to stop sending.
-            if (!stream.IsRequestOver) QueueError(stream.Id, Http2Error.None);
+            QueueLastHeaders(stream.Id, stream.IsRequestOver, head.IsEmpty ? trailers : [.. head, .. trailers]);
             Remove(stream);
         }
 
@@ -134,10 +133,22 @@ public sealed partial class Http2Connection
         lock (_gate) QueueError(id, code);
     }
 
-    /// <summary>Queues the ACK for a PING or SETTINGS frame.</summary>
-    private void QueueAnswer(Http2FrameType type, ReadOnlySpan<byte> payload)
+    private void QueuePingAck(ReadOnlySpan<byte> payload)
     {
-        lock (_gate) QueueFrame(type, Http2Flags.Ack, 0, payload);
+        lock (_gate) QueueFrame(Http2FrameType.Ping, Http2Flags.Ack, 0, payload);
+    }
+
+    /// <param name="reducesTable">
+    /// Whether the peer reduced its dynamic table. The first header block after the ACK must confirm that (RFC 9113, section 4.3.1), even
+    /// though the server never uses the table.
+    /// </param>
+    private void QueueSettingsAck(bool reducesTable)
+    {
+        lock (_gate)
+        {
+            QueueFrame(Http2FrameType.Settings, Http2Flags.Ack, 0, []);
+            _needsTableUpdate |= reducesTable;
+        }
     }
 
     /// <summary>Completes when the control frame queue is no longer over its limit.</summary>
@@ -163,19 +174,38 @@ public sealed partial class Http2Connection
     {
         if (stream.HasHead) return;
         stream.HasHead = true;
-        QueueFrame(Http2FrameType.Headers, Http2Flags.EndHeaders, stream.Id, _service.ResponseHead.Span);
+        QueueHeaders(stream.Id, Http2Flags.None, _service.ResponseHead.Span);
     }
 
-    private void QueueFrame(
-        Http2FrameType type, Http2Flags flags, int id, ReadOnlySpan<byte> payload, ReadOnlySpan<byte> more = default)
+    /// <summary>Queues the header block that ends a response. The caller must hold the lock.</summary>
+    private void QueueLastHeaders(int id, bool isRequestOver, ReadOnlySpan<byte> block)
+    {
+        QueueHeaders(id, Http2Flags.EndStream, block);
+        // The response finished before the request did, so the peer must stop sending.
+        if (!isRequestOver) QueueError(id, Http2Error.None);
+    }
+
+    /// <summary>Queues a HEADERS frame and any CONTINUATION frames. The caller must hold the lock, which keeps them contiguous.</summary>
+    private void QueueHeaders(int id, Http2Flags flags, ReadOnlySpan<byte> block)
+    {
+        if (_needsTableUpdate) block = (byte[])[.. HeaderEncoder.EmptyTableUpdate, .. block];
+        _needsTableUpdate = false;
+        Http2FrameType type = Http2FrameType.Headers;
+        for (; block.Length > FrameMax; block = block[FrameMax..])
+        {
+            QueueFrame(type, flags, id, block[..FrameMax]);
+            (type, flags) = (Http2FrameType.Continuation, Http2Flags.None);
+        }
+
+        QueueFrame(type, flags | Http2Flags.EndHeaders, id, block);
+    }
+
+    private void QueueFrame(Http2FrameType type, Http2Flags flags, int id, ReadOnlySpan<byte> payload)
     {
         if (_isOver) return;
-        int length = payload.Length + more.Length;
-        ArgumentOutOfRangeException.ThrowIfGreaterThan(length, FrameMax);
-        new Http2FrameHeader(length, type, flags, id).Write(_control.GetSpan(Http2FrameHeader.Size));
+        new Http2FrameHeader(payload.Length, type, flags, id).Write(_control.GetSpan(Http2FrameHeader.Size));
         _control.Advance(Http2FrameHeader.Size);
         _control.Write(payload);
-        _control.Write(more);
     }
 
     private bool TryChangeWindows(int first)

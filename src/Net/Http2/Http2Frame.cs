@@ -44,6 +44,7 @@ internal enum Http2Error
 
 internal enum Http2Setting
 {
+    HeaderTableSize = 1,
     MaxConcurrentStreams = 3,
     InitialWindowSize = 4,
     MaxHeaderListSize = 6,

@@ -62,9 +62,7 @@ public sealed class Http2Stream : IValueTaskSource<bool>
     public ValueTask<bool> WriteAsync(ReadOnlyMemory<byte> part) => _connection.WriteAsync(this, part);
 
     /// <summary>Ends the response. The last write must have completed.</summary>
-    /// <param name="trailers">
-    /// Trailers from <see cref="HeaderEncoder.Encode"/>. Together with the response headers, they must fit in one frame.
-    /// </param>
+    /// <param name="trailers">Trailers from <see cref="HeaderEncoder.Encode"/>.</param>
     public void End(ReadOnlySpan<byte> trailers) => _connection.End(this, trailers);
 
     internal void AddBody(ReadOnlySpan<byte> bytes)

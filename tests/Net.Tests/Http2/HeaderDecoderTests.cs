@@ -65,15 +65,17 @@ public sealed class HeaderDecoderTests
     [InlineData("0001788100")] // A truncated Huffman symbol.
     [InlineData("00017884ffffffff")] // The EOS symbol.
     public void Malformed_block_is_rejected(string hex) =>
-        Assert.False(new HeaderDecoder().TryDecode(Convert.FromHexString(hex), []));
+        Assert.Equal(HeaderBlockResult.Malformed, new HeaderDecoder().Decode(Convert.FromHexString(hex), []));
 
     [Fact]
     public void Decoded_header_list_size_is_limited()
     {
         // One 4000-byte dynamic table entry, referenced repeatedly.
         byte[] kept = [0x40, 1, (byte)'x', 0x7f, 0xa1, 0x1e, .. new byte[4000]];
-        Assert.True(new HeaderDecoder().TryDecode([.. kept, 0xbe], []));
-        Assert.False(new HeaderDecoder().TryDecode([.. kept, .. Enumerable.Repeat((byte)0xbe, 100)], []));
+        Assert.Equal(HeaderBlockResult.Decoded, new HeaderDecoder().Decode([.. kept, 0xbe], []));
+        var fields = new List<HeaderField>();
+        Assert.Equal(HeaderBlockResult.TooLarge, new HeaderDecoder().Decode([.. kept, .. Enumerable.Repeat((byte)0xbe, 100)], fields));
+        Assert.Equal(HeaderDecoder.ListMax / HeaderTable.SizeOf(fields[0]), fields.Count);
     }
 
     [Fact]
@@ -90,7 +92,7 @@ public sealed class HeaderDecoderTests
                 if (bytes.Length < recorded.Length) random.NextBytes(bytes);
                 for (int i = random.Next(4); i > 0 && bytes.Length > 0; i--) bytes[random.Next(bytes.Length)] ^= (byte)(1 << random.Next(8));
                 var fields = new List<HeaderField>();
-                if (!decoder.TryDecode(bytes, fields)) break;
+                if (decoder.Decode(bytes, fields) == HeaderBlockResult.Malformed) break;
                 Assert.True(fields.Sum(static field => HeaderTable.SizeOf(field)) <= HeaderDecoder.ListMax, $"seed {seed}");
             }
         }
@@ -99,7 +101,7 @@ public sealed class HeaderDecoderTests
     private static string Decode(HeaderDecoder decoder, string hex)
     {
         var fields = new List<HeaderField>();
-        Assert.True(decoder.TryDecode(Convert.FromHexString(hex), fields), hex);
+        Assert.True(decoder.Decode(Convert.FromHexString(hex), fields) == HeaderBlockResult.Decoded, hex);
         return string.Join(" ", fields.Select(static field => $"{field.Name}={field.Value}"));
     }
 

@@ -6,7 +6,7 @@ namespace Consul.Fast.Net.Tests.Http2;
 /// <summary>Tests the server side of HTTP/2 at the frame level.</summary>
 public sealed class Http2ConnectionTests : IDisposable
 {
-    private const string Greeting = "Settings 0 000300010000000400020000000600004000 | WindowUpdate 0 000f0001";
+    private const string Greeting = "Settings 0 000300010000000400020000000600010000 | WindowUpdate 0 000f0001";
     private const int Largest = 65_535;
 
     private readonly ServerUnderTest _server = new();

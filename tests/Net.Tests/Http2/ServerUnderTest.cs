@@ -18,6 +18,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
     private readonly TimerWheel _timers = new();
     private readonly MemoryDuplex _duplex;
     private readonly List<string> _frames = [];
+    private readonly List<byte> _headerBlock = [];
     private int _gone;
 
     /// <param name="capacity">The number of unread bytes the peer buffers; 0 means unlimited.</param>
@@ -112,10 +113,11 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
         stream.End(HeaderEncoder.Encode(new HeaderField("end", stream.Path)));
     }
 
-    private static string? TryTake(ref ReadOnlySequence<byte> input)
+    private string? TryTake(ref ReadOnlySequence<byte> input)
     {
         if (input.Length < Http2FrameHeader.Size) return null;
         Http2FrameHeader header = Http2FrameHeader.Read(input.Slice(0, Http2FrameHeader.Size).ToArray());
+        Assert.InRange(header.Length, 0, Http2Connection.FrameMax);
         if (input.Length < Http2FrameHeader.Size + header.Length) return null;
         byte[] payload = input.Slice(Http2FrameHeader.Size, header.Length).ToArray();
         input = input.Slice(Http2FrameHeader.Size + header.Length);
@@ -123,7 +125,7 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
         {
             Http2FrameType.Data when payload.Length > 20 => $"{payload.Length} bytes",
             Http2FrameType.Data => System.Text.Encoding.ASCII.GetString(payload),
-            Http2FrameType.Headers => Fields(payload),
+            Http2FrameType.Headers or Http2FrameType.Continuation => Fields(header, payload),
             Http2FrameType.GoAway => $"{(Http2Error)payload[7]}",
             Http2FrameType.Reset => $"{(Http2Error)payload[3]}",
             _ => Convert.ToHexStringLower(payload),
@@ -131,10 +133,15 @@ internal sealed class ServerUnderTest : IHttp2Service, IDisposable
         return $"{header.Type}{((int)header.Flags == 0 ? "" : "+" + (int)header.Flags)} {header.Stream} {content}".TrimEnd();
     }
 
-    private static string Fields(byte[] block)
+    /// <summary>Formats a header block at its last frame. A leading table size update to 0 is shown as <c>table=0</c>.</summary>
+    private string Fields(Http2FrameHeader header, byte[] fragment)
     {
+        _headerBlock.AddRange(fragment);
+        if (!header.Has(Http2Flags.EndHeaders)) return "";
+        byte[] block = [.. _headerBlock];
+        _headerBlock.Clear();
         var fields = new List<HeaderField>();
-        Assert.True(new HeaderDecoder().TryDecode(block, fields));
-        return string.Join(",", fields.Select(static field => $"{field.Name}={field.Value}"));
+        Assert.Equal(HeaderBlockResult.Decoded, new HeaderDecoder().Decode(block, fields));
+        return (block is [0x20, ..] ? "table=0," : "") + string.Join(",", fields.Select(static field => $"{field.Name}={field.Value}"));
     }
 }
