@@ -19,6 +19,17 @@ public sealed class SignalTests
     }
 
     [Theory]
+    [InlineData("NOTIFY_SOCKET=@absent", 0)]
+    [InlineData("SYSTEMD_EXEC_PID=$$", 0)]
+    [InlineData("SYSTEMD_EXEC_PID=1", 1)]
+    public async Task Server_exits_with_success_only_as_a_systemd_service(string variable, int exitCode)
+    {
+        using Agent agent = await Agent.StartAsync(new AgentOptions { Wrapper = ["sh", "-c", $"export {variable}; exec \"$@\"", "sh"] });
+        agent.Send(Signal.Terminate);
+        Assert.Equal(exitCode, await agent.WaitForExit());
+    }
+
+    [Theory]
     [InlineData(Signal.Terminate, """{"leave_on_terminate":true,"performance":{"leave_drain_time":"10ms"}}""")]
     [InlineData(Signal.Interrupt, """{"skip_leave_on_interrupt":false,"performance":{"leave_drain_time":"10ms"}}""")]
     public async Task Server_leaves_gracefully_when_configured(int signal, string config)

@@ -78,20 +78,23 @@ internal sealed class AgentCommand : ICommand
         AutoConfigEnrollment? servers = config.AutoConfig.Enabled
             ? new(config, Load, TimeProvider.System, logging.CreateLogger("agent.auto_config")) : null;
         LoadedConfig running = loaded with { Config = config };
-        int exitCode = ExitCode.Error;
-        if (servers is null || await new StartStep(signals.Caught, logger).RunAsync(ConfigureAsync, context.Cancellation))
+        int stopExitCode = SystemdService.GetStopExitCode(Environment.GetEnvironmentVariable);
+        int? exitCode = servers is null
+            ? null : await new StartStep(signals.Caught, logger, stopExitCode).RunAsync(ConfigureAsync, context.Cancellation);
+        if (exitCode is null)
         {
             var process = new AgentProcessContext(
                 running.Config, logging, metrics, () => Reread(running, Load(servers?.Source), logger), TimeProvider.System)
             {
                 ConfigFiles = [.. new EnvironmentSource(environment.Variables).ConfigFiles(), .. _flags.ConfigFiles],
                 AutoConfig = servers,
+                StopExitCode = stopExitCode,
             };
             exitCode = await RunAsync(process, signals, logger, error, context.Cancellation);
         }
 
-        logger.ExitCode(exitCode);
-        return exitCode;
+        logger.ExitCode(exitCode.Value);
+        return exitCode.Value;
 
         // Reloads the configuration, preserving the node ID.
         LoadedConfig Load(ConfigObject? given)

@@ -21,6 +21,9 @@ internal sealed record AgentProcessContext(
     /// <summary>Holds the settings that a client with <c>auto_config</c> received from the servers; null for all other agents.</summary>
     public AutoConfigEnrollment? AutoConfig { get; init; }
 
+    /// <summary>The exit code when a signal stops the agent without a leave. See <see cref="SystemdService"/>.</summary>
+    public int StopExitCode { get; init; } = Cli.ExitCode.Error;
+
     /// <summary>Applies the log level and metric filters of a new configuration. An unknown level is logged and ignored.</summary>
     public void ReloadTelemetry(AgentConfig config)
     {

@@ -20,7 +20,8 @@ internal sealed class AgentRunner(
 
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
-        if (!await new StartStep(signals, _logger).RunAsync(process.StartAsync, cancellation)) return Cli.ExitCode.Error;
+        var start = new StartStep(signals, _logger, context.StopExitCode);
+        if (await start.RunAsync(process.StartAsync, cancellation) is { } startExitCode) return startExitCode;
         _logger.Running();
         if (FirstSteps.AddressOf(context.Config) is { } address)
         {
@@ -67,7 +68,7 @@ internal sealed class AgentRunner(
         bool graceful = signal == PosixSignal.SIGINT ? !context.Config.Node.SkipLeaveOnInterrupt : context.Config.Node.LeaveOnTerminate;
         if (graceful) return await LeaveAsync();
         _logger.GracefulShutdownDisabled();
-        return Cli.ExitCode.Error;
+        return context.StopExitCode;
     }
 
     private async Task ReloadAsync()

@@ -6,30 +6,33 @@ using Microsoft.Extensions.Logging;
 namespace Consul.Fast.Daemon.Host;
 
 /// <summary>Runs one step of the agent's startup, and cancels it if a termination signal arrives.</summary>
-internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logger)
+/// <param name="stopExitCode">The exit code after a termination signal.</param>
+internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logger, int stopExitCode)
 {
-    /// <summary>Runs the step. Returns false and logs the reason if it failed or was canceled.</summary>
-    public async Task<bool> RunAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
+    private bool _isSignaled;
+
+    /// <summary>Runs the step. Returns null if startup continues, or the exit code if the step failed or a signal arrived.</summary>
+    public async Task<int?> RunAsync(Func<CancellationToken, Task> step, CancellationToken cancellation)
     {
         using var cancelStart = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var stopWatching = new CancellationTokenSource();
         Task watching = WatchDuringStartAsync(cancelStart, stopWatching.Token);
+        int? exitCode = null;
         try
         {
             await step(cancelStart.Token);
-            return true;
         }
         catch (Exception e)
         {
             bool isStopped = e is OperationCanceledException && cancelStart.IsCancellationRequested;
             logger.StartFailed(isStopped ? new OperationCanceledException("stopped before it had started") : e);
-            return false;
+            exitCode = ExitCode.Error;
         }
-        finally
-        {
-            await stopWatching.CancelAsync();
-            await watching;
-        }
+
+        await stopWatching.CancelAsync();
+        await watching;
+        // The signal also stops the agent if the step finished without observing the cancellation.
+        return _isSignaled ? stopExitCode : exitCode;
     }
 
     private async Task WatchDuringStartAsync(CancellationTokenSource cancelStart, CancellationToken stop)
@@ -46,6 +49,7 @@ internal sealed class StartStep(ChannelReader<PosixSignal> signals, ILogger logg
 
                 if (signal == ProcessSignals.UserOne) continue;
                 logger.CaughtSignal(ProcessSignals.Name(signal));
+                _isSignaled = true;
                 await cancelStart.CancelAsync();
             }
         }

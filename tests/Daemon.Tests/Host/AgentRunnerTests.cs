@@ -17,6 +17,7 @@ public sealed class AgentRunnerTests : IDisposable
     private readonly FakeProcess _process = new();
     private readonly MemoryStream _output = new();
     private Func<AgentConfig> _readConfig = static () => new AgentConfig();
+    private int _stopExitCode = 1;
 
     public void Dispose() => _output.Dispose();
 
@@ -118,6 +119,27 @@ public sealed class AgentRunnerTests : IDisposable
         Assert.DoesNotContain("Consul agent running!", log, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Service_that_is_stopped_during_startup_exits_with_success(bool observesCancellation)
+    {
+        _stopExitCode = 0;
+        _process.Starting = async cancellation => await Task.Delay(Timeout.Infinite, cancellation)
+            .ConfigureAwait(observesCancellation ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.SuppressThrowing);
+        (int exitCode, string log) = await RunAsync(new NodeConfig(), PosixSignal.SIGTERM);
+        Assert.Equal(0, exitCode);
+        Assert.DoesNotContain("Consul agent running!", log, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Service_that_fails_to_start_exits_with_an_error()
+    {
+        _stopExitCode = 0;
+        _process.Starting = static _ => throw new IOException("occupied port");
+        Assert.Equal(1, (await RunAsync(new NodeConfig())).ExitCode);
+    }
+
     /// <summary>
     /// Runs the agent and sends the signals in order: during startup if the test overrides startup, and otherwise once the agent is
     /// running.
@@ -130,7 +152,7 @@ public sealed class AgentRunnerTests : IDisposable
             logging.Start();
             var config = new AgentConfig { Node = node };
             var context = new AgentProcessContext(config, logging, new MetricsRegistry(config.Telemetry, "h"), () => _readConfig(), TimeProvider.System);
-            var runner = new AgentRunner(_process, context, _signals.Reader, TextWriter.Null);
+            var runner = new AgentRunner(_process, context with { StopExitCode = _stopExitCode }, _signals.Reader, TextWriter.Null);
             if (_process.Starting is null) _process.Started = () => Send(signals);
             else Send(signals);
             exitCode = await runner.RunAsync(CancellationToken.None).WaitAsync(Deadline);
