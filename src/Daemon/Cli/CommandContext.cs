@@ -35,6 +35,9 @@ internal sealed class CommandContext
     /// <summary>The names of all environment variables.</summary>
     public Func<IEnumerable<string>> VariableNames { get; init; } = static () => [];
 
+    /// <summary>The name that the user ran the binary by.</summary>
+    public string Program { get; init; } = ProgramName.Default;
+
     public CancellationToken Cancellation { get; init; }
 
     /// <summary>Returns false once standard output is closed. Further writes are discarded.</summary>
@@ -56,6 +59,7 @@ internal sealed class CommandContext
             In = Console.OpenStandardInput(),
             Environment = System.Environment.GetEnvironmentVariable,
             VariableNames = static () => System.Environment.GetEnvironmentVariables().Keys.Cast<string>(),
+            Program = ProgramName.GetCurrent(),
             IsOutputRead = StandardStreams.IsOutputRead,
             IsOutputTerminal = !Console.IsOutputRedirected,
             IsErrorTerminal = !Console.IsErrorRedirected,

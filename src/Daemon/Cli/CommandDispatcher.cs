@@ -57,27 +57,27 @@ internal sealed class CommandDispatcher
         if (call.Version) return await _commands["version"].RunAsync([], context);
         if (call.Help && call.Command is null)
         {
-            await context.Out.WriteLineAsync(ProgramHelp());
+            await context.Out.WriteLineAsync(ProgramHelp(context));
             return ExitCode.Success;
         }
 
         if (call.Command is null || !_commands.TryGetValue(call.Command, out ICommand? command))
         {
-            await context.Error.WriteLineAsync(ProgramHelp());
+            await context.Error.WriteLineAsync(ProgramHelp(context));
             if (call.Command is not null) await context.Error.WriteLineAsync(Unknown("", call.Command, _commands.Keys));
             return ExitCode.UnknownCommand;
         }
 
         if (call.Help)
         {
-            await context.Out.WriteLineAsync(command.Help);
+            await context.Out.WriteLineAsync(ProgramName.Substitute(command.Help, context.Program));
             return ExitCode.Success;
         }
 
         if (!call.FlagsBefore) return await command.RunAsync(call.Arguments, context);
         await context.Error.WriteLineAsync(
             "Invalid flags before the subcommand. If these flags are for\nthe subcommand, please put them after the subcommand.\n");
-        await context.Error.WriteLineAsync(command.Help);
+        await context.Error.WriteLineAsync(ProgramName.Substitute(command.Help, context.Program));
         return ExitCode.Error;
     }
 
@@ -90,7 +90,8 @@ internal sealed class CommandDispatcher
         return $"Unknown command: {group}{word}{(near is null ? "" : $" (did you mean {group}{near}?)")}";
     }
 
-    private string ProgramHelp() => HelpText.ForProgram(
+    private string ProgramHelp(CommandContext context) => HelpText.ForProgram(
+        context.Program,
         _commands.Values.Where(static command => !command.Name.Contains(' ', StringComparison.Ordinal))
             .Select(static command => (command.Name, command.Synopsis)));
 }

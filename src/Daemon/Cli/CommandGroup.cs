@@ -10,12 +10,12 @@ internal sealed class CommandGroup(string name, string synopsis, string descript
     public string Synopsis => synopsis;
 
     public string Help => HelpText.ForGroup(
-        $"Usage: consul {name} <subcommand> [options] [args]\n\n{description}",
+        $"Usage: consul-fast {name} <subcommand> [options] [args]\n\n{description}",
         commands().Where(IsChild).Select(command => (command.Name[(name.Length + 1)..], command.Synopsis)));
 
     public Task<int> RunAsync(string[] args, CommandContext context)
     {
-        context.Error.WriteLine(Help);
+        context.Error.WriteLine(ProgramName.Substitute(Help, context.Program));
         if (args.Length == 0) return Task.FromResult(ExitCode.Error);
         return Task.FromResult(context.Fail(
             "\n" + CommandDispatcher.Unknown(name + " ", args[0], commands().Select(static command => command.Name))));

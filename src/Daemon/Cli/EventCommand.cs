@@ -22,7 +22,7 @@ internal sealed class EventCommand : ClientCommand
     public override string Synopsis => "Fire a new event";
 
     protected override string Usage => """
-        Usage: consul event [options] [payload]
+        Usage: consul-fast event [options] [payload]
 
           Sends a user event to the agents in a datacenter. An event has a name and an
           optional payload. Regular expressions can filter the recipients by node name,

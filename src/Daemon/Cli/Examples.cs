@@ -11,7 +11,7 @@ internal static class Examples
         ["acl auth-method list"] = ["acl auth-method list", "acl auth-method list -format=json"],
         ["acl auth-method read"] = ["acl auth-method read -name ci"],
         ["acl auth-method update"] = ["acl auth-method update -name ci -config @ci.json"],
-        ["acl binding-rule create"] = ["acl binding-rule create -method ci -bind-type role -bind-name ci"],
+        ["acl binding-rule create"] = ["acl binding-rule create -method ci \\\n          -bind-type role -bind-name ci"],
         ["acl binding-rule delete"] = ["acl binding-rule delete -id b6b85"],
         ["acl binding-rule list"] = ["acl binding-rule list"],
         ["acl binding-rule read"] = ["acl binding-rule read -id b6b85"],
@@ -20,13 +20,20 @@ internal static class Examples
         ["acl policy list"] = ["acl policy list", "acl policy list -format=json"],
         ["acl role list"] = ["acl role list", "acl role list -format=json"],
         ["acl token list"] = ["acl token list", "acl token list -format=json"],
-        ["bench"] = ["bench", "bench -work=put -rate=1000 -duration=1m", "bench -work=path -path=/v1/catalog/services -chart=times.svg"],
+        ["agent"] =
+        [
+            "agent -dev",
+            "agent -config-dir=/etc/consul.d",
+            "agent -server -bootstrap-expect=3 -data-dir=data \\\n          -bind=10.0.0.1 -retry-join=10.0.0.2 -retry-join=10.0.0.3",
+            "agent -data-dir=data -bind=10.0.0.4 -retry-join=10.0.0.1",
+        ],
+        ["bench"] = ["bench", "bench -work=put -rate=1000 -duration=1m", "bench -work=path -path=/v1/catalog/services -chart=a.svg"],
         ["catalog datacenters"] = ["catalog datacenters"],
         ["catalog nodes"] = ["catalog nodes", "catalog nodes -service=web -near=_agent", "catalog nodes -node-meta=rack=7 -detailed"],
         ["catalog services"] = ["catalog services", "catalog services -tags", "catalog services -node=node-1"],
         ["connect ca get-config"] = ["connect ca get-config"],
         ["connect ca set-config"] = ["connect ca set-config -config-file ca.json"],
-        ["debug state-diff"] = ["debug state-diff old.snap new.snap", "debug state-diff -ignore-indexes old.snap /var/lib/consul-fast"],
+        ["debug state-diff"] = ["debug state-diff old.snap new.snap", "debug state-diff -ignore-indexes old.snap data"],
         ["event"] = ["event -name=deploy 1.4.2", "event -name=deploy -service=web"],
         ["exec"] = ["exec uptime", "exec -service=web systemctl reload nginx"],
         ["force-leave"] = ["force-leave node-1", "force-leave -prune node-1"],
@@ -34,7 +41,7 @@ internal static class Examples
         ["intention list"] = ["intention list"],
         ["join"] = ["join 10.0.0.1", "join -wan 10.1.0.1"],
         ["keygen"] = ["keygen"],
-        ["keyring"] = ["keyring -list", "keyring -install=$(consul keygen)", "keyring -use=KEY", "keyring -remove=OLD_KEY"],
+        ["keyring"] = ["keyring -list", "keyring -install=$(consul-fast keygen)", "keyring -use=KEY", "keyring -remove=OLD_KEY"],
         ["kv delete"] = ["kv delete app/config", "kv delete -recurse app/"],
         ["kv export"] = ["kv export app/ > app.json"],
         ["kv get"] = ["kv get app/config", "kv get -detailed app/config", "kv get -recurse app/", "kv get -keys -separator=/ app/"],
@@ -42,7 +49,7 @@ internal static class Examples
         ["kv put"] = ["kv put app/config on", "kv put app/config @config.json", "kv put -cas -modify-index=1234 app/config off"],
         ["leave"] = ["leave"],
         ["lock"] = ["lock locks/backup ./backup.sh", "lock -n=3 locks/workers ./work.sh"],
-        ["login"] = ["login -method=ci -bearer-token-file=jwt -token-sink-file=token"],
+        ["login"] = ["login -method=ci -bearer-token-file=jwt \\\n          -token-sink-file=token"],
         ["logout"] = ["logout -token-file=token"],
         ["maint"] = ["maint -enable -reason='new disk'", "maint -enable -service=web-1", "maint -disable"],
         ["members"] = ["members", "members -detailed", "members -status=failed", "members -wan"],
@@ -52,7 +59,7 @@ internal static class Examples
         ["operator autopilot state"] = ["operator autopilot state", "operator autopilot state -format=json"],
         ["operator raft list-peers"] = ["operator raft list-peers", "operator raft list-peers -stale"],
         ["operator raft remove-peer"] = ["operator raft remove-peer -address=10.0.0.2:8300"],
-        ["reload"] = ["validate /etc/consul.d && consul reload"],
+        ["reload"] = ["validate /etc/consul.d && consul-fast reload"],
         ["rtt"] = ["rtt node-1", "rtt node-1 node-2", "rtt -wan server-1.dc1 server-1.dc2"],
         ["services deregister"] = ["services deregister -id=web-1", "services deregister web.json"],
         ["services register"] = ["services register -name=web -port=80 -tag=v2", "services register web.json"],
@@ -67,5 +74,5 @@ internal static class Examples
 
     /// <summary>Returns a command's examples preceded by a blank line, or an empty string if it has none.</summary>
     public static string Of(string name) => !s_all.TryGetValue(name, out string[]? lines) ? ""
-        : "\n\n" + string.Join('\n', lines.Select(static line => $"      $ consul {line}"));
+        : "\n\n" + string.Join('\n', lines.Select(static line => $"      $ consul-fast {line}"));
 }

@@ -47,7 +47,7 @@ internal abstract class FlagCommand : ICommand
     {
         context.Error.WriteLine(message);
         context.Error.WriteLine();
-        context.Error.WriteLine(Help);
+        context.Error.WriteLine(ProgramName.Substitute(Help, context.Program));
         return ExitCode.Error;
     }
 }

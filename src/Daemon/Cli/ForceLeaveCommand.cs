@@ -21,7 +21,7 @@ internal sealed class ForceLeaveCommand : ClientCommand
     public override string Synopsis => "Forces a member of the cluster to enter the \"left\" state";
 
     protected override string Usage => """
-        Usage: consul force-leave [options] name
+        Usage: consul-fast force-leave [options] name
 
           Forces a failed member into the "left" state, so that the cluster stops trying
           to reconnect to it. A member that is still alive will rejoin automatically.

@@ -27,11 +27,11 @@ internal static class HelpText
     }
 
     /// <summary>Formats the list of top-level commands, with a trailing newline.</summary>
-    public static string ForProgram(IEnumerable<(string Name, string Synopsis)> commands)
+    public static string ForProgram(string program, IEnumerable<(string Name, string Synopsis)> commands)
     {
-        var text = new StringBuilder("Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n");
+        var text = new StringBuilder($"Usage: {program} [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n");
         AppendCommands(text, commands);
-        return text.ToString();
+        return text.Append($"\nRun \"{program} <command> -h\" for a command's options and examples.\n").ToString();
     }
 
     private static void AppendCommands(StringBuilder text, IEnumerable<(string Name, string Synopsis)> commands)
@@ -54,9 +54,12 @@ internal static class HelpText
             string word = flag.Placeholder ?? flag.TypeWord;
             text.Append("\n\n  -").Append(flag.Name);
             if (word.Length > 0) text.Append("=<").Append(word).Append('>');
-            AppendWrapped(text, flag.Usage);
+            AppendWrapped(text, Describe(flag));
         }
     }
+
+    private static string Describe(Flag flag) =>
+        flag.DefaultText.Length == 0 ? flag.Usage : $"{flag.Usage.TrimEnd('.')}. Default: {flag.DefaultText}.";
 
     private static void AppendWrapped(StringBuilder text, string paragraph)
     {

@@ -12,7 +12,7 @@ internal sealed class InfoCommand() : ClientCommand(ClientFlagSets.Client)
     public override string Synopsis => "Provides debugging information for operators.";
 
     protected override string Usage => """
-        Usage: consul info [options]
+        Usage: consul-fast info [options]
 
           Provides debugging information for operators.
         """;

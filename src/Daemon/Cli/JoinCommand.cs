@@ -17,7 +17,7 @@ internal sealed class JoinCommand : ClientCommand
     public override string Synopsis => "Tell Consul agent to join cluster";
 
     protected override string Usage => """
-        Usage: consul join [options] address ...
+        Usage: consul-fast join [options] address ...
 
           Tells a running Consul agent to join a cluster by contacting at least one
           existing member.

@@ -12,7 +12,7 @@ internal sealed class KeygenCommand : FlagCommand
     public override string Synopsis => "Generates a new encryption key";
 
     protected override string Usage => """
-        Usage: consul keygen
+        Usage: consul-fast keygen
 
           Generates a new 32-byte encryption key that can be used to configure the
           agent to encrypt traffic. The output is in the form that the agent expects.

@@ -40,7 +40,7 @@ internal sealed class KeyringCommand : ClientCommand
     public override string Synopsis => "Manages gossip layer encryption keys";
 
     protected override string Usage => """
-        Usage: consul keyring [options]
+        Usage: consul-fast keyring [options]
 
           Lists, installs and removes gossip encryption keys, and changes the primary
           key, on all members without downtime. To rotate keys, install the new key, use

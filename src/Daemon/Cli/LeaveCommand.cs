@@ -10,7 +10,7 @@ internal sealed class LeaveCommand() : ClientCommand(ClientFlagSets.Client)
     public override string Synopsis => "Gracefully leaves the Consul cluster and shuts down";
 
     protected override string Usage => """
-        Usage: consul leave [options]
+        Usage: consul-fast leave [options]
 
           Causes the agent to gracefully leave the Consul cluster and shutdown.
         """;
@@ -20,7 +20,7 @@ internal sealed class LeaveCommand() : ClientCommand(ClientFlagSets.Client)
         if (arguments.Length > 0)
         {
             context.Error.WriteLine($"Error found unexpected args: [{string.Join(' ', arguments)}]");
-            context.Out.WriteLine(Help);
+            context.Out.WriteLine(ProgramName.Substitute(Help, context.Program));
             return ExitCode.Error;
         }
 

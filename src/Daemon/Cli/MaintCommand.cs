@@ -33,7 +33,7 @@ internal sealed class MaintCommand : ClientCommand
     public override string Synopsis => "Controls node or service maintenance mode";
 
     protected override string Usage => """
-        Usage: consul maint [options]
+        Usage: consul-fast maint [options]
 
           Places a node or service into maintenance mode. During maintenance mode, the
           node or service is excluded from all queries through the DNS or API

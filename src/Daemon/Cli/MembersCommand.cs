@@ -31,7 +31,7 @@ internal sealed class MembersCommand : ClientCommand
     public override string Synopsis => "Lists the members of a Consul cluster";
 
     protected override string Usage => """
-        Usage: consul members [options]
+        Usage: consul-fast members [options]
 
           Outputs the members of a running Consul agent.
         """;

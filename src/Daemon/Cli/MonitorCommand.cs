@@ -13,7 +13,7 @@ internal sealed class MonitorCommand : ClientCommand
     public MonitorCommand()
         : base(ClientFlagSets.Client)
     {
-        _level = Flags.String("log-level", "Minimum log level to show: TRACE, DEBUG, INFO, WARN or ERR. Defaults to INFO.", "INFO");
+        _level = Flags.String("log-level", "Minimum log level to show: TRACE, DEBUG, INFO, WARN or ERR.", "INFO");
         _json = Flags.Bool("log-json", "Show each line as a JSON object.");
     }
 
@@ -22,7 +22,7 @@ internal sealed class MonitorCommand : ClientCommand
     public override string Synopsis => "Stream logs from a Consul agent";
 
     protected override string Usage => """
-        Usage: consul monitor [options]
+        Usage: consul-fast monitor [options]
 
           Streams an agent's logs until interrupted. The log level is independent of the
           agent's configured level: an agent that logs at INFO can be monitored at

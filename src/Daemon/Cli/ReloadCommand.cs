@@ -10,7 +10,7 @@ internal sealed class ReloadCommand() : ClientCommand(ClientFlagSets.Client)
     public override string Synopsis => "Triggers the agent to reload configuration files";
 
     protected override string Usage => """
-        Usage: consul reload [options]
+        Usage: consul-fast reload [options]
 
           Causes the agent to reload configurations. This can be used instead of sending
           the SIGHUP signal to the agent.

@@ -24,11 +24,11 @@ internal sealed class RttCommand : ClientCommand
     public override string Synopsis => "Estimates network round trip time between nodes";
 
     protected override string Usage => """
-        Usage: consul rtt [options] node1 [node2]
+        Usage: consul-fast rtt [options] node1 [node2]
 
           Estimates the round trip time between two nodes from their network
           coordinates. The second node defaults to the agent's node. Use the node names
-          shown by "consul members".
+          shown by "consul-fast members".
 
           With -wan, the WAN coordinates of servers are used, and names must include the
           datacenter, as in "myserver.dc1". LAN and WAN coordinates cannot be compared

@@ -22,12 +22,14 @@ internal sealed class ValidateCommand : FlagCommand
 
     public override string Synopsis => "Validate config files/directories";
 
-    protected override string Usage =>
-        "Usage: consul validate [options] FILE_OR_DIRECTORY...\n\n"
-        + "  Performs a thorough sanity test on Consul configuration files. For each file\n  or directory given, the validate command will "
-        + "attempt to parse the contents\n  just as the \"consul agent\" command would, and catch any errors.\n\n"
-        + "  This is useful to do a test of the configuration only, without actually\n  starting the agent.\n\n"
-        + "  Returns 0 if the configuration is valid, or 1 if there are problems.";
+    protected override string Usage => """
+        Usage: consul-fast validate [options] FILE_OR_DIRECTORY...
+
+          Checks configuration files as "consul-fast agent" would at startup, without
+          starting an agent. The files must form a complete configuration.
+
+          The exit code is 0 if the configuration is valid, and 1 otherwise.
+        """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => Task.FromResult(Execute(arguments, context));
 

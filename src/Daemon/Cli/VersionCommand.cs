@@ -8,13 +8,18 @@ internal sealed class VersionCommand : FlagCommand
 {
     private readonly Flag<string> _format;
 
-    public VersionCommand() => _format = Flags.String("format", "Output format {pretty|json}", "pretty");
+    public VersionCommand() => _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
 
     public override string Name => "version";
 
     public override string Synopsis => "Prints the Consul version";
 
-    protected override string Usage => "Usage: consul version [options]";
+    protected override string Usage => """
+        Usage: consul-fast version [options]
+
+          Prints the Consul version whose API this binary implements, and the
+          Consul.Fast version.
+        """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context) => Task.FromResult(Execute(context));
 

@@ -30,8 +30,9 @@ internal sealed class AgentCommand : ICommand
     public string Synopsis => "Runs a Consul agent";
 
     public string Help => HelpText.ForCommand(
-        "Usage: consul agent [options]\n\n"
-        + "  Starts the Consul agent and runs until an interrupt is received. The\n  agent represents a single node in a cluster.",
+        "Usage: consul-fast agent [options]\n\n"
+        + "  Starts the Consul agent and runs until an interrupt is received. The\n  agent represents a single node in a cluster."
+        + Examples.Of(Name),
         _flagSet);
 
     public IEnumerable<string> FlagNames => _flagSet.All.Select(static flag => flag.Name);

@@ -46,7 +46,7 @@ internal sealed class WatchCommand : ClientCommand
     protected override string ConnectPrefix => "";
 
     protected override string Usage => """
-        Usage: consul watch [options] [child...]
+        Usage: consul-fast watch [options] [child...]
 
           Watches Consul data for changes. If a command is given, it runs with the
           data on its standard input, initially and after each change. Otherwise,

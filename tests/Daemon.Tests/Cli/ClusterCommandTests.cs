@@ -129,7 +129,7 @@ public sealed class ClusterCommandTests
         Assert.Equal(new CliRun(0, "Configuration reload triggered\n", ""), await agent.Run("reload"));
         CliRun wrong = await agent.Run("leave", "x");
         Assert.Equal((1, "Error found unexpected args: [x]\n"), (wrong.Exit, wrong.Error));
-        Assert.StartsWith("Usage: consul leave", wrong.Out);
+        Assert.StartsWith("Usage: consul-fast leave", wrong.Out);
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class CommandDispatcherTests
     {
         CliRun run = await CliRun.Of(Words(line));
         Assert.Equal(exit, run.Exit);
-        Assert.StartsWith("Usage: consul [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n", run.Error);
+        Assert.StartsWith("Usage: consul-fast [--version] [--help] <command> [<args>]\n\nAvailable commands are:\n", run.Error);
         Assert.Contains("\n\n", run.Error[run.Error.IndexOf("    version", StringComparison.Ordinal)..]);
         Assert.DoesNotContain("list-peers", run.Error);
         Assert.Empty(run.Out);
@@ -23,15 +23,15 @@ public sealed class CommandDispatcherTests
     {
         CliRun run = await CliRun.Of(Words(line));
         Assert.Equal(0, run.Exit);
-        Assert.StartsWith("Usage: consul [--version]", run.Out);
+        Assert.StartsWith("Usage: consul-fast [--version]", run.Out);
     }
 
     [Theory]
-    [InlineData("kv get -h", "Usage: consul kv get")]
-    [InlineData("kv get x -http-addr y -help", "Usage: consul kv get")]
-    [InlineData("-help kv get", "Usage: consul kv get")]
-    [InlineData("kv -h get", "Usage: consul kv <subcommand>")]
-    [InlineData("operator raft list-peers -h", "Usage: consul operator raft list-peers")]
+    [InlineData("kv get -h", "Usage: consul-fast kv get")]
+    [InlineData("kv get x -http-addr y -help", "Usage: consul-fast kv get")]
+    [InlineData("-help kv get", "Usage: consul-fast kv get")]
+    [InlineData("kv -h get", "Usage: consul-fast kv <subcommand>")]
+    [InlineData("operator raft list-peers -h", "Usage: consul-fast operator raft list-peers")]
     public async Task Help_of_a_command_goes_to_stdout(string line, string start)
     {
         CliRun run = await CliRun.Of(Words(line));
@@ -76,7 +76,7 @@ public sealed class CommandDispatcherTests
         CliRun run = await CliRun.Of("-stale=1", "info");
         Assert.Equal(1, run.Exit);
         Assert.StartsWith("Invalid flags before the subcommand. If these flags are for\n"
-            + "the subcommand, please put them after the subcommand.\n\nUsage: consul info", run.Error);
+            + "the subcommand, please put them after the subcommand.\n\nUsage: consul-fast info", run.Error);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class CommandDispatcherTests
         {
             CliRun run = await CliRun.Of([.. command.Name.Split(' '), "-h"]);
             Assert.Equal(0, run.Exit);
-            Assert.StartsWith($"Usage: consul {command.Name}", run.Out);
+            Assert.StartsWith($"Usage: consul-fast {command.Name}", run.Out);
             Assert.All(run.Out.Split('\n').Where(line => line.StartsWith("     ", StringComparison.Ordinal)), line => Assert.True(line.Length <= 80, line));
         }
     }

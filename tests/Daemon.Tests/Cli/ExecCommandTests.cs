@@ -22,7 +22,7 @@ public sealed class ExecCommandTests
     {
         CliRun run = await CliRun.Of(line.Split(' '));
         Assert.Equal((1, ""), (run.Exit, run.Out));
-        Assert.StartsWith("Must specify a command to execute\n\nUsage: consul exec ", run.Error);
+        Assert.StartsWith("Must specify a command to execute\n\nUsage: consul-fast exec ", run.Error);
     }
 
     [Fact]

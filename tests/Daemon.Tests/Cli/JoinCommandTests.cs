@@ -44,7 +44,7 @@ public sealed class JoinCommandTests
     {
         CliRun run = await CliRun.Of(words);
         Assert.Equal((1, ""), (run.Exit, run.Out));
-        Assert.StartsWith($"{message}\n\nUsage: consul {words[0]} [options] ", run.Error, StringComparison.Ordinal);
+        Assert.StartsWith($"{message}\n\nUsage: consul-fast {words[0]} [options] ", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class JoinCommandTests
         Assert.Equal(new CliRun(0, "Graceful leave complete\n", ""), await agent.Run("leave"));
         CliRun run = await agent.Run("leave", "x", "y");
         Assert.Equal((1, "Error found unexpected args: [x y]\n"), (run.Exit, run.Error));
-        Assert.StartsWith("Usage: consul leave [options]", run.Out, StringComparison.Ordinal);
+        Assert.StartsWith("Usage: consul-fast leave [options]", run.Out, StringComparison.Ordinal);
     }
 
     [Fact]

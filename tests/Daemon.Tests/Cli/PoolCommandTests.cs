@@ -37,10 +37,10 @@ public sealed class PoolCommandTests
         using var agent = new StubAgent();
         CliRun nameless = await agent.Run("event");
         Assert.Equal(1, nameless.Exit);
-        Assert.StartsWith("Event name must be specified\n\nUsage: consul event", nameless.Error);
+        Assert.StartsWith("Event name must be specified\n\nUsage: consul-fast event", nameless.Error);
         CliRun crowded = await agent.Run("event", "-name=e", "a", "b");
         Assert.Equal(1, crowded.Exit);
-        Assert.StartsWith("Too many command line arguments.\n\nUsage: consul event", crowded.Error);
+        Assert.StartsWith("Too many command line arguments.\n\nUsage: consul-fast event", crowded.Error);
     }
 
     [Fact]
@@ -137,6 +137,6 @@ public sealed class PoolCommandTests
     {
         CliRun run = await CliRun.Of("keyring");
         Assert.Equal((1, ""), (run.Exit, run.Out));
-        Assert.StartsWith("Usage: consul keyring", run.Error);
+        Assert.StartsWith("Usage: consul-fast keyring", run.Error);
     }
 }

@@ -43,7 +43,7 @@ public sealed class RttCommandTests
         using StubAgent agent = new StubAgent().Answer("GET /v1/coordinate/nodes", Lan).Answer("GET /v1/agent/self", "down", 500);
         CliRun none = await agent.Run("rtt");
         Assert.Equal(1, none.Exit);
-        Assert.StartsWith("One or two node names must be specified\n\nUsage: consul rtt", none.Error, StringComparison.Ordinal);
+        Assert.StartsWith("One or two node names must be specified\n\nUsage: consul-fast rtt", none.Error, StringComparison.Ordinal);
         Assert.Equal(1, (await agent.Run("rtt", "a", "b", "c")).Exit);
         Assert.Equal(new CliRun(1, "", "Could not find a coordinate for node \"zz\"\n"), await agent.Run("rtt", "zz", "n1"));
         Assert.Equal(new CliRun(1, "", "Could not find a coordinate for node \"zz\"\n"), await agent.Run("rtt", "n1", "zz"));

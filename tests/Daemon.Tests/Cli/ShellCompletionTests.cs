@@ -34,7 +34,7 @@ public sealed class ShellCompletionTests : IDisposable
         string zsh = Path.Combine(_home, ".zshrc");
         File.WriteAllText(bash, "export A=1");
         File.WriteAllText(zsh, "");
-        var files = new ShellFiles(_home, "/usr/bin/consul-fast");
+        var files = new ShellFiles(_home, "/usr/bin/consul-fast", "consul-fast");
         Assert.Equal((0, ""), Run(files, ShellFiles.InstallFlag));
         Assert.Equal("export A=1\ncomplete -C /usr/bin/consul-fast consul-fast\n", File.ReadAllText(bash));
         Assert.Equal(
@@ -42,7 +42,25 @@ public sealed class ShellCompletionTests : IDisposable
         Assert.Equal((1, $"already installed in {bash}\nalready installed in {zsh}\n"), Run(files, ShellFiles.InstallFlag));
         Assert.Equal((0, ""), Run(files, ShellFiles.UninstallFlag));
         Assert.Equal("export A=1\n", File.ReadAllText(bash));
-        Assert.Equal((1, $"does not installed in {bash}\ndoes not installed in {zsh}\n"), Run(files, ShellFiles.UninstallFlag));
+        Assert.Equal((1, $"not installed in {bash}\nnot installed in {zsh}\n"), Run(files, ShellFiles.UninstallFlag));
+    }
+
+    [Fact]
+    public void Completion_for_a_link_named_consul_runs_the_binary_by_its_real_path()
+    {
+        string bash = Path.Combine(_home, ".bashrc");
+        File.WriteAllText(bash, "");
+        var context = new CommandContext
+        {
+            Out = TextWriter.Null,
+            RawOut = Stream.Null,
+            Error = TextWriter.Null,
+            In = Stream.Null,
+            Environment = _ => _home,
+            Program = ProgramName.Consul,
+        };
+        Assert.Equal((0, ""), Run(ShellFiles.ForUser(context), ShellFiles.InstallFlag));
+        Assert.Equal($"complete -C {Environment.ProcessPath} consul\n", File.ReadAllText(bash));
     }
 
     private static (int Exit, string Error) Run(ShellFiles files, string flag)

@@ -25,7 +25,7 @@ public sealed class WatchCommandTests : IDisposable
     {
         CliRun run = await _agent.Run("watch");
         Assert.Equal(1, run.Exit);
-        Assert.StartsWith("Watch type must be specified\n\nUsage: consul watch [options] [child...]\n", run.Error);
+        Assert.StartsWith("Watch type must be specified\n\nUsage: consul-fast watch [options] [child...]\n", run.Error);
     }
 
     [Fact]

@@ -14,7 +14,7 @@ internal sealed class AclBootstrapCommand : AclCommand
     public override string Synopsis => "Bootstrap Consul's ACL system";
 
     protected override string Usage => """
-        Usage: consul acl bootstrap [options] [SECRET FILE]
+        Usage: consul-fast acl bootstrap [options] [SECRET FILE]
 
           Creates and prints the initial management token, which has unrestricted
           privileges. This can be done only once. If all tokens are lost, write the

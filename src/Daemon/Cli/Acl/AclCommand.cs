@@ -18,7 +18,7 @@ internal abstract class AclCommand(AclKind kind, string verb, ClientFlagSets set
     /// <summary>Adds the flags of commands that print objects.</summary>
     protected void AddOutputFlags(bool hasMeta = true)
     {
-        _format = Flags.String("format", "Output format {pretty|json}", "pretty");
+        _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
         if (hasMeta) _meta = Flags.Bool("meta", $"Also show the content hash and Raft indexes of each {kind.Word}");
     }
 

@@ -21,11 +21,11 @@ internal sealed class AclDeleteCommand : AclCommand
     public override string Synopsis => $"Delete an ACL {Kind.Word}";
 
     protected override string Usage => $"""
-        Usage: consul acl {Kind.Word} delete [options]
+        Usage: consul-fast acl {Kind.Word} delete [options]
 
           Deletes an ACL {Kind.Word}.
 
-              $ consul acl {Kind.Word} delete -id b6b85
+              $ consul-fast acl {Kind.Word} delete -id b6b85
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -24,7 +24,7 @@ internal sealed class AclExplainCommand : ClientCommand
         _id = Flags.String(
             "id", "The Accessor ID of the token, a unique ID prefix, or 'anonymous' for the anonymous token");
         _secret = Flags.String("secret", "The Secret ID of the token. Without -id or -secret, the request's own token is used");
-        _format = Flags.String("format", "Output format {pretty|json}", "pretty");
+        _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
     }
 
     public override string Name => "acl explain";
@@ -32,7 +32,7 @@ internal sealed class AclExplainCommand : ClientCommand
     public override string Synopsis => "Explain why a token is allowed or denied access";
 
     protected override string Usage => """
-        Usage: consul acl explain [options] RESOURCE:LEVEL [NAME]
+        Usage: consul-fast acl explain [options] RESOURCE:LEVEL [NAME]
 
           Shows whether a token is allowed an operation, which policy rule determines
           the result, and which rule would allow it. Requires a token with acl:read.
@@ -40,8 +40,8 @@ internal sealed class AclExplainCommand : ClientCommand
           RESOURCE is one of acl, agent, event, intention, key, keyring, node, operator,
           query, service or session. LEVEL is read, write or, for keys only, list.
 
-              $ consul acl explain -id 4be56c77 key:write app/config
-              $ consul acl explain -secret 3f1c... service:read web
+              $ consul-fast acl explain -id 4be56c77 key:write app/config
+              $ consul-fast acl explain -secret 3f1c... service:read web
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

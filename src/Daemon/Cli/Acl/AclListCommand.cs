@@ -9,7 +9,7 @@ internal sealed class AclListCommand : AclCommand
     public override string Synopsis => Kind == AclKind.Token ? "List ACL tokens" : $"Lists ACL {Kind.Plural}";
 
     protected override string Usage => $"""
-        Usage: consul acl {Kind.Word} list [options]
+        Usage: consul-fast acl {Kind.Word} list [options]
 
           Lists all the ACL {Kind.Plural}.
         """;

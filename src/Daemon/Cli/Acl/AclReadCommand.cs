@@ -20,12 +20,12 @@ internal sealed class AclReadCommand : AclCommand
     public override string Synopsis => $"Read an ACL {Kind.Word}";
 
     protected override string Usage => $"""
-        Usage: consul acl {Kind.Word} read [options]
+        Usage: consul-fast acl {Kind.Word} read [options]
 
           Prints the {Kind.Word} specified by -id or -name.
 
-              $ consul acl {Kind.Word} read -id fdabbcb5-9de5-4b1a-961f-77214ae88cba
-              $ consul acl {Kind.Word} read -name my-{Kind.Word}
+              $ consul-fast acl {Kind.Word} read -id fdabbcb5
+              $ consul-fast acl {Kind.Word} read -name my-{Kind.Word}
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -6,6 +6,8 @@ namespace Consul.Fast.Daemon.Cli.Acl;
 /// <summary><c>consul acl set-agent-token</c>: sets one of the tokens that the agent itself uses.</summary>
 internal sealed class AclSetAgentTokenCommand : ClientCommand
 {
+    private const string Types = "default, agent, dns, master, recovery, replication or config_file_service_registration";
+
     public AclSetAgentTokenCommand()
         : base(ClientFlagSets.Server)
     {
@@ -16,7 +18,7 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
     public override string Synopsis => "Assign tokens for the Consul Agent's usage";
 
     protected override string Usage => """
-        Usage: consul acl set-agent-token [options] TYPE TOKEN
+        Usage: consul-fast acl set-agent-token [options] TYPE TOKEN
 
           Sets one of the tokens that the agent itself uses. The token is lost when the
           agent restarts, unless acl.enable_token_persistence is set.
@@ -27,14 +29,21 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
             agent         Used for the agent's internal operations. If unset, the
                           default token is used.
 
+            dns           Used for DNS queries. If unset, the default token is used.
+
             master        Grants access to this agent when the servers are unavailable.
                           Also called recovery.
 
             replication   Used for replication from the primary datacenter.
 
+            config_file_service_registration
+                          Used for services and checks in configuration files that
+                          have no token. If unset, the default token is used.
+
           TOKEN may also be @FILE to read a file, or - to read standard input.
 
-              $ consul acl set-agent-token default c4d0f8df-3aba-4ab6-a7a0-35b760dc29a1
+              $ consul-fast acl set-agent-token agent @agent.token
+              $ consul-fast acl set-agent-token dns - < dns.token
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -52,7 +61,7 @@ internal sealed class AclSetAgentTokenCommand : ClientCommand
         if (unread is not null) return context.Fail($"Error! {unread}");
         using ConsulClient? client = Connect(context);
         if (client is null) return ExitCode.Error;
-        if (PathOf(type) is not { } path) return context.Fail("Unknown token type");
+        if (PathOf(type) is not { } path) return context.Fail($"Unknown token type: use one of {Types}");
         using var body = new ByteArrayContent(Encode(token.Trim()));
         Reply reply = await client.PutAsync("/v1/agent/token/" + path, body: body);
         if (reply.Error is not null) return context.Fail($"Failed to set ACL token \"{type}\": {reply.Error}");

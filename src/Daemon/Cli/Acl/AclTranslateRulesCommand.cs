@@ -22,13 +22,13 @@ internal sealed class AclTranslateRulesCommand : ClientCommand
     public override string Synopsis => "Translate the legacy rule syntax into the current syntax";
 
     protected override string Usage => """
-        Usage: consul acl translate-rules [options] TRANSLATE
+        Usage: consul-fast acl translate-rules [options] TRANSLATE
 
           Translates legacy rules to the current syntax. TRANSLATE is the rules text,
           @FILE to read a file, or - to read standard input.
 
-              $ consul acl translate-rules 'key "" { policy = "write"}'
-              $ consul acl translate-rules -token-accessor 429cd746-03d5
+              $ consul-fast acl translate-rules 'key "" { policy = "write"}'
+              $ consul-fast acl translate-rules -token-accessor 429cd746-03d5
         """;
 
     /// <summary>The rules argument is arbitrary text and may look like a flag.</summary>

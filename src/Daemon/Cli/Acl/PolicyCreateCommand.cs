@@ -26,14 +26,14 @@ internal sealed class PolicyCreateCommand : AclCommand
     public override string Synopsis => "Create an ACL policy";
 
     protected override string Usage => """
-        Usage: consul acl policy create -name NAME [options]
+        Usage: consul-fast acl policy create -name NAME [options]
 
           Creates a policy and prints it.
 
-              $ consul acl policy create -name "new-policy" \
-                                         -description "This is an example policy" \
-                                         -valid-datacenter "dc1" \
-                                         -rules @rules.hcl
+              $ consul-fast acl policy create -name "new-policy" \
+                  -description "This is an example policy" \
+                  -valid-datacenter "dc1" \
+                  -rules @rules.hcl
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

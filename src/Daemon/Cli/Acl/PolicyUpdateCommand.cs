@@ -24,12 +24,12 @@ internal sealed class PolicyUpdateCommand : AclCommand
     public override string Synopsis => "Update an ACL policy";
 
     protected override string Usage => """
-        Usage: consul acl policy update [options]
+        Usage: consul-fast acl policy update [options]
 
           Updates a policy and prints it. Fields that are not specified keep their
           current values, unless -no-merge is set.
 
-              $ consul acl policy update -id abcd -rules @rules.hcl
+              $ consul-fast acl policy update -id abcd -rules @rules.hcl
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -23,14 +23,14 @@ internal sealed class RoleCreateCommand : AclCommand
     public override string Synopsis => "Create an ACL role";
 
     protected override string Usage => """
-        Usage: consul acl role create -name NAME [options]
+        Usage: consul-fast acl role create -name NAME [options]
 
           Creates a role and prints it.
 
-              $ consul acl role create -name "new-role" \
-                                       -description "This is an example role" \
-                                       -policy-name "acl-replication" \
-                                       -service-identity "db:east,west"
+              $ consul-fast acl role create -name "new-role" \
+                  -description "This is an example role" \
+                  -policy-name "acl-replication" \
+                  -service-identity "db:east,west"
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

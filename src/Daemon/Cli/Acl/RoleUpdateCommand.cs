@@ -28,12 +28,12 @@ internal sealed class RoleUpdateCommand : AclCommand
     public override string Synopsis => "Update an ACL role";
 
     protected override string Usage => """
-        Usage: consul acl role update [options]
+        Usage: consul-fast acl role update [options]
 
           Updates a role and prints it. Policies and identities are merged with the
           existing ones, unless -no-merge is set.
 
-              $ consul acl role update -id abcd -policy-name "token-replication"
+              $ consul-fast acl role update -id abcd -policy-name "token-replication"
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

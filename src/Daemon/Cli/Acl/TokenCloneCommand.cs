@@ -24,11 +24,11 @@ internal sealed class TokenCloneCommand : AclCommand
     public override string Synopsis => "Clone an ACL token";
 
     protected override string Usage => """
-        Usage: consul acl token clone [options]
+        Usage: consul-fast acl token clone [options]
 
           Creates a new token with the same permissions and prints it.
 
-              $ consul acl token clone -id abcd -description "replication"
+              $ consul-fast acl token clone -id abcd -description "replication"
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

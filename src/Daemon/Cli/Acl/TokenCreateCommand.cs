@@ -29,16 +29,16 @@ internal sealed class TokenCreateCommand : AclCommand
     public override string Synopsis => "Create an ACL token";
 
     protected override string Usage => """
-        Usage: consul acl token create [options]
+        Usage: consul-fast acl token create [options]
 
           Creates a token and prints it. Policies and roles can be specified by name, by
           ID or by a unique ID prefix.
 
-              $ consul acl token create -description "Replication token" \
-                                        -policy-id b52fc3de-5 \
-                                        -policy-name "acl-replication" \
-                                        -role-name "db-updater" \
-                                        -service-identity "db:east,west"
+              $ consul-fast acl token create -description "Replication token" \
+                  -policy-id b52fc3de-5 \
+                  -policy-name "acl-replication" \
+                  -role-name "db-updater" \
+                  -service-identity "db:east,west"
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -21,11 +21,11 @@ internal sealed class TokenReadCommand : AclCommand
     public override string Synopsis => "Read an ACL token";
 
     protected override string Usage => """
-        Usage: consul acl token read [options] -id TOKENID
+        Usage: consul-fast acl token read [options] -id TOKENID
 
           Prints the details of a token.
 
-              $ consul acl token read -id 4be56c77-82
+              $ consul-fast acl token read -id 4be56c77-82
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

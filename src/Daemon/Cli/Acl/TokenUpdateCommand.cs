@@ -41,14 +41,14 @@ internal sealed class TokenUpdateCommand : AclCommand
     public override string Synopsis => "Update an ACL token";
 
     protected override string Usage => """
-        Usage: consul acl token update [options]
+        Usage: consul-fast acl token update [options]
 
           Updates a token and prints it. The specified policies, roles and identities
           replace the existing ones, unless the -merge-* or -append-* flags are used.
           Changing only the description keeps all of them.
 
-              $ consul acl token update -id abcd -description "replica"
-              $ consul acl token update -id abcd -append-policy-name "token-replication"
+              $ consul-fast acl token update -id abcd -description "replica"
+              $ consul-fast acl token update -id abcd -append-policy-name "replication"
         """;
 
     protected override Task<int> ExecuteAsync(string[] arguments, CommandContext context)

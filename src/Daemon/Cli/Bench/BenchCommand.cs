@@ -32,12 +32,12 @@ internal sealed class BenchCommand : ClientCommand
     public BenchCommand()
         : base(ClientFlagSets.Server)
     {
-        _work = Flags.String("work", "The workload: get (read one key; the default), put (write keys), or path (read -path).", "get");
+        _work = Flags.String("work", "The workload: get (read one key), put (write keys), or path (read -path).", "get");
         _path = Flags.String("path", "The API path to read with -work=path, such as /v1/health/service/web?passing.");
-        _connections = Flags.Int("connections", "Number of connections, each with one request in flight. Defaults to 64.", 64);
-        _duration = Flags.Duration("duration", "Duration of the benchmark. Defaults to 10s.", 10_000_000_000);
+        _connections = Flags.Int("connections", "Number of connections, each with one request in flight.", 64);
+        _duration = Flags.Duration("duration", "Duration of the benchmark.", 10_000_000_000);
         _rate = Flags.Int("rate", "Total requests per second across all connections. Unlimited by default.");
-        _valueSize = Flags.Int("value-size", "Size of each value in bytes. Defaults to 512.", 512);
+        _valueSize = Flags.Int("value-size", "Size of each value in bytes.", 512);
         _processes = Flags.Strings("pid", "Process `id` of a local server whose CPU time and memory to report. May be repeated.");
         _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
         _chart = Flags.String("chart", "Also write an SVG latency chart to this `file`.");
@@ -48,7 +48,7 @@ internal sealed class BenchCommand : ClientCommand
     public override string Synopsis => "Measures an agent's throughput and latency";
 
     protected override string Usage => """
-        Usage: consul bench [options]
+        Usage: consul-fast bench [options]
 
           Measures an agent's request throughput and latency. Test keys are written
           under "bench-" plus a random suffix, and are deleted afterwards.

@@ -12,7 +12,7 @@ internal sealed class CatalogDatacentersCommand() : ClientCommand(ClientFlagSets
     public override string Synopsis => "Lists all known datacenters for this agent";
 
     protected override string Usage => """
-        Usage: consul catalog datacenters [options]
+        Usage: consul-fast catalog datacenters [options]
 
           Retrieves the list of all known datacenters, sorted in ascending order based
           on the estimated median round trip time to the servers in them.

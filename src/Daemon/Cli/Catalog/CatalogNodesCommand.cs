@@ -28,7 +28,7 @@ internal sealed class CatalogNodesCommand : ClientCommand
     public override string Synopsis => "Lists all nodes in the given datacenter";
 
     protected override string Usage => """
-        Usage: consul catalog nodes [options]
+        Usage: consul-fast catalog nodes [options]
 
           Retrieves the list of nodes registered in a given datacenter. By default, the
           datacenter of the local agent is queried.

@@ -27,7 +27,7 @@ internal sealed class CatalogServicesCommand : ClientCommand
     public override string Synopsis => "Lists all registered services in a datacenter";
 
     protected override string Usage => """
-        Usage: consul catalog services [options]
+        Usage: consul-fast catalog services [options]
 
           Retrieves the list of services registered in a given datacenter. By default,
           the datacenter of the local agent is queried.

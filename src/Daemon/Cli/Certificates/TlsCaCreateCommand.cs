@@ -32,12 +32,12 @@ internal sealed class TlsCaCreateCommand : CertificateCommand
     public override string Synopsis => "Create a new consul CA";
 
     protected override string Usage => """
-        Usage: consul tls ca create [options]
+        Usage: consul-fast tls ca create [options]
 
           Creates a CA for agent certificates, and writes its certificate and private
           key to the current directory:
 
-            $ consul tls ca create
+            $ consul-fast tls ca create
             ==> Saved consul-agent-ca.pem
             ==> Saved consul-agent-ca-key.pem
         """;

@@ -46,12 +46,12 @@ internal sealed class TlsCertCreateCommand : CertificateCommand
     public override string Synopsis => "Create a new certificate";
 
     protected override string Usage => """
-        Usage: consul tls cert create [options]
+        Usage: consul-fast tls cert create [options]
 
           Creates a certificate signed by the given CA, and writes it and its private
           key to the current directory. One of -server, -client or -cli is required:
 
-            $ consul tls cert create -client
+            $ consul-fast tls cert create -client
             ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem
             ==> Saved dc1-client-consul-0.pem
             ==> Saved dc1-client-consul-0-key.pem

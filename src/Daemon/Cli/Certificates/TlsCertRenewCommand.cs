@@ -33,13 +33,13 @@ internal sealed class TlsCertRenewCommand : CertificateCommand
     protected override int FreeArguments => 1;
 
     protected override string Usage => """
-        Usage: consul tls cert renew [options] CERTIFICATE
+        Usage: consul-fast tls cert renew [options] CERTIFICATE
 
           Creates a certificate with the same names and key usages as an existing one,
           signed by the given CA. The existing files are not modified. The new files are
           written next to them with the next unused number:
 
-            $ consul tls cert renew dc1-server-consul-0.pem
+            $ consul-fast tls cert renew dc1-server-consul-0.pem
             ==> Using consul-agent-ca.pem and consul-agent-ca-key.pem
             ==> Saved dc1-server-consul-1.pem
             ==> Saved dc1-server-consul-1-key.pem

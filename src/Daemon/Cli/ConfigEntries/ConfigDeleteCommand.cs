@@ -10,11 +10,11 @@ internal sealed class ConfigDeleteCommand() : ConfigEntryCommand("delete")
     public override string Synopsis => "Delete a centralized config entry";
 
     protected override string Usage => """
-        Usage: consul config delete [options] -kind KIND -name NAME
+        Usage: consul-fast config delete [options] -kind KIND -name NAME
 
           Deletes a configuration entry. Succeeds even if the entry does not exist.
 
-          $ consul config delete -kind service-defaults -name web
+              $ consul-fast config delete -kind service-defaults -name web
         """;
 
     protected override async Task<int> CallAsync(ConsulClient client, CommandContext context)

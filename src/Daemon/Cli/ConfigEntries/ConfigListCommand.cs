@@ -21,11 +21,11 @@ internal sealed class ConfigListCommand : ConfigEntryCommand
     public override string Synopsis => "List centralized config entries of a given kind";
 
     protected override string Usage => """
-        Usage: consul config list [options] -kind KIND
+        Usage: consul-fast config list [options] -kind KIND
 
           Lists the names of all configuration entries of a kind.
 
-          $ consul config list -kind service-defaults
+              $ consul-fast config list -kind service-defaults
         """;
 
     protected override async Task<int> CallAsync(ConsulClient client, CommandContext context)

@@ -14,11 +14,11 @@ internal sealed class ConfigReadCommand() : ConfigEntryCommand("read")
     public override string Synopsis => "Read a centralized config entry";
 
     protected override string Usage => """
-        Usage: consul config read [options] -kind KIND -name NAME
+        Usage: consul-fast config read [options] -kind KIND -name NAME
 
-          Prints a configuration entry as JSON that "consul config write" accepts.
+          Prints a configuration entry as JSON that "consul-fast config write" accepts.
 
-          $ consul config read -kind proxy-defaults -name global
+              $ consul-fast config read -kind proxy-defaults -name global
         """;
 
     protected override async Task<int> CallAsync(ConsulClient client, CommandContext context)

@@ -28,12 +28,12 @@ internal sealed class ConfigWriteCommand : ClientCommand
     public override string Synopsis => "Create or update a centralized config entry";
 
     protected override string Usage => """
-        Usage: consul config write [options] FILE
+        Usage: consul-fast config write [options] FILE
 
           Creates a configuration entry, or replaces the entry with the same kind and
           name. FILE may be HCL or JSON. Use - to read from standard input.
 
-          $ consul config write web.hcl
+              $ consul-fast config write web.hcl
         """;
 
     protected override string ConnectPrefix => "Error connect to Consul agent: ";

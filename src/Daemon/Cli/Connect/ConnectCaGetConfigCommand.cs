@@ -10,7 +10,7 @@ internal sealed class ConnectCaGetConfigCommand() : ClientCommand(ClientFlagSets
     public override string Synopsis => "Display the current Connect Certificate Authority (CA) configuration";
 
     protected override string Usage => """
-        Usage: consul connect ca get-config [options]
+        Usage: consul-fast connect ca get-config [options]
 
           Prints the Connect CA configuration, including the private key if one was
           configured.

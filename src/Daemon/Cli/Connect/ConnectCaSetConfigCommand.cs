@@ -26,7 +26,7 @@ internal sealed class ConnectCaSetConfigCommand : ClientCommand
     public override string Synopsis => "Modify the current Connect CA configuration";
 
     protected override string Usage => """
-        Usage: consul connect ca set-config [options]
+        Usage: consul-fast connect ca set-config [options]
 
           Updates the Connect CA configuration. Changing the private key rotates the
           root certificate, and all services are issued new certificates.

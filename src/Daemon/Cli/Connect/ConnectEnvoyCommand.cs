@@ -8,12 +8,12 @@ internal sealed class ConnectEnvoyCommand : ICommand
     public string Synopsis => "Runs or Configures Envoy as a Connect proxy (not available yet)";
 
     public string Help => """
-        Usage: consul connect envoy [options]
+        Usage: consul-fast connect envoy [options]
 
           Agents do not support Envoy's xDS API yet, so this command does nothing.
-          "consul connect proxy" runs the built-in proxy.
+          "consul-fast connect proxy" runs the built-in proxy.
         """;
 
     public Task<int> RunAsync(string[] args, CommandContext context) => Task.FromResult(context.Fail(
-        "Envoy cannot be used yet: this agent does not speak its protocol (xDS). Use \"consul connect proxy\", the built-in proxy."));
+        "Envoy cannot be used yet: this agent does not speak its protocol (xDS). Use \"consul-fast connect proxy\", the built-in proxy."));
 }

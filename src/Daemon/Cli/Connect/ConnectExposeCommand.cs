@@ -31,7 +31,7 @@ internal sealed class ConnectExposeCommand : ClientCommand
         _gateway = Flags.String("ingress-gateway", "The name of the ingress gateway. Required.");
         _service = Flags.String("service", "The name of the service to expose. Required.");
         _port = Flags.Int("port", "The port of the gateway's listener. Required.");
-        _protocol = Flags.String("protocol", "The protocol of the listener and the service. Defaults to 'tcp'.", "tcp");
+        _protocol = Flags.String("protocol", "The protocol of the listener and the service.", "tcp");
         _hosts = Flags.Strings("host", "A host name to route to the service. May be specified multiple times.");
     }
 
@@ -40,13 +40,14 @@ internal sealed class ConnectExposeCommand : ClientCommand
     public override string Synopsis => "Expose a Connect-enabled service through an Ingress gateway";
 
     protected override string Usage => """
-        Usage: consul connect expose [options]
+        Usage: consul-fast connect expose [options]
 
           Adds a service to a listener in an ingress gateway's configuration entry, and
           creates an intention that allows the gateway to connect to the service. Any
           conflicting intention between the two is replaced.
 
-          $ consul connect expose -service=web -ingress-gateway=ingress -port=8080
+              $ consul-fast connect expose -service=web -port=8080 \
+                  -ingress-gateway=ingress
         """;
 
     protected override string ConnectPrefix => "Error initializing client: ";

@@ -47,7 +47,7 @@ internal sealed class ConnectProxyCommand : ClientCommand
     public override string Synopsis => "Runs a Consul Connect proxy";
 
     protected override string Usage => """
-        Usage: consul connect proxy [options]
+        Usage: consul-fast connect proxy [options]
 
           Runs the built-in proxy until interrupted. The proxy accepts inbound mesh
           connections, makes outbound connections to upstreams, or both, so that the
@@ -56,12 +56,12 @@ internal sealed class ConnectProxyCommand : ClientCommand
 
           Run the sidecar proxy registered for the service instance "web":
 
-              $ consul connect proxy -sidecar-for web
+              $ consul-fast connect proxy -sidecar-for web
 
           Proxy "web", with upstream "db" on local port 9191 and a public listener on
           port 8443:
 
-              $ consul connect proxy -service web -upstream db:9191 \
+              $ consul-fast connect proxy -service web -upstream db:9191 \
                   -listen :8443 -service-addr 127.0.0.1:8080
         """;
 

@@ -28,7 +28,7 @@ internal sealed class AnswerDiffCommand : ClientCommand
     public override string Synopsis => "Compares the API responses of two clusters";
 
     protected override string Usage => """
-        Usage: consul debug answer-diff [options] ADDRESS ADDRESS
+        Usage: consul-fast debug answer-diff [options] ADDRESS ADDRESS
 
           Queries an agent in each cluster for keys, nodes, services, health, sessions,
           prepared queries, configuration entries and ACLs, and reports the differences.
@@ -41,7 +41,7 @@ internal sealed class AnswerDiffCommand : ClientCommand
           The exit code is 0 if all responses match, 1 if they cannot be compared, and 2
           if they differ.
 
-              $ consul debug answer-diff 10.0.0.1:8500 10.1.0.1:8500
+              $ consul-fast debug answer-diff 10.0.0.1:8500 10.1.0.1:8500
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -23,8 +23,8 @@ internal sealed class DebugCommand : ClientCommand
     {
         _times = times ?? DebugTimes.Default;
         _capture = Flags.Strings("capture", $"What to capture: {string.Join(", ", DebugTargets.All)}. All by default. May be repeated.");
-        _interval = Flags.Duration("interval", "Interval between metrics and profile captures. Defaults to 30s.", 30 * GoDuration.Second);
-        _duration = Flags.Duration("duration", "Duration of the capture. Defaults to 2m.", 2 * GoDuration.Minute);
+        _interval = Flags.Duration("interval", "Interval between metrics and profile captures.", 30 * GoDuration.Second);
+        _duration = Flags.Duration("duration", "Duration of the capture.", 2 * GoDuration.Minute);
         _archive = Flags.Bool("archive", "Create a compressed archive. If false, the files are left in a directory.", value: true);
         _output = Flags.String("output", $"Path of the output directory. The archive uses this path plus {DebugArchive.Extension}.",
             $"consul-debug-{DateTimeOffset.UtcNow.ToUnixTimeSeconds()}");
@@ -39,13 +39,13 @@ internal sealed class DebugCommand : ClientCommand
     protected override string FlagErrorPrefix => Mark + "Error parsing flags: ";
 
     protected override string Usage => """
-        Usage: consul debug [options]
+        Usage: consul-fast debug [options]
 
           Captures information about an agent, its host and its cluster over a period of
           time, and saves it to an archive. If interrupted, the command stops early and
           saves the data captured so far.
 
-              $ consul debug -interval=20s -duration=1m -capture=metrics -capture=logs
+              $ consul-fast debug -duration=1m -capture=metrics -capture=logs
 
           If ACLs are enabled, the token requires operator:read and agent:read. Review
           the archive before sharing it: secrets in the configuration are redacted, but

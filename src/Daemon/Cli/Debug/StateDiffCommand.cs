@@ -23,15 +23,16 @@ internal sealed class StateDiffCommand : FlagCommand
     public override string Synopsis => "Compares two snapshots of the servers' state";
 
     protected override string Usage => """
-        Usage: consul debug state-diff [options] A B
+        Usage: consul-fast debug state-diff [options] A B
 
           Compares two snapshots record by record and reports the differences in record
-          order. A and B are files from 'consul snapshot save', or server data
+          order. A and B are files from 'consul-fast snapshot save', or server data
           directories, in which case the latest snapshot is used. KV values and other
           secrets are compared but not shown.
 
           Servers in a cluster have identical state at the same index. To compare
-          running servers, save a snapshot from each with 'consul snapshot save -stale'.
+          running servers, save a snapshot from each with
+          'consul-fast snapshot save -stale'.
 
           The exit code is 0 if the snapshots match, 1 if they cannot be compared, and 2
           if they differ.

@@ -16,7 +16,7 @@ internal sealed class DoctorCommand : ClientCommand
     public override string Synopsis => "Diagnose problems in a cluster";
 
     protected override string Usage => """
-        Usage: consul doctor [options]
+        Usage: consul-fast doctor [options]
 
           Checks a running cluster through one of its agents: quorum and unreachable
           servers, disk space, clock skew, certificates, gossip keys, versions and stale
@@ -27,8 +27,8 @@ internal sealed class DoctorCommand : ClientCommand
           The exit code is 0 if no problems were found, 2 if there are findings, and 1
           if there are no findings but some checks could not be run (shown as UNSEEN).
 
-              $ consul doctor
-              $ consul doctor -http-addr=10.0.0.1:8500 -format=json
+              $ consul-fast doctor
+              $ consul-fast doctor -http-addr=10.0.0.1:8500 -format=json
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -34,7 +34,7 @@ internal sealed class ExecCommand : ClientCommand
     protected override int FreeArguments => int.MaxValue;
 
     protected override string Usage => """
-        Usage: consul exec [options] [-|command...]
+        Usage: consul-fast exec [options] [-|command...]
 
           Runs a command on all nodes that have remote execution enabled. Regular
           expressions can filter the nodes by name, service and tag. If the command is

@@ -11,12 +11,12 @@ internal sealed class IntentionCheckCommand() : IntentionCommand("check")
     public override string Synopsis => "Check whether a connection between two services is allowed.";
 
     protected override string Usage => """
-        Usage: consul intention check [options] SRC DST
+        Usage: consul-fast intention check [options] SRC DST
 
           Check whether a connection between SRC and DST would be allowed by
           Connect given the current Consul configuration.
 
-              $ consul intention check web db
+              $ consul-fast intention check web db
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

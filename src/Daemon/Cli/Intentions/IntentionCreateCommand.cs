@@ -33,15 +33,15 @@ internal sealed class IntentionCreateCommand : IntentionCommand
     public override string Synopsis => "Create intentions for service connections.";
 
     protected override string Usage => """
-        Usage: consul intention create [options] SRC DST
-        Usage: consul intention create [options] -file FILE...
+        Usage: consul-fast intention create [options] SRC DST
+        Usage: consul-fast intention create [options] -file FILE...
 
           Create one or more intentions. The data can be specified as a single
           source and destination pair or via a set of files when the "-file" flag
           is specified. A file named "-" is standard input.
 
-              $ consul intention create web db
-              $ consul intention create -file one.json two.json
+              $ consul-fast intention create web db
+              $ consul-fast intention create -file one.json two.json
 
           An "allow" intention is created by default. To create a "deny" intention,
           the "-deny" flag should be specified.

@@ -8,13 +8,13 @@ internal sealed class IntentionDeleteCommand() : IntentionCommand("delete")
     public override string Synopsis => "Delete an intention.";
 
     protected override string Usage => """
-        Usage: consul intention delete [options] SRC DST
-        Usage: consul intention delete [options] ID
+        Usage: consul-fast intention delete [options] SRC DST
+        Usage: consul-fast intention delete [options] ID
 
           Delete an intention. This cannot be reversed. The intention can be looked
           up via an exact source/destination match or via the unique intention ID.
 
-              $ consul intention delete web db
+              $ consul-fast intention delete web db
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -15,13 +15,13 @@ internal sealed class IntentionGetCommand() : IntentionCommand("get")
     public override string Synopsis => "Show information about an intention.";
 
     protected override string Usage => """
-        Usage: consul intention get [options] SRC DST
-        Usage: consul intention get [options] ID
+        Usage: consul-fast intention get [options] SRC DST
+        Usage: consul-fast intention get [options] ID
 
           Read and show the details about an intention. The intention can be looked
           up via an exact source/destination match or via the unique intention ID.
 
-              $ consul intention get web db
+              $ consul-fast intention get web db
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

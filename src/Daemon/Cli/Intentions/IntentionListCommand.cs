@@ -8,7 +8,7 @@ internal sealed class IntentionListCommand() : IntentionCommand("list")
     public override string Synopsis => "List intentions.";
 
     protected override string Usage => """
-        Usage: consul intention list
+        Usage: consul-fast intention list
 
           List all intentions.
         """;

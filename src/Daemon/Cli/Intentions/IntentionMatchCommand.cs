@@ -19,14 +19,14 @@ internal sealed class IntentionMatchCommand : IntentionCommand
     public override string Synopsis => "Show intentions that match a source or destination.";
 
     protected override string Usage => """
-        Usage: consul intention match [options] SRC|DST
+        Usage: consul-fast intention match [options] SRC|DST
 
           Show the list of intentions that would be enforced for a given source
           or destination. The intentions are listed in the order they would be
           evaluated.
 
-              $ consul intention match db
-              $ consul intention match -source web
+              $ consul-fast intention match db
+              $ consul-fast intention match -source web
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

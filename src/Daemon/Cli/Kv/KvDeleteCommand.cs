@@ -14,7 +14,7 @@ internal sealed class KvDeleteCommand : KvCommand
     {
         _cas = Flags.Bool("cas", "Perform a Check-And-Set operation. The -modify-index flag is then required.");
         _modifyIndex = Flags.UInt("modify-index", "Unsigned integer representing the ModifyIndex of the key, for -cas.");
-        _recurse = Flags.Bool("recurse", "Recursively delete all keys with the path. The default value is false.");
+        _recurse = Flags.Bool("recurse", "Recursively delete all keys with the path.");
     }
 
     public override string Name => "kv delete";
@@ -22,7 +22,7 @@ internal sealed class KvDeleteCommand : KvCommand
     public override string Synopsis => "Removes data from the KV store";
 
     protected override string Usage => """
-        Usage: consul kv delete [options] KEY_OR_PREFIX
+        Usage: consul-fast kv delete [options] KEY_OR_PREFIX
 
           Removes the value from Consul's key-value store at the given path. If no key
           exists at the path, no action is taken.

@@ -11,11 +11,11 @@ internal sealed class KvExportCommand : KvCommand
     public override string Synopsis => "Exports a tree from the KV store as JSON";
 
     protected override string Usage => """
-        Usage: consul kv export [KEY_OR_PREFIX]
+        Usage: consul-fast kv export [KEY_OR_PREFIX]
 
           Retrieves key-value pairs for the given prefix from Consul's key-value store,
           and writes a JSON representation to standard output. This can be used with
-          the command "consul kv import" to move entire trees between clusters.
+          the command "consul-fast kv import" to move entire trees between clusters.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -16,7 +16,7 @@ internal sealed class KvGetCommand : KvCommand
 
     public KvGetCommand()
     {
-        _base64 = Flags.Bool("base64", "Base64 encode the value. The default value is false.");
+        _base64 = Flags.Bool("base64", "Base64 encode the value.");
         _detailed = Flags.Bool("detailed", "Provide additional metadata about the key in addition to the value.");
         _keys = Flags.Bool("keys", "List keys which start with the given prefix, but not their values.");
         _recurse = Flags.Bool("recurse", "Recursively look at all keys prefixed with the given path.");
@@ -28,7 +28,7 @@ internal sealed class KvGetCommand : KvCommand
     public override string Synopsis => "Retrieves or lists data from the KV store";
 
     protected override string Usage => """
-        Usage: consul kv get [options] [KEY_OR_PREFIX]
+        Usage: consul-fast kv get [options] [KEY_OR_PREFIX]
 
           Retrieves the value from Consul's key-value store at the given key name. If
           no key exists with that name, an error is returned. With -recurse, or -keys,

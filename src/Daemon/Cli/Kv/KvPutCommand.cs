@@ -19,7 +19,7 @@ internal sealed class KvPutCommand : KvCommand
     public KvPutCommand()
     {
         _acquire = Flags.Bool("acquire", "Obtain a lock on the key. The -session flag is then required.");
-        _base64 = Flags.Bool("base64", "Treat the data as base64 encoded. The default value is false.");
+        _base64 = Flags.Bool("base64", "Treat the data as base64 encoded.");
         _cas = Flags.Bool("cas", "Perform a Check-And-Set operation. Without -modify-index the key is only created, never changed.");
         _flags = Flags.UInt("flags", "Unsigned integer value to assign to this key-value pair. The default value is 0.");
         _modifyIndex = Flags.UInt("modify-index", "Unsigned integer representing the ModifyIndex of the key, for -cas.");
@@ -34,7 +34,7 @@ internal sealed class KvPutCommand : KvCommand
     protected override int FreeArguments => int.MaxValue;
 
     protected override string Usage => """
-        Usage: consul kv put [options] KEY [DATA]
+        Usage: consul-fast kv put [options] KEY [DATA]
 
           Writes the data to the given path in the key-value store. The data is a
           literal, @FILE for the content of a file, or - for standard input.

@@ -42,7 +42,7 @@ internal sealed class LockCommand : ClientCommand
     protected override int FreeArguments => int.MaxValue;
 
     protected override string Usage => """
-        Usage: consul lock [options] prefix child...
+        Usage: consul-fast lock [options] prefix child...
 
           Acquires a lock or semaphore at a KV prefix, then runs a command while holding
           it. If the lock is lost, or its session cannot be renewed for 15 seconds, the

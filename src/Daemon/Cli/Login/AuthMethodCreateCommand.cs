@@ -23,7 +23,7 @@ internal sealed class AuthMethodCreateCommand : AuthMethodCommand
     public override string Synopsis => "Create an ACL auth method";
 
     protected override string Usage => """
-        Usage: consul acl auth-method create -name NAME -type TYPE [options]
+        Usage: consul-fast acl auth-method create -name NAME -type TYPE [options]
 
           Creates an auth method, which lets the users of an identity provider log in.
           Binding rules determine their permissions.

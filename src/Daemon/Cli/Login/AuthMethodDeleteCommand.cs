@@ -18,7 +18,7 @@ internal sealed class AuthMethodDeleteCommand : ClientCommand
     public override string Synopsis => "Delete an ACL auth method";
 
     protected override string Usage => """
-        Usage: consul acl auth-method delete -name NAME [options]
+        Usage: consul-fast acl auth-method delete -name NAME [options]
 
           Deletes an auth method, its binding rules and all tokens created through it.
         """;

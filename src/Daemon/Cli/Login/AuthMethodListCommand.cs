@@ -12,7 +12,7 @@ internal sealed class AuthMethodListCommand : AuthMethodCommand
     public override string Synopsis => "Lists ACL auth methods";
 
     protected override string Usage => """
-        Usage: consul acl auth-method list [options]
+        Usage: consul-fast acl auth-method list [options]
 
           Lists all auth methods, without their configuration.
         """;

@@ -16,7 +16,7 @@ internal sealed class AuthMethodReadCommand : AuthMethodCommand
     public override string Synopsis => "Read an ACL auth method";
 
     protected override string Usage => """
-        Usage: consul acl auth-method read -name NAME [options]
+        Usage: consul-fast acl auth-method read -name NAME [options]
 
           Shows an auth method and its configuration.
         """;

@@ -26,7 +26,7 @@ internal sealed class AuthMethodUpdateCommand : AuthMethodCommand
     public override string Synopsis => "Update an ACL auth method";
 
     protected override string Usage => """
-        Usage: consul acl auth-method update -name NAME [options]
+        Usage: consul-fast acl auth-method update -name NAME [options]
 
           Updates an auth method. Unspecified fields keep their current values.
         """;

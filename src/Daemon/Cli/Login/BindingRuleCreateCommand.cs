@@ -21,7 +21,7 @@ internal sealed class BindingRuleCreateCommand : BindingRuleCommand
     public override string Synopsis => "Create an ACL binding rule";
 
     protected override string Usage => """
-        Usage: consul acl binding-rule create -method NAME -bind-name NAME [options]
+        Usage: consul-fast acl binding-rule create -method NAME -bind-name NAME [options]
 
           Creates a binding rule, which grants a role or identity to the users of an
           auth method who match a selector.

@@ -18,7 +18,7 @@ internal sealed class BindingRuleDeleteCommand : ClientCommand
     public override string Synopsis => "Delete an ACL binding rule";
 
     protected override string Usage => """
-        Usage: consul acl binding-rule delete -id ID [options]
+        Usage: consul-fast acl binding-rule delete -id ID [options]
 
           Deletes a binding rule. Existing tokens keep the permissions that it granted.
         """;

@@ -16,7 +16,7 @@ internal sealed class BindingRuleListCommand : BindingRuleCommand
     public override string Synopsis => "Lists ACL binding rules";
 
     protected override string Usage => """
-        Usage: consul acl binding-rule list [options]
+        Usage: consul-fast acl binding-rule list [options]
 
           Lists all binding rules, or those of one auth method.
         """;

@@ -16,7 +16,7 @@ internal sealed class BindingRuleReadCommand : BindingRuleCommand
     public override string Synopsis => "Read an ACL binding rule";
 
     protected override string Usage => """
-        Usage: consul acl binding-rule read -id ID [options]
+        Usage: consul-fast acl binding-rule read -id ID [options]
 
           Shows a binding rule.
         """;

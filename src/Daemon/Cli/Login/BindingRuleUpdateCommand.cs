@@ -26,7 +26,7 @@ internal sealed class BindingRuleUpdateCommand : BindingRuleCommand
     public override string Synopsis => "Update an ACL binding rule";
 
     protected override string Usage => """
-        Usage: consul acl binding-rule update -id ID [options]
+        Usage: consul-fast acl binding-rule update -id ID [options]
 
           Updates a binding rule. Unspecified fields keep their current values.
         """;

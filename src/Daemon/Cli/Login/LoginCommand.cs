@@ -36,10 +36,10 @@ internal sealed class LoginCommand : ClientCommand
     public override string Synopsis => "Login to Consul using an auth method";
 
     protected override string Usage => """
-        Usage: consul login [options]
+        Usage: consul-fast login [options]
 
           Exchanges an identity provider's bearer token for an ACL token. Destroy the
-          ACL token with "consul logout" when it is no longer needed.
+          ACL token with "consul-fast logout" when it is no longer needed.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

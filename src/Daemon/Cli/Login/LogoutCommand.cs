@@ -10,10 +10,10 @@ internal sealed class LogoutCommand() : ClientCommand(ClientFlagSets.Client | Cl
     public override string Synopsis => "Destroy a Consul token created with login";
 
     protected override string Usage => """
-        Usage: consul logout [options]
+        Usage: consul-fast logout [options]
 
           Destroys the token used for this request. The token must have been created by
-          "consul login".
+          "consul-fast login".
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

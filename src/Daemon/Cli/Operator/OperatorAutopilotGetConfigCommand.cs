@@ -13,7 +13,7 @@ internal sealed class OperatorAutopilotGetConfigCommand : OperatorCommand
     public override string Synopsis => "Display the current Autopilot configuration";
 
     protected override string Usage => """
-        Usage: consul operator autopilot get-config [options]
+        Usage: consul-fast operator autopilot get-config [options]
 
           Displays the current Autopilot configuration.
         """;

@@ -59,7 +59,7 @@ internal sealed class OperatorAutopilotSetConfigCommand : OperatorCommand
     public override string Synopsis => "Modify the current Autopilot configuration";
 
     protected override string Usage => """
-        Usage: consul operator autopilot set-config [options]
+        Usage: consul-fast operator autopilot set-config [options]
 
           Modifies the current Autopilot configuration.
         """;

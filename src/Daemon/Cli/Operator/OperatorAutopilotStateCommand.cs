@@ -13,14 +13,14 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
 {
     private readonly Flag<string> _format;
 
-    public OperatorAutopilotStateCommand() => _format = Flags.String("format", "Output format {pretty|json}", "pretty");
+    public OperatorAutopilotStateCommand() => _format = Flags.String("format", "Output format {pretty|json}.", "pretty");
 
     public override string Name => "operator autopilot state";
 
     public override string Synopsis => "Display the current Autopilot state";
 
     protected override string Usage => """
-        Usage: consul operator autopilot state [options]
+        Usage: consul-fast operator autopilot state [options]
 
           Displays the current Autopilot state.
         """;

@@ -11,7 +11,7 @@ internal sealed class OperatorRaftListPeersCommand : OperatorCommand
     public override string Synopsis => "Display the current Raft peer configuration";
 
     protected override string Usage => """
-        Usage: consul operator raft list-peers [options]
+        Usage: consul-fast operator raft list-peers [options]
 
           Displays the current Raft peer configuration.
         """;

@@ -19,7 +19,7 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
     public override string Synopsis => "Recover a cluster that has permanently lost quorum";
 
     protected override string Usage => """
-        Usage: consul operator raft recover [options]
+        Usage: consul-fast operator raft recover [options]
 
           Recovers a cluster that has permanently lost too many servers to elect a
           leader. No server is restarted. Run it against any surviving server. The
@@ -29,8 +29,8 @@ internal sealed class OperatorRaftRecoverCommand : OperatorCommand
           Lost servers cannot rejoin with their old data. Empty their data directories
           so that they join as new servers.
 
-              $ consul operator raft recover
-              $ consul operator raft recover -give-up=server-2,server-3
+              $ consul-fast operator raft recover
+              $ consul-fast operator raft recover -give-up=server-2,server-3
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -21,13 +21,14 @@ internal sealed class OperatorRaftRemovePeerCommand : OperatorCommand
     public override string Synopsis => "Remove a Consul server from the Raft configuration";
 
     protected override string Usage => """
-        Usage: consul operator raft remove-peer [options]
+        Usage: consul-fast operator raft remove-peer [options]
 
           Removes the server with the given -address or -id from the Raft configuration.
 
           Use this for servers that are permanently lost but still count towards quorum.
-          If "consul members" still lists the server, use "consul force-leave" instead,
-          because the leader re-adds any server that is alive in the gossip pool.
+          If "consul-fast members" still lists the server, use "consul-fast force-leave"
+          instead, because the leader re-adds any server that is alive in the gossip
+          pool.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -16,12 +16,12 @@ internal sealed class OperatorRaftTransferLeaderCommand : OperatorCommand
     public override string Synopsis => "Transfer raft leadership to another node";
 
     protected override string Usage => """
-        Usage: consul operator raft transfer-leader [options]
+        Usage: consul-fast operator raft transfer-leader [options]
 
           Transfers leadership to another server, for example before maintenance on the
           current leader. No data is lost, but writes are briefly delayed.
 
-              $ consul operator raft transfer-leader
+              $ consul-fast operator raft transfer-leader
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

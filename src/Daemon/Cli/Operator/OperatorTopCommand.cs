@@ -25,7 +25,7 @@ internal sealed class OperatorTopCommand : OperatorCommand
     public override string Synopsis => "Show the top sources of requests to an agent";
 
     protected override string Usage => """
-        Usage: consul operator top [options]
+        Usage: consul-fast operator top [options]
 
           Counts an agent's requests for a few seconds, and shows the clients, tokens
           and paths with the most requests. On a server, RPCs from other agents are
@@ -33,8 +33,8 @@ internal sealed class OperatorTopCommand : OperatorCommand
           when they complete. Each agent reports only its own clients. Secrets, and
           names that your token may not read, are shown as <hidden>.
 
-              $ consul operator top
-              $ consul operator top -seconds=30 -limit=3 -http-addr=10.0.0.1:8500
+              $ consul-fast operator top
+              $ consul-fast operator top -seconds=30 -limit=3 -http-addr=10.0.0.1:8500
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)

@@ -21,7 +21,7 @@ internal sealed class ServicesDeregisterCommand : ClientCommand
     public override string Synopsis => "Deregister services with the local agent";
 
     protected override string Usage => """
-        Usage: consul services deregister [options] [FILE...]
+        Usage: consul-fast services deregister [options] [FILE...]
 
           Deregister one or more services that were previously registered with the local
           agent. Specify the services with agent configuration files or with -id.

@@ -40,7 +40,7 @@ internal sealed class ServicesRegisterCommand : ClientCommand
     public override string Synopsis => "Register services with the local agent";
 
     protected override string Usage => """
-        Usage: consul services register [options] [FILE...]
+        Usage: consul-fast services register [options] [FILE...]
 
           Register one or more services using the local agent API. Services can be
           registered from files in the format of the agent's configuration, or, one at

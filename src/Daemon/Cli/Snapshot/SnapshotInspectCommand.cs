@@ -25,7 +25,7 @@ internal sealed class SnapshotInspectCommand : FlagCommand
     public override string Synopsis => "Displays information about a Consul snapshot file";
 
     protected override string Usage => """
-        Usage: consul snapshot inspect [options] FILE
+        Usage: consul-fast snapshot inspect [options] FILE
 
           Displays information about a snapshot file on disk.
         """;

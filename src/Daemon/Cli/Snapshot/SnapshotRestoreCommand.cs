@@ -12,7 +12,7 @@ internal sealed class SnapshotRestoreCommand() : ClientCommand(ClientFlagSets.Se
     public override string Synopsis => "Restores snapshot of Consul server state";
 
     protected override string Usage => """
-        Usage: consul snapshot restore [options] FILE
+        Usage: consul-fast snapshot restore [options] FILE
 
           Restores an atomic, point-in-time snapshot of the state of the Consul servers.
           Everything that is not in the snapshot is lost.

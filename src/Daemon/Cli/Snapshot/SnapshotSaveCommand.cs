@@ -29,7 +29,7 @@ internal sealed class SnapshotSaveCommand : ClientCommand
     public override string Synopsis => "Saves snapshot of Consul server state";
 
     protected override string Usage => """
-        Usage: consul snapshot save [options] FILE
+        Usage: consul-fast snapshot save [options] FILE
 
           Retrieves an atomic, point-in-time snapshot of the state of the Consul servers
           and saves it to a file.

@@ -17,7 +17,7 @@ internal sealed class SnapshotVerifyCommand : FlagCommand
     public override string Synopsis => "Verifies that a snapshot can be restored";
 
     protected override string Usage => """
-        Usage: consul snapshot verify [options] FILE
+        Usage: consul-fast snapshot verify [options] FILE
 
           Restores a snapshot into memory, as a server would, and reports its contents
           and any problems. No agent is contacted and no data is changed. Snapshots from

@@ -19,7 +19,7 @@ internal sealed class AgentFlags
         foreach (AgentFlag flag in FlagTable.All)
         {
             SchemaNode[] path = SchemaNode.Root.PathTo(flag.Path);
-            _keys.Add((path, flags.Add(Make(flag.Name, flag.Usage, path[^1].Key.Type))));
+            _keys.Add((path, flags.Add(Make(flag.Name, flag.Usage, path[^1].Key.Type, FormatDefault(path[^1].Key)))));
         }
 
         // -config-file and -config-dir share one list, to preserve their command-line order.
@@ -27,13 +27,12 @@ internal sealed class AgentFlags
             "config-file", "Path to a file in JSON or HCL format with a matching file extension. Can be specified multiple times.");
         flags.Add(new Flag<List<string>>(
             "config-dir",
-            "Path to a directory to read configuration files from. This will read every file ending in '.json' as configuration in "
-            + "this directory in alphabetical order. Can be specified multiple times.",
+            "Path to a directory whose .hcl and .json files are read in alphabetical order. Can be specified multiple times.",
             _configFiles.Value, "value", "", FlagParsers.Strings, shared: false));
         _format = flags.String(
             "config-format", "Config files are in this format irrespective of their extension. Must be 'hcl' or 'json'.");
         _dev = flags.Add(Make("dev", "Starts the agent in development mode.", KeyType.Bool));
-        _hcl = flags.Strings("hcl", "hcl config fragment. Can be specified multiple times.");
+        _hcl = flags.Strings("hcl", "A configuration fragment in HCL. Can be specified multiple times.");
     }
 
     public IReadOnlyList<string> ConfigFiles => [.. _configFiles.Value.Where(static path => path.Length > 0)];
@@ -58,12 +57,21 @@ internal sealed class AgentFlags
         return source;
     }
 
-    private static Flag<object?> Make(string name, string usage, KeyType type) =>
-        new(name, usage, null, TypeWord(type), "",
+    private static Flag<object?> Make(string name, string usage, KeyType type, string defaultText = "") =>
+        new(name, usage, null, TypeWord(type), defaultText,
             (text, current, out value, out error) => TryParse(type, text, current, out value, out error), shared: false)
         {
             IsBoolean = type == KeyType.Bool,
         };
+
+    /// <summary>Formats a key's default for the help. Returns an empty string for a zero value, as other flags do.</summary>
+    private static string FormatDefault(ConfigKey key) => key.Default switch
+    {
+        true => "true",
+        int number and not 0 => number.ToString(CultureInfo.InvariantCulture),
+        string { Length: > 0 } text => key.Type == KeyType.Duration ? text : $"\"{text}\"",
+        _ => "",
+    };
 
     private static string TypeWord(KeyType type) => type switch
     {
