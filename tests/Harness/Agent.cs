@@ -9,6 +9,7 @@ internal sealed class Agent : IDisposable
     private readonly AgentOptions _options;
     private readonly string _folder;
     private readonly int[] _ports;
+    private readonly string[] _httpsFlags = [];
     private Process? _process;
 
     private Agent(AgentOptions options)
@@ -18,7 +19,16 @@ internal sealed class Agent : IDisposable
         _folder = Leftovers.NewFolder(options.NodeName);
         DataDir = options.DataDir ?? Path.Combine(_folder, "data");
         _ports = [.. Enumerable.Range(0, 5).Select(_ => Ports.Free())];
-        Api = new Api($"http://127.0.0.1:{HttpPort}");
+        if (Http2Lane.IsEnabled)
+        {
+            int httpsPort = Ports.Free();
+            _httpsFlags = Http2Lane.Configure(_folder, httpsPort);
+            Api = new Api($"https://127.0.0.1:{httpsPort}", http2Certificate: Http2Lane.Certificate);
+        }
+        else
+        {
+            Api = new Api($"http://127.0.0.1:{HttpPort}");
+        }
     }
 
     /// <summary>The binary that the next start runs.</summary>
@@ -104,8 +114,9 @@ internal sealed class Agent : IDisposable
             RedirectStandardError = true,
             WorkingDirectory = _folder,
         };
-        // This variable belongs to the harness and is not an agent setting.
+        // These variables belong to the harness and are not agent settings.
         start.Environment.Remove(ProgramFile.Variable);
+        start.Environment.Remove(Http2Lane.Variable);
         foreach ((string name, string value) in _options.Environment) start.Environment[name] = value;
         _process?.Dispose();
         _process = Process.Start(start)!;
@@ -183,6 +194,6 @@ internal sealed class Agent : IDisposable
         }
 
         if (_options.Config is not null) arguments = [.. arguments, $"-config-file={ConfigFile}"];
-        return [.. arguments, .. _options.Flags];
+        return [.. arguments, .. _httpsFlags, .. _options.Flags];
     }
 }

@@ -1,19 +1,30 @@
+using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
 namespace Consul.Fast.Tests.Harness;
 
-/// <summary>A plain HTTP client for one agent. URLs are sent without normalization.</summary>
+/// <summary>An HTTP client for one agent. URLs are sent without normalization.</summary>
 internal sealed class Api : IDisposable
 {
     private readonly HttpClient _http;
     private readonly string _root;
+    private readonly Version _version = HttpVersion.Version11;
 
-    public Api(string root, string? socketPath = null)
+    /// <param name="http2Certificate">If set, the client uses HTTP/2, and trusts only this server certificate.</param>
+    public Api(string root, string? socketPath = null, X509Certificate2? http2Certificate = null)
     {
         _root = root;
         var handler = new SocketsHttpHandler { AllowAutoRedirect = false };
         if (socketPath is not null) handler.ConnectCallback = (_, cancellation) => ConnectAsync(socketPath, cancellation);
+        if (http2Certificate is not null)
+        {
+            _version = HttpVersion.Version20;
+            handler.EnableMultipleHttp2Connections = true;
+            handler.SslOptions.RemoteCertificateValidationCallback = (_, presented, _, _) => http2Certificate.Equals(presented);
+        }
+
         _http = new HttpClient(handler) { Timeout = TimeSpan.FromMinutes(2) };
     }
 
@@ -32,8 +43,9 @@ internal sealed class Api : IDisposable
     {
         var options = new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true };
         if (!Uri.TryCreate(_root + path, options, out Uri? address)) throw new ArgumentException($"Not an address: {_root}{path}", nameof(path));
-        using var request = new HttpRequestMessage(method, address) { Content = content };
+        using var request = new HttpRequestMessage(method, address) { Content = content, Version = _version };
         using HttpResponseMessage response = await _http.SendAsync(request);
+        Assert.Equal(_version, response.Version);
         return await Answer.Read(response);
     }
 
