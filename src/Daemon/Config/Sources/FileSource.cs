@@ -100,7 +100,10 @@ internal static class FileSource
             throw new ConfigException($"config: Open failed on {file}. {GoErrors.File("open", file, e)}", e);
         }
 
-        return text.Length == 0 ? null : Parse(text, kind == "json", file);
+        if (text.Length == 0) return null;
+        ConfigObject source = Parse(text, kind == "json", file);
+        ConfigDirectoryPaths.Resolve(source, file);
+        return source;
     }
 
     private static string TargetOf(string file)
