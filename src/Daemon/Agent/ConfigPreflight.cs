@@ -1,5 +1,6 @@
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Config.Definitions;
+using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Connect;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Consul.Fast.Net.GoCompat;
@@ -26,6 +27,7 @@ internal sealed record ConfigPreflight(IReadOnlyList<string> Errors, IReadOnlyLi
         }
 
         if (IntroTokens.Check(config.AutoConfig) is { } intro) errors.Add(intro);
+        if (InitialTokens.Check(config.Acl) is { } initial) errors.Add(initial);
         return new ConfigPreflight(errors, warnings);
     }
 

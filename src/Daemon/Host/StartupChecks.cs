@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Consul.Fast.Daemon.Agent;
 using Consul.Fast.Daemon.Config;
 using Consul.Fast.Daemon.Server;
+using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Server.Enrollment;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -24,6 +25,7 @@ internal static class StartupChecks
         CheckOpenSsl();
         CheckProtocol(config.Node.Protocol);
         if (IntroTokens.Check(config.AutoConfig) is { } fault) throw new ConfigException(fault);
+        if (InitialTokens.Check(config.Acl) is { } error) throw new ConfigException(error);
         // Load the certificates early: like Consul, the agent reports unusable certificates before other errors.
         _ = AgentTls.Load(config, NullLogger.Instance);
         if (config.Server.Enabled) ServerStorage.CheckOwner(config);

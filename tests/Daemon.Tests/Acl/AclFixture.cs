@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Http;
 using Consul.Fast.Daemon.Server.Acl;
 using Consul.Fast.Daemon.Tests.Server;
@@ -16,6 +17,8 @@ public sealed class AclFixture : IAsyncLifetime
 
     private readonly TestAcl _acl = new();
 
+    internal static AclConfig Config { get; } = new() { Tokens = new() { Master = Master } };
+
     internal TestServer Server { get; private set; } = null!;
 
     public async Task InitializeAsync()
@@ -24,7 +27,7 @@ public sealed class AclFixture : IAsyncLifetime
             new HttpOptions { Acl = new() { Enabled = true, DefaultPolicy = "deny" } },
             time: new FakeTimeProvider(new DateTimeOffset(2026, 12, 18, 15, 0, 0, TimeSpan.Zero)),
             acl: _acl);
-        var duty = new AclLeaderRoutine(Server.AclContext!, Master, NullLogger.Instance);
+        var duty = new AclLeaderRoutine(Server.AclContext!, Config, NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
         _acl.Ids.Enqueue(PolicyId);

@@ -49,7 +49,7 @@ public sealed partial class LoginConversationTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Responses_match_a_real_Consul_server()
     {
-        var duty = new AclLeaderRoutine(_server.AclContext!, Master, NullLogger.Instance);
+        var duty = new AclLeaderRoutine(_server.AclContext!, new() { Tokens = new() { Master = Master } }, NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
         _acl.Ids.Enqueue("278088e4-1046-ffeb-c248-045983bb6741");

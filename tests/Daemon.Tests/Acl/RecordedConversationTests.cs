@@ -37,7 +37,7 @@ public sealed partial class RecordedConversationTests : IAsyncLifetime
     public async Task Responses_and_commands_match_a_real_Consul_server()
     {
         _server.Raft.LastIndex = 3;
-        var duty = new AclLeaderRoutine(_server.AclContext!, master: "", NullLogger.Instance);
+        var duty = new AclLeaderRoutine(_server.AclContext!, new(), NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
 

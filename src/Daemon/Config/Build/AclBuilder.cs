@@ -27,6 +27,8 @@ internal sealed class AclBuilder(ConfigReader reader)
         EnableKeyListPolicy = reader.Flag(reader.Choose("acl.enable_key_list_policy", "acl_enable_key_list_policy")),
         EnableTokenPersistence = reader.Flag("acl.enable_token_persistence"),
         EnableTokenReplication = reader.Flag(reader.Choose("acl.enable_token_replication", "enable_acl_replication")),
+        InitialAgentTokens = reader.StringMap("acl.initial_tokens.agent"),
+        InitialDnsTokens = reader.StringMap("acl.initial_tokens.dns"),
         Tokens = new AclTokens
         {
             Agent = reader.Text(reader.Choose("acl.tokens.agent", "acl_agent_token")),

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Config.Schema;
+using Consul.Fast.Storage.Records;
 
 namespace Consul.Fast.Daemon.Config.Runtime;
 
@@ -30,6 +31,12 @@ internal sealed record AclConfig
     public bool EnableTokenReplication { get; init; }
 
     public AclTokens Tokens { get; init; } = new();
+
+    /// <summary>The secrets of the agent tokens that a new cluster starts with, by node name.</summary>
+    public SortedMap<string> InitialAgentTokens { get; init; } = SortedMap<string>.Empty;
+
+    /// <summary>The secrets of the DNS tokens that a new cluster starts with, by node name.</summary>
+    public SortedMap<string> InitialDnsTokens { get; init; } = SortedMap<string>.Empty;
 }
 
 /// <summary>The token secrets that the agent uses; empty if not configured.</summary>

@@ -5,6 +5,12 @@ internal static partial class KeyTable
 {
     private static readonly ConfigKey[] OwnKeys =
     [
+        new("acl.initial_tokens", KeyType.Block,
+            Description: "Tokens that the leader of the primary datacenter creates, only until ACLs are bootstrapped. Written by `init`."),
+        new("acl.initial_tokens.agent", KeyType.StringMap,
+            Description: "Maps node names to secret IDs. Each token gets the node identity of its node."),
+        new("acl.initial_tokens.dns", KeyType.StringMap,
+            Description: "Maps node names to secret IDs. Each token gets the policy `agent-dns`, which reads all nodes and services."),
         new("snapshot_schedule", KeyType.Block, Reloadable: true,
             Description: "Snapshots that a server saves automatically; see [backup](../backup.md)."),
         new("snapshot_schedule.interval", KeyType.Duration, Reloadable: true, Default: "1h",

@@ -1,3 +1,4 @@
+using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Rpc;
 using Consul.Fast.Daemon.Server.Leader;
 using Consul.Fast.Net.Tasks;
@@ -11,8 +12,7 @@ namespace Consul.Fast.Daemon.Server.Acl;
 /// The leader routine for ACLs. In the primary datacenter, it creates the built-in policy and tokens, and upgrades legacy tokens. In every
 /// datacenter, it reaps expired tokens. Used only by the leader loop.
 /// </summary>
-/// <param name="master">The secret of the configured master token; empty if unset.</param>
-internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger logger) : ILeaderRoutine
+internal sealed class AclLeaderRoutine(AclContext acl, AclConfig config, ILogger logger) : ILeaderRoutine
 {
     private readonly BackgroundTask _task = new("ACL token maintenance", acl.Server.Time, logger);
 
@@ -35,7 +35,10 @@ internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger lo
     {
         AclLog.Initializing(logger);
         if (await StorePolicyAsync() is { } noPolicy) return "failed to create global-management policy: " + noPolicy;
-        if (master.Length > 0 && await StoreMasterAsync() is { } noMaster) return "failed to create master token: " + noMaster;
+        // The master token bootstraps ACLs, so it comes second: if leadership is lost in between, the next leader completes the work.
+        if (await new InitialTokens(acl, logger).StoreAsync(config) is { } noTokens) return "failed to create initial tokens: " + noTokens;
+        if (config.Tokens.Master is { Length: > 0 } master && await StoreMasterAsync(master) is { } noMaster)
+            return "failed to create master token: " + noMaster;
         return await StoreAnonymousAsync() is { } noAnonymous ? "failed to create anonymous token: " + noAnonymous : null;
     }
 
@@ -59,7 +62,7 @@ internal sealed class AclLeaderRoutine(AclContext acl, string master, ILogger lo
         return null;
     }
 
-    private async ValueTask<string?> StoreMasterAsync()
+    private async ValueTask<string?> StoreMasterAsync(string master)
     {
         if (UuidText.CheckStrict(master) is not null) AclLog.MasterIsNoUuid(logger);
         if (acl.State.AclTokenBySecret(master, null).Value is not null) return null;

@@ -46,4 +46,7 @@ internal static partial class AclLog
 
     [LoggerMessage(5953, LogLevel.Warning, "legacy ACL token has rules that have no effect: name={Name} warning={Warning}")]
     public static partial void TokenRulesIgnored(ILogger logger, string name, string warning);
+
+    [LoggerMessage(5954, LogLevel.Information, "Created initial ACL tokens from configuration: amount={Amount}")]
+    public static partial void InitialTokensCreated(ILogger logger, int amount);
 }

@@ -21,7 +21,7 @@ internal sealed record ServerAcl(AclContext Context, ReplicationFailures Failure
         var replication = new AclReplication(context, config.Acl.EnableTokenReplication, server.Agent.ReplicationToken, logger);
         replication.AddTo(methods);
         AclServices.AddTo(methods, context, config.Node.DataDir, logger);
-        var maintenance = new AclLeaderRoutine(context, config.Acl.Tokens.Master, server.Logger);
+        var maintenance = new AclLeaderRoutine(context, config.Acl, server.Logger);
         return new ServerAcl(context, replication.Failures, [maintenance, replication]);
     }
 }

@@ -42,7 +42,7 @@ internal sealed class ReplicationFixture : IAsyncDisposable
         var fixture = new ReplicationFixture(
             await TestServer.StartAsync(acl: new TestAcl { Place = primaryPlace }),
             await TestServer.StartAsync(name: "n2", datacenter: "dc2", acl: new TestAcl { Place = place }));
-        var duty = new AclLeaderRoutine(fixture.Primary.AclContext!, AclFixture.Master, NullLogger.Instance);
+        var duty = new AclLeaderRoutine(fixture.Primary.AclContext!, AclFixture.Config, NullLogger.Instance);
         Assert.Null(await duty.StartAsync(default));
         await duty.StopAsync();
         await fixture.Primary.MigrateIntentionsAsync();
