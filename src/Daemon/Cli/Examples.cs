@@ -23,6 +23,7 @@ internal static class Examples
         ["agent"] =
         [
             "agent -dev",
+            "agent -dev -demo",
             "agent -config-dir=/etc/consul.d",
             "agent -server -bootstrap-expect=3 -data-dir=data \\\n          -bind=10.0.0.1 -retry-join=10.0.0.2 -retry-join=10.0.0.3",
             "agent -data-dir=data -bind=10.0.0.4 -retry-join=10.0.0.1",

@@ -18,11 +18,13 @@ internal sealed class AgentCommand : ICommand
     private readonly AgentProcessFactory _factory;
     private readonly FlagSet _flagSet = new();
     private readonly AgentFlags _flags;
+    private readonly Flag<bool> _demo;
 
     public AgentCommand(AgentProcessFactory factory)
     {
         _factory = factory;
         _flags = new AgentFlags(_flagSet);
+        _demo = _flagSet.Bool("demo", "Starts with sample services, health checks, keys and intentions. Requires -dev.");
     }
 
     public string Name => "agent";
@@ -51,6 +53,7 @@ internal sealed class AgentCommand : ICommand
         try
         {
             LoadedConfig loaded = ConfigLoader.Load(Input(), environment);
+            if (_demo.Value && DemoData.Check(loaded.Config) is { } unsuitable) return Refuse(context, unsuitable);
             await using AgentLogging logging = AgentLogging.Create(loaded.Config.Logging, context.RawOut);
             return await RunAsync(loaded, logging, environment, context);
         }
@@ -90,6 +93,7 @@ internal sealed class AgentCommand : ICommand
                 ConfigFiles = [.. new EnvironmentSource(environment.Variables).ConfigFiles(), .. _flags.ConfigFiles],
                 AutoConfig = servers,
                 StopExitCode = stopExitCode,
+                Demo = _demo.Value,
             };
             exitCode = await RunAsync(process, signals, logger, error, context.Cancellation);
         }

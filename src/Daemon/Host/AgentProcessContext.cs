@@ -24,6 +24,9 @@ internal sealed record AgentProcessContext(
     /// <summary>The exit code when a signal stops the agent without a leave. See <see cref="SystemdService"/>.</summary>
     public int StopExitCode { get; init; } = Cli.ExitCode.Error;
 
+    /// <summary>Whether the agent starts with <see cref="DemoData"/>.</summary>
+    public bool Demo { get; init; }
+
     /// <summary>Applies the log level and metric filters of a new configuration. An unknown level is logged and ignored.</summary>
     public void ReloadTelemetry(AgentConfig config)
     {
