@@ -19,7 +19,7 @@ internal sealed class MembersCommand : ClientCommand
     public MembersCommand()
         : base(ClientFlagSets.Client)
     {
-        _detailed = Flags.Bool("detailed", "Provides detailed information about nodes.");
+        _detailed = Flags.Bool("detailed", "Shows all tags of each member. The tag consul_fast holds the version of Consul.Fast.");
         _filter = Flags.String("filter", "Filter members by this expression, such as 'Tags.role == consul'.");
         _segment = Flags.String("segment", "Filter members by segment. Segments are a Consul Enterprise feature.", AllSegments);
         _status = Flags.String("status", "If provided, output is filtered to only nodes matching the regular expression for status.", ".*");
@@ -73,11 +73,8 @@ internal sealed class MembersCommand : ClientCommand
             string role = tags.Text("role");
             string segment = allSegments && role == "consul" ? "<all>" : tags.Text("segment") is { Length: > 0 } tag ? tag : "<default>";
             string type = role switch { "consul" => "server", "node" => "client", _ => "unknown" };
-            string name = member.Text("Name");
-            string address = member.Text("Addr");
-            if (address.Contains(':', StringComparison.Ordinal)) address = $"[{address}]";
-            address = $"{address}:{member.Number("Port")}";
-            string status = StatusWord(member.Number("Status"));
+            var agent = ClusterMember.Read(member);
+            (string name, string address, string status) = (agent.Name, agent.Endpoint, agent.Status);
             return new Member(
                 name,
                 status,
@@ -97,14 +94,5 @@ internal sealed class MembersCommand : ClientCommand
             foreach (JsonProperty tag in tags.Members()) all.TryAdd(tag.Name, tag.Value.Text());
             return string.Join(',', all.Select(static tag => $"{tag.Key}={tag.Value}"));
         }
-
-        private static string StatusWord(ulong status) => status switch
-        {
-            1 => "alive",
-            2 => "leaving",
-            3 => "left",
-            4 => "failed",
-            _ => "none",
-        };
     }
 }

@@ -11,6 +11,9 @@ namespace Consul.Fast.Daemon.Pools;
 /// </summary>
 internal static class LocalMember
 {
+    /// <summary>The tag with the Consul.Fast version. The <c>build</c> tag has the API level, by which peers enable features.</summary>
+    public const string ProductTag = "consul_fast";
+
     /// <param name="rpcPort">The server's actual RPC port; 0 to use the configured port.</param>
     /// <param name="wanPort">The server's actual Serf WAN port; 0 to use the configured port.</param>
     public static Member Create(AgentConfig config, int rpcPort = 0, int wanPort = 0) => new(
@@ -37,6 +40,7 @@ internal static class LocalMember
             // value.
             ["acls"] = config.Acl.Enabled ? "1" : "0",
             ["build"] = ConsulVersion.ApiLevel + ":",
+            [ProductTag] = ConsulVersion.Product,
             ["dc"] = config.Node.Datacenter,
             ["id"] = config.Node.Id,
             ["role"] = config.Server.Enabled ? "consul" : "node",

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Consul.Fast.Daemon.Config.Runtime;
 using Consul.Fast.Daemon.Telemetry.Logging;
 using Consul.Fast.Daemon.Tests.Http;
+using Consul.Fast.Daemon.Text;
 using Microsoft.Extensions.Logging;
 
 namespace Consul.Fast.Daemon.Tests.Agent;
@@ -44,7 +45,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("/v1/agent/members", 200, """[{"Name":"n1","Addr":"127.0.0.1","Port":<port>,"Tags":{"acls":"0","build":"1.10.12:","dc":"dc1","id":"11111111-2222-3333-4444-555555555555","role":"node","segment":"","vsn":"2","vsn_max":"3","vsn_min":"2"},"Status":1,"ProtocolMin":1,"ProtocolMax":5,"ProtocolCur":2,"DelegateMin":2,"DelegateMax":5,"DelegateCur":4}]""")]
+    [InlineData("/v1/agent/members", 200, """[{"Name":"n1","Addr":"127.0.0.1","Port":<port>,"Tags":{"acls":"0","build":"1.10.12:","consul_fast":"<version>","dc":"dc1","id":"11111111-2222-3333-4444-555555555555","role":"node","segment":"","vsn":"2","vsn_max":"3","vsn_min":"2"},"Status":1,"ProtocolMin":1,"ProtocolMax":5,"ProtocolCur":2,"DelegateMin":2,"DelegateMax":5,"DelegateCur":4}]""")]
     [InlineData("/v1/agent/members?wan=1", 200, "null")]
     [InlineData("/v1/agent/members?segment=x", 500, "Network segments are not supported in this version of Consul")]
     [InlineData("/v1/agent/members?segment=x&wan=1", 400, "Cannot provide a segment with wan=true")]
@@ -53,7 +54,7 @@ public sealed partial class AgentNodeEndpointTests : IAsyncLifetime
     public async Task Reads(string target, int status, string body)
     {
         RawAnswer answer = await _api.GetAsync(target);
-        Assert.Equal((status, WithPort(body)), (answer.Status, answer.Body));
+        Assert.Equal((status, WithPort(body).Replace("<version>", ConsulVersion.Product, StringComparison.Ordinal)), (answer.Status, answer.Body));
     }
 
     [Theory]

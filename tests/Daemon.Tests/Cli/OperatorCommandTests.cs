@@ -148,6 +148,18 @@ public sealed class OperatorCommandTests
     }
 
     [Fact]
+    public async Task State_names_the_product_of_each_server()
+    {
+        using StubAgent agent = new StubAgent().Answer("GET /v1/operator/autopilot/state", State).Answer("GET /v1/agent/members", """
+            [{"Status":1,"Tags":{"id":"a","build":"1.10.12:","consul_fast":"0.4.2"}},{"Status":3,"Tags":{"id":"b","build":"1.9.3:f55da930"}}]
+            """);
+        string[] lines = (await agent.Run("operator", "autopilot", "state")).Out.Split('\n');
+        Assert.Equal(
+            ["      Product:         Consul.Fast 0.4.2", "      Product:         Consul 1.9.3"],
+            lines.Where(static line => line.Contains("Product", StringComparison.Ordinal)));
+    }
+
+    [Fact]
     public async Task Remove_peer_takes_an_address_or_an_id()
     {
         using StubAgent agent = new StubAgent { Otherwise = (500, "id \"zz\" was not found in the Raft configuration") }

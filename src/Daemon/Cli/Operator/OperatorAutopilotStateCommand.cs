@@ -22,7 +22,8 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
     protected override string Usage => """
         Usage: consul-fast operator autopilot state [options]
 
-          Displays the current Autopilot state.
+          Displays the current Autopilot state. Version is the Consul API level of a
+          server. Product is what the server runs; showing it needs node:read.
         """;
 
     protected override async Task<int> ExecuteAsync(string[] arguments, CommandContext context)
@@ -31,14 +32,27 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
         if (client is null) return ExitCode.Error;
         Reply reply = await client.GetAsync("/v1/operator/autopilot/state", new QueryText().AddIf(Shared.Stale, "stale"));
         bool json = _format.Value == "json";
-        if (!reply.TryRead(root => json ? CliJson.Text(root.WriteTo) : Describe(root), out string? text, out string error))
+        ClusterMember[] members = json || reply.Error is not null ? [] : await ReadMembersAsync(client);
+        if (!reply.TryRead(root => json ? CliJson.Text(root.WriteTo) : Describe(root, members), out string? text, out string error))
             return context.Fail($"Error querying Autopilot state: {error}");
         if (!json && _format.Value != "pretty") return context.Fail($"Unknown format: {_format.Value}");
         context.Out.WriteLine(text);
         return ExitCode.Success;
     }
 
-    private static string Describe(JsonElement root)
+    /// <summary>
+    /// Returns the members whose tags name each server's product. The state is shown without products if they are unavailable.
+    /// </summary>
+    private async Task<ClusterMember[]> ReadMembersAsync(ConsulClient client)
+    {
+        Reply reply = await client.GetAsync("/v1/agent/members");
+        ClusterMember[] local = reply.TryRead(ClusterMember.ReadAll, out ClusterMember[]? members, out _) ? members : [];
+        if (Shared.Datacenter.Length == 0) return local;
+        reply = await client.GetAsync("/v1/agent/members", new QueryText().Add("wan", "1"));
+        return reply.TryRead(ClusterMember.ReadAll, out members, out _) ? [.. local, .. members] : local;
+    }
+
+    private static string Describe(JsonElement root, ClusterMember[] members)
     {
         var text = new StringBuilder();
         Line(text, "Healthy:                      ", Flag(root, "Healthy"));
@@ -48,11 +62,11 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
         Line(text, "Voters:", "");
         foreach (JsonElement voter in root.Items("Voters")) Line(text, "   ", voter.Text());
         Line(text, "Servers:", "");
-        foreach (JsonProperty server in root.Members("Servers")) Describe(text, server.Value);
+        foreach (JsonProperty server in root.Members("Servers")) Describe(text, server.Value, members);
         return text.ToString();
     }
 
-    private static void Describe(StringBuilder text, JsonElement server)
+    private static void Describe(StringBuilder text, JsonElement server, ClusterMember[] members)
     {
         Line(text, "   ", server.Text("ID"));
         Line(text, "      Name:            ", server.Text("Name"));
@@ -65,6 +79,8 @@ internal sealed class OperatorAutopilotStateCommand : OperatorCommand
         Line(text, "      Last Contact:    ", server.Text("LastContact"));
         Line(text, "      Last Term:       ", Number(server, "LastTerm"));
         Line(text, "      Last Index:      ", Number(server, "LastIndex"));
+        if (members.Where(member => member.Id == server.Text("ID")).MaxBy(static member => member.IsAlive) is { } agent)
+            Line(text, "      Product:         ", $"{agent.Product} {agent.Version}".TrimEnd());
         JsonProperty[] meta = [.. server.Members("Meta")];
         if (meta.Length == 0) return;
         Line(text, "      Meta", "");

@@ -1,0 +1,44 @@
+using System.Text.Json;
+using Consul.Fast.Daemon.Pools;
+
+namespace Consul.Fast.Daemon.Cli.Client;
+
+/// <summary>An agent in the response of <c>/v1/agent/members</c>.</summary>
+/// <param name="Address">The IP address.</param>
+/// <param name="Status"><c>alive</c>, <c>leaving</c>, <c>left</c>, <c>failed</c> or <c>none</c>.</param>
+/// <param name="Version">The version of the product that the agent runs; empty if it is unknown.</param>
+internal sealed record ClusterMember(
+    string Name, string Id, string Address, ulong Port, string Status, bool IsServer, bool IsConsulFast, string Version)
+{
+    public bool IsAlive => Status == "alive";
+
+    public bool HasLeft => Status == "left";
+
+    public string Product => IsConsulFast ? "Consul.Fast" : "Consul";
+
+    /// <summary>The gossip address with its port.</summary>
+    public string Endpoint => Address.Contains(':', StringComparison.Ordinal) ? $"[{Address}]:{Port}" : $"{Address}:{Port}";
+
+    /// <summary>Reads the response, for use with <see cref="Reply.TryRead"/>.</summary>
+    public static ClusterMember[] ReadAll(JsonElement members) => [.. members.Items().Select(Read)];
+
+    public static ClusterMember Read(JsonElement member)
+    {
+        JsonElement tags = member.Field("Tags");
+        string version = tags.Text(LocalMember.ProductTag);
+        // Earlier versions of Consul.Fast have no product tag, but their servers advertise a cluster ID.
+        bool isConsulFast = version.Length > 0 || tags.Text(ServerTags.ClusterTag).Length > 0;
+        return new ClusterMember(
+            member.Text("Name"), tags.Text("id"), member.Text("Addr"), member.Number("Port"), GetStatusName(member.Number("Status")),
+            tags.Text("role") == "consul", isConsulFast, isConsulFast ? version : tags.Text("build").Split(':')[0]);
+    }
+
+    private static string GetStatusName(ulong status) => status switch
+    {
+        1 => "alive",
+        2 => "leaving",
+        3 => "left",
+        4 => "failed",
+        _ => "none",
+    };
+}
