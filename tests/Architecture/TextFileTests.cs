@@ -39,6 +39,7 @@ public sealed class TextFileTests
         ["src/Daemon/Cli/Execution/ExecCommand.cs"] = Raw,
         ["src/Daemon/Cli/Kv/KvData.cs"] = Raw,
         ["src/Daemon/Cli/Kv/KvPutCommand.cs"] = Raw,
+        ["src/Daemon/Cli/Migrate/ConsulData.cs"] = Raw,
         ["src/Daemon/Cli/Snapshot/"] = Raw,
         ["src/Daemon/Host/ConfigWatch.cs"] = "hashes the bytes to detect changes",
         ["src/Net/Tls/PemFiles.cs"] = "hashes the bytes to detect changes",

@@ -8,10 +8,12 @@ using Consul.Fast.Daemon.Cli.Connect;
 using Consul.Fast.Daemon.Cli.Debug;
 using Consul.Fast.Daemon.Cli.Doctor;
 using Consul.Fast.Daemon.Cli.Execution;
+using Consul.Fast.Daemon.Cli.Init;
 using Consul.Fast.Daemon.Cli.Intentions;
 using Consul.Fast.Daemon.Cli.Kv;
 using Consul.Fast.Daemon.Cli.Locking;
 using Consul.Fast.Daemon.Cli.Login;
+using Consul.Fast.Daemon.Cli.Migrate;
 using Consul.Fast.Daemon.Cli.Operator;
 using Consul.Fast.Daemon.Cli.Services;
 using Consul.Fast.Daemon.Cli.Snapshot;
@@ -37,6 +39,8 @@ internal static class CommandList
         new ExecCommand(),
         new ForceLeaveCommand(),
         new InfoCommand(),
+        new InitCommand(),
+        new InitAddCommand(),
         Group("intention", "Interact with Connect service intentions", "Intentions control which services may connect to each other."),
         new IntentionCheckCommand(),
         new IntentionCreateCommand(),
@@ -59,6 +63,9 @@ internal static class CommandList
         new LogoutCommand(),
         new MaintCommand(),
         new MembersCommand(),
+        Group("migrate", "Move from Consul to Consul.Fast", "Checks a host before it moves from Consul, and shows a cluster's progress."),
+        new MigrateCheckCommand(),
+        new MigrateStatusCommand(),
         new MonitorCommand(),
         Group("operator", "Provides cluster-level tools for Consul operators", "Tools for cluster operators."),
         Group("operator autopilot", "Provides tools for modifying Autopilot configuration",

@@ -16,7 +16,7 @@ public sealed class UnexpectedReplyTests
         ["services", "register", "-name=s"], ["services", "deregister", "-id=s"], ["operator", "raft", "list-peers"],
         ["operator", "raft", "remove-peer", "-id=a"], ["operator", "autopilot", "get-config"], ["operator", "autopilot", "set-config"],
         ["operator", "autopilot", "state"], ["operator", "autopilot", "state", "-format=json"],
-        ["snapshot", "save", Archive],
+        ["snapshot", "save", Archive], ["migrate", "status"],
     ];
 
     private static readonly string[] Replies =

@@ -1,0 +1,135 @@
+using System.Text;
+using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Agent.Persistence;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Config.Runtime;
+using Consul.Fast.Daemon.Pools;
+using Consul.Fast.Daemon.Text;
+using Consul.Fast.Gossip.Wire.Security;
+using Consul.Fast.Storage.Log;
+using Consul.Fast.Storage.Records;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Cli.Migrate;
+
+/// <summary>Decides whether Consul.Fast can take over a Consul agent's configuration and data. The results contain no secrets.</summary>
+internal sealed class HostInspection
+{
+    private const string Ok = "ok";
+    private const string Note = "note";
+    private const string Problem = "problem";
+
+    private readonly List<string[]> _rows = [];
+
+    /// <summary>One row per result: its level, its topic and its text.</summary>
+    public IReadOnlyList<string[]> Rows => _rows;
+
+    public int Problems => _rows.Count(static row => row[0] == Problem);
+
+    /// <summary>Whether the data directory has Consul's Raft data, which Consul.Fast cannot open.</summary>
+    public bool HasRaftData { get; private set; }
+
+    /// <summary>Loads the configuration as an agent would. Returns null if it cannot be loaded.</summary>
+    public AgentConfig? InspectConfig(ConfigInput input)
+    {
+        const string Topic = "configuration";
+        AgentConfig? config = null;
+        try
+        {
+            LoadedConfig loaded = ConfigLoader.Load(input, ConfigEnvironment.ForHost());
+            config = loaded.Config;
+            var preflight = ConfigPreflight.Of(config);
+            foreach (string note in EffectNotes.Of(loaded).Concat(preflight.Warnings)) Add(Note, Topic, note);
+            if (preflight.Errors.Count > 0) throw new ConfigException(string.Join("; ", preflight.Errors));
+            _ = AgentTls.Load(config, NullLogger.Instance);
+            string role = config.Server.Enabled ? "server" : "client agent";
+            Add(Ok, Topic, $"valid for the {role} {config.Node.Name} in datacenter {config.Node.Datacenter}");
+        }
+        catch (ConfigException ex)
+        {
+            Add(Problem, Topic, string.Join(' ', ex.Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)));
+        }
+
+        if (config is not null) InspectJoin(config);
+        return config;
+    }
+
+    /// <param name="config">Null if it is not known.</param>
+    public void InspectData(ConsulData data, AgentConfig? config)
+    {
+        InspectNodeId(data, config);
+        InspectTokens(data, config);
+        InspectKeyring(data, ConsulData.LanKeyringFile, "LAN keyring", config);
+        if (data.Files.ContainsKey(ConsulData.WanKeyringFile)) InspectKeyring(data, ConsulData.WanKeyringFile, "WAN keyring", config);
+        Add(Ok, "registrations", $"registered through the API: services {data.CountFiles("services")}, checks {data.CountFiles("checks")}");
+        if (data.CountFiles("checks") > 0 || config is { CheckDefinitions.Count: > 0 } or { ServiceDefinitions.Count: > 0 })
+            Add(Note, "checks", "after the restart, a check without an initial status is critical until it has run or been updated");
+        HasRaftData = ForeignData.Find(Path.Combine(data.Root, "raft")) is not null;
+        if (!HasRaftData) return;
+        Add(Note, "Raft data", "is not carried over: the server needs a new data directory, and gets the state from the other servers");
+        if (data.IsMember) Add(Note, "membership", "the server has not left its cluster; stop it with \"consul leave\" before the move");
+    }
+
+    private void InspectJoin(AgentConfig config)
+    {
+        const string Topic = "join";
+        string[] addresses = [.. config.Join.RetryLan, .. config.Join.StartLan];
+        foreach ((string pool, IReadOnlyList<string> list) in new[] { ("retry_join", addresses), ("retry_join_wan", config.Join.RetryWan) })
+        {
+            if (!list.Any(Secrets.HasJoinSettings)) continue;
+            string text = $"{pool} uses cloud auto-join, which is not supported; list the servers' addresses or DNS names";
+            Add(list.All(Secrets.HasJoinSettings) ? Problem : Note, Topic, text);
+        }
+
+        if (!config.Server.Enabled) return;
+        if (config.Server.Bootstrap && addresses.Length > 0)
+            Add(Problem, Topic, "bootstrap or bootstrap_expect = 1 makes a server without Raft data start a new cluster; remove it");
+        else if (config.Server.Bootstrap)
+            Add(Note, Topic, "this server bootstraps alone: move its state with \"consul snapshot save\" and \"snapshot restore\"");
+        else if (addresses.Length == 0)
+            Add(Note, Topic, "retry_join is not set; with a new data directory, the server must be told where the others are");
+    }
+
+    private void InspectNodeId(ConsulData data, AgentConfig? config)
+    {
+        const string Topic = "node ID";
+        if (config is { Node.Id.Length: > 0 }) Add(Ok, Topic, $"{config.Node.Id}, from the configuration");
+        else if (!data.Files.TryGetValue(ConsulData.NodeIdFile, out byte[]? content))
+            Add(Problem, Topic, $"{data.Root} has no node-id file; set -data-dir to the directory that Consul uses");
+        else if (Encoding.UTF8.GetString(content).Trim() is var id && UuidText.CheckStrict(id.ToLowerInvariant()) is null)
+            Add(Ok, Topic, id);
+        else Add(Problem, Topic, $"{Path.Combine(data.Root, ConsulData.NodeIdFile)} does not hold a UUID");
+    }
+
+    private void InspectTokens(ConsulData data, AgentConfig? config)
+    {
+        const string Topic = "ACL tokens";
+        AclTokens tokens = new TokenFile(data.Root).Read(out string? error);
+        string kinds = string.Join(", ", AgentTokenKind.All.Where(kind => kind.Get(tokens).Length > 0).Select(static kind => kind.Name));
+        if (error is not null) Add(Problem, Topic, error);
+        else if (kinds.Length > 0 && config is { Acl.EnableTokenPersistence: false })
+            Add(Note, Topic, $"persisted ({kinds}), but ignored until acl.enable_token_persistence is set");
+        else if (kinds.Length > 0) Add(Ok, Topic, $"persisted: {kinds}");
+        else if (config is { Acl: { AppliedPolicy: "deny", Tokens: { Agent: "", Default: "" } }, AutoConfig.Enabled: false })
+            Add(Note, Topic, "no agent token is configured or persisted; a token set through the API must be set again after the move");
+        else Add(Ok, Topic, "none are persisted");
+    }
+
+    private void InspectKeyring(ConsulData data, string file, string topic, AgentConfig? config)
+    {
+        if (!data.Files.ContainsKey(file))
+        {
+            Add(Ok, topic, "none is persisted");
+            return;
+        }
+
+        string path = Path.Combine(data.Root, file);
+        if (KeyringFile.Read(path, out string error) is not { Primary: GossipKey primary } keyring)
+            Add(Problem, topic, $"{path}: {error}");
+        else if (config is not null && config.Gossip.EncryptKey != primary.ToBase64())
+            Add(Note, topic, "the primary key is not the encrypt setting, so the agent cannot join without this keyring");
+        else Add(Ok, topic, keyring.Keys.Length == 1 ? "1 key" : $"{keyring.Keys.Length} keys");
+    }
+
+    private void Add(string level, string topic, string text) => _rows.Add([level, topic, text]);
+}

@@ -1,0 +1,147 @@
+using System.Runtime.Versioning;
+using Consul.Fast.Daemon.Agent;
+using Consul.Fast.Daemon.Config;
+using Consul.Fast.Daemon.Tests.Config;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Consul.Fast.Daemon.Tests.Cli;
+
+/// <summary>Tests the files that <c>init</c> writes. The end-to-end tests start a cluster from them.</summary>
+[UnsupportedOSPlatform("windows")]
+public sealed class InitCommandTests : IDisposable
+{
+    private const string Hosts = "-server s1=10.0.0.1 -server s2=10.0.0.2 -server s3=10.0.0.3 -client c1=10.0.0.4";
+
+    private readonly string _folder = Directory.CreateTempSubdirectory("consul-fast-init-").FullName;
+
+    private string Root => Path.Combine(_folder, "cluster");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Host_directory_is_a_secured_configuration_wherever_it_is_moved()
+    {
+        CliRun run = await RunAsync("init", $"-datacenter=east {Hosts}");
+        Assert.Equal((0, ""), (run.Exit, run.Error));
+        string moved = Path.Combine(_folder, "consul.d");
+        Directory.Move(Path.Combine(Root, "hosts/s2"), moved);
+        AgentConfig server = Load(moved);
+        AgentConfig client = Load(Path.Combine(Root, "hosts/c1"));
+
+        Assert.Equal(Path.Combine(moved, "tls/agent-key.pem"), server.Tls.KeyFile);
+        Assert.Equal((true, 3, 3), (server.Server.Enabled, server.Server.BootstrapExpect, (int)server.Autopilot.MinQuorum));
+        Assert.Equal(["10.0.0.1", "10.0.0.3"], server.Join.RetryLan);
+        Assert.False(client.Server.Enabled);
+        Assert.Equal(server.Gossip.EncryptKey, client.Gossip.EncryptKey);
+        Assert.Contains(KeyValuePair.Create("c1", client.Acl.Tokens.Agent), server.Acl.InitialAgentTokens);
+        Assert.Contains(KeyValuePair.Create("c1", client.Acl.Tokens.Dns), server.Acl.InitialDnsTokens);
+        Assert.All([server, client], static config =>
+        {
+            Assert.Equal(("east", "/var/lib/consul-fast", "deny"), (config.Node.Datacenter, config.Node.DataDir, config.Acl.AppliedPolicy));
+            Assert.True(config.Tls is { VerifyIncomingRpc: true, VerifyOutgoing: true, VerifyServerHostname: true });
+            Assert.Equal("127.0.0.1:8500", Assert.Single(config.Addresses.Http).EndPoint!.ToString());
+            Assert.NotNull(AgentTls.Load(config, NullLogger.Instance));
+            Assert.Empty(ConfigPreflight.Of(config).Errors);
+        });
+    }
+
+    [Theory]
+    [InlineData("-server s=127.0.0.2", "hosts/s/data")]
+    [InlineData("-server s=fd00::1 -data-dir=state", "hosts/s/state")]
+    [InlineData("-server s=10.0.0.1 -data-dir=/srv/a\"b", "/srv/a\"b")]
+    public async Task Data_directory_depends_on_the_address_and_the_flag(string flags, string expected)
+    {
+        Assert.Equal(0, (await RunAsync("init", flags)).Exit);
+        Assert.Equal(Path.Combine(Root, expected), Load(Path.Combine(Root, "hosts/s")).Node.DataDir);
+    }
+
+    [Fact]
+    public async Task Secrets_are_private_and_only_where_they_are_needed()
+    {
+        CliRun run = await RunAsync("init", Hosts);
+        string management = File.ReadAllText(Path.Combine(Root, "admin/management.token")).Trim();
+        Assert.DoesNotContain(management, run.Out, StringComparison.Ordinal);
+        Assert.Equal(
+            ["admin/management.token", "hosts/s1/bootstrap.hcl", "hosts/s2/bootstrap.hcl", "hosts/s3/bootstrap.hcl"], FindFiles(management));
+        Assert.Equal(["admin/consul-agent-ca-key.pem"], FindFiles(File.ReadAllText(Path.Combine(Root, "admin/consul-agent-ca-key.pem"))));
+        Assert.DoesNotContain("hosts/c1/agent.hcl", FindFiles(Load(Path.Combine(Root, "hosts/s1")).Acl.Tokens.Agent));
+        Assert.All(
+            Directory.GetFileSystemEntries(_folder, "*", SearchOption.AllDirectories)
+                .Where(static path => !path.EndsWith("ca.pem", StringComparison.Ordinal) && !path.EndsWith("agent.pem", StringComparison.Ordinal)),
+            static path => Assert.Equal(0, (int)File.GetUnixFileMode(path) & 0b000_111_111));
+    }
+
+    [Theory]
+    [InlineData("-client c=10.0.0.1", "at least one -server")]
+    [InlineData("-server 10.0.0.1", "expected NAME=IP")]
+    [InlineData("-server a=10.0.0.1 b=10.0.0.2", "Unexpected argument \"b=10.0.0.2\"")]
+    [InlineData("-server ../a=10.0.0.1", "lowercase letters, digits and dashes")]
+    [InlineData("-server Web=10.0.0.1", "lowercase letters, digits and dashes")]
+    [InlineData("-server a=10.1", "\"10.1\" is not an IP address")]
+    [InlineData("-server a=010.0.0.1", "is not an IP address")]
+    [InlineData("-server a=10.0.0.1:8301", "without a port")]
+    [InlineData("-server a=[fd00::1]:8301", "without a port")]
+    [InlineData("-server a=0.0.0.0", "not the address of one host")]
+    [InlineData("-server a=10.0.0.1 -client a=10.0.0.2", "given twice")]
+    [InlineData("-server a=10.0.0.1 -client b=10.0.0.1", "a and b have the same address")]
+    [InlineData("-server a=10.0.0.1 -client b=127.0.0.1", "loopback addresses cannot be mixed")]
+    [InlineData("-server a=10.0.0.1 -client b=fd00::1", "IPv4 and IPv6")]
+    [InlineData("-server a=10.0.0.1 -datacenter=a.b", "-datacenter \"a.b\"")]
+    [InlineData("-server a=10.0.0.1 -days=0", "-days must be between 1 and")]
+    [InlineData("-server a=10.0.0.1 -days=99999999999", "-days must be between 1 and")]
+    [InlineData("-server a=10.0.0.1 -data-dir=${x", "-data-dir must not contain")]
+    [InlineData("-server a=127.0.0.1 -client b=127.0.0.2 -data-dir=/d", "cannot share a data directory")]
+    public async Task Bad_input_writes_nothing(string flags, string error)
+    {
+        CliRun run = await RunAsync("init", flags);
+        Assert.Equal((1, ""), (run.Exit, run.Out));
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder));
+    }
+
+    [Fact]
+    public async Task Failed_write_removes_only_what_was_created()
+    {
+        string obstacle = Path.Combine(Directory.CreateDirectory(Root).FullName, "hosts");
+        File.WriteAllText(obstacle, "mine");
+        CliRun run = await RunAsync("init", Hosts);
+        Assert.Equal(1, run.Exit);
+        Assert.EndsWith("Nothing was written.\n", run.Error, StringComparison.Ordinal);
+        Assert.Equal([obstacle], Directory.GetFileSystemEntries(Root));
+    }
+
+    [Theory]
+    [InlineData("init", "-server other=10.0.0.9", "admin already exists")]
+    [InlineData("init add", "-client c1=10.0.0.9", "c1 already exists")]
+    [InlineData("init add", "-client c2=10.0.0.9", "The cluster must be running")]
+    public async Task Rejected_command_leaves_an_existing_cluster_unchanged(string command, string flags, string error)
+    {
+        await RunAsync("init", Hosts);
+        string[] before = ReadAll();
+        CliRun run = await RunAsync(command, command == "init" ? flags : $"{flags} -http-addr={Loopback.ClosedPort()}");
+        Assert.Equal(1, run.Exit);
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+        Assert.Equal(before, ReadAll());
+
+        string[] ReadAll() => [.. FindFiles("").Select(name => name + File.ReadAllText(Path.Combine(Root, name)))];
+    }
+
+    [Fact]
+    public async Task Add_needs_the_directory_of_a_cluster() =>
+        Assert.Contains("Set -dir to the directory", (await RunAsync("init add", "-client c=10.0.0.9")).Error, StringComparison.Ordinal);
+
+    private static AgentConfig Load(string directory)
+    {
+        LoadedConfig loaded = new ConfigSetup().Load($"-config-dir={directory}");
+        Assert.DoesNotContain(loaded.Warnings, static warning => !warning.Contains("bootstrap", StringComparison.OrdinalIgnoreCase));
+        return loaded.Config;
+    }
+
+    private Task<CliRun> RunAsync(string command, string flags) => CliRun.Of([.. command.Split(' '), $"-dir={Root}", .. flags.Split(' ')]);
+
+    private string[] FindFiles(string text) =>
+    [
+        .. Directory.GetFiles(Root, "*", SearchOption.AllDirectories).Where(path => File.ReadAllText(path).Contains(text, StringComparison.Ordinal))
+            .Select(path => Path.GetRelativePath(Root, path)).Order(StringComparer.Ordinal),
+    ];
+}
