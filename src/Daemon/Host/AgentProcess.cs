@@ -8,6 +8,7 @@ using Consul.Fast.Daemon.Dns;
 using Consul.Fast.Daemon.Dns.Answers;
 using Consul.Fast.Daemon.Files;
 using Consul.Fast.Daemon.Http;
+using Consul.Fast.Daemon.Http.Routing;
 using Consul.Fast.Daemon.Http.Ui;
 using Consul.Fast.Daemon.Pools;
 using Consul.Fast.Daemon.Rpc;
@@ -108,19 +109,17 @@ internal sealed class AgentProcess : IAgentProcess, IAgentControl
         _pools.Announcements.UserEventFired += events.Take;
         _coordinates = config.Node.DisableCoordinates ? null : CoordinateSenderOf(services, callers);
         _history = config.Ui.IsServed ? new AgentHistory(context.Time, Progress) : null;
-        _http = new HttpServer(
-            ApiRoutes.Create(
-                services, _kept, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, _server?.Watch),
-            HttpSettingsOf(config),
-            context.Logging.CreateLogger("agent.http"),
-            _tls.Https,
-            _history?.Requests);
+        Routes = ApiRoutes.Create(
+            services, _kept, _local.Agent, _tokens, callers, events, this, () => _config, _history, context, _server?.Watch);
+        _http = new HttpServer(Routes, HttpSettingsOf(config), context.Logging.CreateLogger("agent.http"), _tls.Https, _history?.Requests);
         _dns = DnsServerOf(services);
         _watches = new AgentWatches(_local.Scripts, context.Logging, context.Time);
         _certificates = new CertificateWatch(_tls, context.Metrics, context.Time, _logger, () => _ = RenewWatchesAsync());
     }
 
     public Task<int> Ended => _ended.Task;
+
+    public RouteTable Routes { get; }
 
     public IMembership Lan => _pools.Lan;
 

@@ -112,6 +112,6 @@ internal static partial class KeyTable
             Description: "Uses WAN addresses in responses about nodes in other datacenters."),
         new("use_streaming_backend", KeyType.Bool, Default: true,
             Description: "Uses event streams instead of blocking RPCs for service health queries."),
-        new("watches", KeyType.FreeMapList, Reloadable: true, Description: "Watch definitions; see [Watches](#watches)."),
+        new("watches", KeyType.FreeMapList, Reloadable: true, Description: "Watches, which run a handler when a query's result changes."),
     ];
 }

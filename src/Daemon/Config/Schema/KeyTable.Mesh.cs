@@ -17,8 +17,7 @@ internal static partial class KeyTable
         new("audit.sink.<name>.rotate_max_files", KeyType.Int, KeyEffect.Enterprise),
         new("audit.sink.<name>.type", KeyType.String, KeyEffect.Enterprise),
         new("auto_config", KeyType.Block,
-            Description: "[Distributes settings, an ACL token and a certificate](../secure.md#clients-that-get-everything-from-the-servers) "
-                + "from the servers to clients."),
+            Description: "Distributes settings, an ACL token and a certificate from the servers to clients."),
         new("auto_config.authorization", KeyType.Block, Description: "Server settings for authorizing auto-config requests."),
         new("auto_config.authorization.enabled", KeyType.Bool, Default: false,
             Description: "Makes this server accept auto-config requests from clients that present an intro token."),
