@@ -93,7 +93,9 @@ public sealed class ConfigurationReferencePageTests
     private static string FormatDefaults(ConfigKey key)
     {
         string?[] parts =
-            [Format(key.Default, ""), Format(key.ServerDefault, " on servers"), Format(key.DevDefault, " in dev mode"), key.ComputedDefault];
+        [
+            Format(key.Default, ""), Format(key.ServerDefault, " on servers"), Format(key.DevDefault, " in dev mode"), key.ComputedDefault,
+        ];
         return string.Join("; ", parts.OfType<string>());
 
         static string? Format(object? value, string condition) => value switch
