@@ -35,7 +35,7 @@ internal sealed class ClientNode : IAsyncDisposable
         var settings = new RpcPoolSettings { Datacenter = config.Node.Datacenter, Yamux = PoolYamux };
         _pool = new RpcPool(dialer, settings, timers, loggers.CreateLogger("agent.client.rpc"));
         _limiter = new RpcLimiter(new RateLimiter(config.Limits.RpcRate, config.Limits.RpcMaxBurst, time), metrics);
-        var caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, time);
+        var caller = new ServerCaller(_pool, Servers, _limiter, config.Server.RpcHoldTimeout, timers, time);
         _rebalancer = new ServerRebalancer(Servers, IsHealthyAsync, clusterSize, time, loggers.CreateLogger("agent.client"));
         Services = new RpcServices(
             new RemoteMethods(caller), new RemoteSnapshots(new SnapshotCaller(dialer, config.Node.Datacenter), Servers, _limiter));

@@ -1,37 +1,55 @@
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Timers;
 
 namespace Consul.Fast.Daemon.Client;
 
 /// <summary>
 /// Sends an agent's RPCs to the first server in its datacenter's server list. When an RPC fails, that server moves to the end of the list,
-/// so that the next RPC uses another server. Thread safe.
+/// so that the next RPC uses another server. Reads that do not block are hedged. Thread safe.
 /// </summary>
 /// <param name="pool">Connections to the servers.</param>
 /// <param name="servers">The known servers.</param>
 /// <param name="limiter">Rate-limits this agent's RPCs; every attempt counts.</param>
 /// <param name="hold">How long an RPC is retried while there is no leader.</param>
-internal sealed class ServerCaller(RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimeProvider time)
+/// <param name="timers">Times the hedges.</param>
+internal sealed class ServerCaller(
+    RpcPool pool, ServerList servers, RpcLimiter limiter, TimeSpan hold, TimerWheel timers, TimeProvider time)
 {
+    private readonly ReadHedger _hedger = new(pool, servers, limiter, timers);
+
     /// <summary>Sends an RPC. Failures are returned as results with Consul's error messages, never thrown.</summary>
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(ServiceMethod<TRequest, TReply> method, TRequest request)
     {
         QueryRequest? read = method.AsRead(request);
         CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
+        bool isRepeatable = method.IsRepeatable(request);
         var held = new HoldTimer(hold, time);
         int unreached = 0;
-        while (true)
+        for (bool isFirst = true; ; isFirst = false)
         {
-            if (servers.Head is not { } server) return RpcResult<TReply>.Fail(RpcErrors.NoServers);
+            if (Choose(read?.Affinity, isFirst) is not { } server) return RpcResult<TReply>.Fail(RpcErrors.NoServers);
             if (!limiter.TryStart()) return RpcResult<TReply>.Fail(RpcErrors.RateLimited);
-            RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(server, method.Call, request, cancellation);
+            long sentAt = time.GetTimestamp();
+            RpcResponse<RpcResult<TReply>> response = await (isRepeatable && read!.MinQueryIndex == 0
+                ? _hedger.CallAsync(server, method, request, cancellation) : pool.CallAsync(server, method.Call, request, cancellation));
             if (response.Error is not { } error) return response.Value;
             limiter.NoteFailed(server);
             servers.NotifyFailed(server);
-            bool isSent = response.Outcome != RpcOutcome.NotSent;
-            bool canRetry = RetryRule.AllowsInDatacenter(response.Outcome, method.IsRepeatable(request), error);
-            if (cancellation.IsCancellationRequested || !canRetry || held.IsOver) return RpcResult<TReply>.Fail(error);
+            if (cancellation.IsCancellationRequested || !RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error))
+                return RpcResult<TReply>.Fail(error);
+            if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
+            bool isUnreachable = response.Outcome == RpcOutcome.NotSent && ++unreached >= servers.Count;
+            if (held.IsOver || (isUnreachable && read is { IsUrgent: true })) return RpcResult<TReply>.Fail(error);
             // After a connection failure, try the next server immediately; back off only when all have been tried.
-            if (isSent || ++unreached >= servers.Count) await held.PauseAsync(cancellation);
+            bool retriesNow = response.Outcome == RpcOutcome.NotSent ? !isUnreachable : isFirst && read is { IsUrgent: true };
+            if (!retriesNow) await held.PauseAsync(cancellation);
         }
+    }
+
+    private RpcServerAddress? Choose(ServerAffinity? affinity, bool isFirst)
+    {
+        if (affinity is null) return servers.Head;
+        bool isKept = isFirst && affinity.Server is { } preferred && servers.All.Contains(preferred);
+        return isKept ? affinity.Server : affinity.Server = servers.Head;
     }
 }

@@ -51,6 +51,17 @@ internal sealed class ServerList
         Changed?.Invoke();
     }
 
+    /// <summary>Moves an unresponsive server to the end of the list. Subscriptions then leave that server too.</summary>
+    public void Demote(RpcServerAddress server)
+    {
+        lock (_gate)
+        {
+            if (_servers.Contains(server)) _servers = [.. _servers.Where(other => other != server), server];
+        }
+
+        Changed?.Invoke();
+    }
+
     /// <summary>Moves a server to the end of the list after a failed RPC, unless a concurrent RPC has already done so.</summary>
     public void NotifyFailed(RpcServerAddress server)
     {

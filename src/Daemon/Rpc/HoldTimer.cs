@@ -4,7 +4,7 @@ namespace Consul.Fast.Daemon.Rpc;
 /// Tracks the RPC hold timeout, during which an RPC that cannot be served yet is retried. The timer starts on construction; each RPC has
 /// its own.
 /// </summary>
-internal readonly struct HoldTimer(TimeSpan hold, TimeProvider time)
+internal struct HoldTimer(TimeSpan hold, TimeProvider time)
 {
     /// <summary>
     /// The backoff is a random duration of up to the hold timeout divided by this value, so that callers do not retry in lockstep.
@@ -16,19 +16,51 @@ internal readonly struct HoldTimer(TimeSpan hold, TimeProvider time)
     /// </summary>
     private static readonly TimeSpan s_crowding = TimeSpan.FromMicroseconds(100);
 
+    /// <summary>The wait time of a blocking query that does not specify one.</summary>
+    private static readonly TimeSpan s_defaultWait = TimeSpan.FromMinutes(5);
+
+    /// <summary>A wait time of zero would select the default.</summary>
+    private static readonly TimeSpan s_shortestWait = TimeSpan.FromMilliseconds(1);
+
     private static int s_pausing;
 
     private readonly long _start = time.GetTimestamp();
+    private TimeSpan _blocked;
 
-    public bool IsOver => time.GetElapsedTime(_start) >= hold;
+    public readonly bool IsOver => Left <= TimeSpan.Zero;
+
+    private readonly TimeSpan Left => hold + _blocked - time.GetElapsedTime(_start);
+
+    /// <summary>Prepares the retry of an interrupted RPC. A blocking query's wait does not count against the hold timeout.</summary>
+    /// <param name="sentAt">The timestamp of the interrupted attempt.</param>
+    /// <returns>The request to retry.</returns>
+    public TRequest Resume<TRequest>(TRequest request, long sentAt)
+    {
+        TimeSpan waited = time.GetElapsedTime(sentAt);
+        if (request is QueryRequest { MinQueryIndex: > 0 } read) _blocked += waited < WaitOf(read) ? waited : WaitOf(read);
+        return WithRemainingWait(request, waited);
+    }
+
+    /// <summary>
+    /// Returns a copy of a blocking query with the rest of its wait time, because the caller's timeout runs from the first attempt. Returns
+    /// other requests unchanged.
+    /// </summary>
+    public static TRequest WithRemainingWait<TRequest>(TRequest request, TimeSpan waited)
+    {
+        if (request is not QueryRequest { MinQueryIndex: > 0 } read) return request;
+        QueryRequest retry = read.Copy();
+        TimeSpan left = WaitOf(read) - waited;
+        retry.MaxQueryTime = left > s_shortestWait ? left : s_shortestWait;
+        return (TRequest)(object)retry;
+    }
 
     /// <summary>
     /// Backs off before the next attempt, without exceeding the hold timeout. Returns early, without throwing, if canceled.
     /// </summary>
-    public async ValueTask PauseAsync(CancellationToken cancellation)
+    public readonly async ValueTask PauseAsync(CancellationToken cancellation)
     {
         TimeSpan pause = LongestPause(hold, Interlocked.Increment(ref s_pausing)) * Random.Shared.NextDouble();
-        double left = Math.Max(0, Math.Ceiling((hold - time.GetElapsedTime(_start)).TotalMilliseconds));
+        double left = Math.Max(0, Math.Ceiling(Left.TotalMilliseconds));
         await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(pause.TotalMilliseconds, left)), time, cancellation)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Interlocked.Decrement(ref s_pausing);
@@ -37,4 +69,6 @@ internal readonly struct HoldTimer(TimeSpan hold, TimeProvider time)
     /// <param name="pausing">The number of RPCs in this process that are currently backing off.</param>
     internal static TimeSpan LongestPause(TimeSpan hold, int pausing) =>
         TimeSpan.FromTicks(Math.Min(Math.Max(s_crowding.Ticks * pausing, hold.Ticks / Steps), hold.Ticks / 2));
+
+    private static TimeSpan WaitOf(QueryRequest read) => read.MaxQueryTime > TimeSpan.Zero ? read.MaxQueryTime : s_defaultWait;
 }

@@ -66,6 +66,25 @@ public abstract class QueryRequest : IDatacenterRequest
     [Field(Internal = true)]
     public bool StaysOnThread { get; set; }
 
+    /// <summary>
+    /// Whether the caller gives up within seconds, as a DNS resolver does. Such a read fails as soon as no server accepts a connection,
+    /// and prefers an expired cache entry to an error.
+    /// </summary>
+    [Field(Internal = true)]
+    public bool IsUrgent { get; set; }
+
+    /// <summary>Null if the read may go to any server, and the caller does not need to know which.</summary>
+    [Field(Internal = true)]
+    public ServerAffinity? Affinity { get; set; }
+
+    /// <summary>Returns whether a result of this age exceeds <see cref="MaxStale"/>.</summary>
+    public bool IsTooStale(TimeSpan age) => LimitsStaleness() && age > MaxStale;
+
+    public bool LimitsStaleness() => AllowStale && MaxStale > TimeSpan.Zero;
+
+    /// <summary>Turns a stale read into a read from the leader.</summary>
+    public void RequireLeader() => (AllowStale, MaxStale) = (false, default);
+
     /// <summary>Returns whether a result with this index may be omitted because the caller already has it.</summary>
     public bool IsUnmodified(ulong index) => AllowNotModified && MinQueryIndex > 0 && MinQueryIndex == index;
 
@@ -109,6 +128,8 @@ public abstract class QueryRequest : IDatacenterRequest
         StaleIfError = default;
         Cancellation = default;
         StaysOnThread = false;
+        IsUrgent = false;
+        Affinity = null;
     }
 }
 

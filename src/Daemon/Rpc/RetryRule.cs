@@ -6,7 +6,9 @@ internal static class RetryRule
     /// <summary>For an RPC to a server or to the leader of the local datacenter, which is also retried while there is no leader.</summary>
     /// <param name="isRepeatable">Whether the RPC may run twice.</param>
     public static bool AllowsInDatacenter(RpcOutcome outcome, bool isRepeatable, string error) =>
-        outcome == RpcOutcome.NotSent ? !RpcErrors.IsPoolShutdown(error) : RpcErrors.CanRetry(isRepeatable, error);
+        outcome == RpcOutcome.NotSent
+            ? !RpcErrors.IsPoolShutdown(error)
+            : RpcErrors.CanRetry(isRepeatable, error) || (isRepeatable && IsInterrupted(outcome, error));
 
     /// <summary>
     /// For an RPC to another datacenter. Its server has already waited for a leader, so that error is final. An RPC that the server could
@@ -14,5 +16,13 @@ internal static class RetryRule
     /// </summary>
     /// <param name="isRepeatable">Whether the RPC may run twice.</param>
     public static bool AllowsAcrossDatacenters(RpcOutcome outcome, bool isRepeatable, string error) =>
-        outcome == RpcOutcome.NotSent || RpcErrors.NeverArrived(error) || (isRepeatable && RpcErrors.IsEofLike(error));
+        outcome == RpcOutcome.NotSent || RpcErrors.NeverArrived(error) || (isRepeatable && IsInterrupted(outcome, error));
+
+    /// <summary>Returns whether a connection was lost, on this hop or the next, after the RPC was sent.</summary>
+    public static bool IsInterrupted(RpcOutcome outcome, string error) =>
+        outcome == RpcOutcome.Broken ? !RpcErrors.IsUnusableReply(error) : outcome == RpcOutcome.Refused && RpcErrors.IsEofLike(error);
+
+    /// <summary>Returns whether a server's error means that it has no route to the leader. Other servers may still have one.</summary>
+    public static bool IsServerSpecific(string error) =>
+        RpcErrors.IsNoLeader(error) || RpcErrors.NeverArrived(error) || RpcErrors.IsEofLike(error);
 }

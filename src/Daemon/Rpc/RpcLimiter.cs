@@ -27,6 +27,9 @@ internal sealed class RpcLimiter(RateLimiter limiter, IMetrics metrics)
     public void NoteFailed(RpcServerAddress server) =>
         metrics.Series(MetricKind.Counter, FailedName, new MetricLabel("server", server.Node)).Record(1);
 
+    /// <summary>Records that a slow read was also sent to another server.</summary>
+    public void NoteHedged() => metrics.IncrCounter("client.rpc.hedged");
+
     /// <summary>Sets new limits.</summary>
     public void Reload(double ratePerSecond, int burst) => limiter.Reload(ratePerSecond, burst);
 }

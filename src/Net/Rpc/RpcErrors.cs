@@ -83,6 +83,10 @@ public static class RpcErrors
         return error.Contains(GettingClientPrefix, StringComparison.Ordinal);
     }
 
+    /// <summary>Returns true if a reply arrived but is malformed or too large, which a retry would not change.</summary>
+    public static bool IsUnusableReply(string error) =>
+        error.EndsWith(UndecodableReply, StringComparison.Ordinal) || error.EndsWith(ReplyTooLarge, StringComparison.Ordinal);
+
     /// <summary>Returns true if the token is unknown or lacks a permission.</summary>
     public static bool IsAclDenied(string error) => IsPermissionDenied(error) || IsTokenNotFound(error);
 

@@ -18,6 +18,9 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     private static readonly TimeSpan Hold = TimeSpan.FromMilliseconds(800);
 
     private readonly TimerWheel _timers = new();
+
+    /// <summary>Never fires, so that no read is hedged.</summary>
+    private readonly TimerWheel _hedgeTimers = new(new FakeTimeProvider());
     private readonly ServerList _servers = new();
     private readonly RpcPool _pool;
 
@@ -28,6 +31,7 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     {
         await _pool.DisposeAsync();
         _timers.Dispose();
+        _hedgeTimers.Dispose();
     }
 
     [Fact]
@@ -115,6 +119,46 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     [Fact]
+    public async Task Urgent_read_fails_without_backoff_when_no_server_accepts_a_connection()
+    {
+        _servers.Add(Gone("a"));
+        _servers.Add(Gone("b"));
+        var time = new JumpingTime();
+        RpcResult<string> result = await Caller(time: time).CallAsync(StatusMethods.Leader, new DcSpecificRequest { IsUrgent = true });
+        Assert.StartsWith("rpc error getting client: ", result.Error, StringComparison.Ordinal);
+        Assert.Equal(0, time.Pauses);
+    }
+
+    [Fact]
+    public async Task Blocking_query_is_retried_when_it_is_interrupted_after_the_hold_timeout()
+    {
+        var time = new FakeTimeProvider();
+        await using var server = new ScriptedServer("a", call =>
+        {
+            if (call > 1) return "x";
+            time.Advance(TimeSpan.FromMinutes(1));
+            return RpcResult<string>.Fail("rpc error making call: EOF");
+        });
+        _servers.Add(server.Address);
+        ServerCaller caller = Caller(hold: TimeSpan.FromSeconds(50), time: time);
+        Task<RpcResult<string>> read = caller.CallAsync(StatusMethods.Leader, new DcSpecificRequest { MinQueryIndex = 5 }).AsTask();
+        await time.AdvanceUntil(TimeSpan.FromMilliseconds(20), () => read.IsCompleted);
+        Assert.Equal("x", (await read).Value);
+    }
+
+    [Fact]
+    public async Task Read_with_an_affinity_goes_to_that_server_and_records_a_failover()
+    {
+        await using var first = new ScriptedServer("a", static _ => "a");
+        await using var second = new ScriptedServer("b", static call => call == 1 ? "b" : RpcResult<string>.Fail("No cluster leader"));
+        _servers.Add(first.Address);
+        _servers.Add(second.Address);
+        var request = new DcSpecificRequest { Affinity = new ServerAffinity { Server = second.Address } };
+        Assert.Equal("b", (await Caller().CallAsync(StatusMethods.Leader, request)).Value);
+        Assert.Equal(("a", first.Address), ((await Caller().CallAsync(StatusMethods.Leader, request)).Value, request.Affinity.Server));
+    }
+
+    [Fact]
     public async Task Rpc_is_not_retried_during_shutdown()
     {
         _servers.Add(Gone("a"));
@@ -170,7 +214,8 @@ public sealed class ServerCallerTests : AsyncDisposableTest
     }
 
     private ServerCaller Caller(RateLimiter? limiter = null, TimeSpan? hold = null, TimeProvider? time = null) => new(
-        _pool, _servers, new RpcLimiter(limiter ?? new RateLimiter(-1, 0), NoMetrics.Instance), hold ?? Hold, time ?? new JumpingTime());
+        _pool, _servers, new RpcLimiter(limiter ?? new RateLimiter(-1, 0), NoMetrics.Instance), hold ?? Hold, _hedgeTimers,
+        time ?? new JumpingTime());
 
     private ValueTask<RpcResult<string>> Read(ServerCaller? caller = null) =>
         (caller ?? Caller()).CallAsync(StatusMethods.Leader, new DcSpecificRequest());

@@ -1,4 +1,5 @@
 using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Daemon.Rpc.Messages;
 using Consul.Fast.Daemon.Tests.Server.Forwarding;
 
 namespace Consul.Fast.Daemon.Tests.Rpc;
@@ -13,6 +14,25 @@ public sealed class HoldTimerTests
     [InlineData(0, 20_000, 0)]
     public void Backoff_grows_with_the_number_of_waiters_within_the_hold_timeout(int holdSeconds, int pausing, int milliseconds) =>
         Assert.Equal(TimeSpan.FromMilliseconds(milliseconds), HoldTimer.LongestPause(TimeSpan.FromSeconds(holdSeconds), pausing));
+
+    [Fact]
+    public void Blocking_extends_the_hold_timeout_by_at_most_the_wait_time()
+    {
+        var time = new FakeTimeProvider();
+        var held = new HoldTimer(TimeSpan.FromSeconds(7), time);
+        var original = new DcSpecificRequest { MinQueryIndex = 5, MaxQueryTime = TimeSpan.FromSeconds(40) };
+        DcSpecificRequest retry = InterruptAfterHalfAMinute(original);
+        Assert.Equal((false, 10, 40), (held.IsOver, retry.MaxQueryTime.TotalSeconds, original.MaxQueryTime.TotalSeconds));
+        InterruptAfterHalfAMinute(retry);
+        Assert.True(held.IsOver);
+
+        DcSpecificRequest InterruptAfterHalfAMinute(DcSpecificRequest request)
+        {
+            long sentAt = time.GetTimestamp();
+            time.Advance(TimeSpan.FromSeconds(30));
+            return held.Resume(request, sentAt);
+        }
+    }
 
     [Fact]
     public async Task The_last_backoff_ends_at_the_hold_timeout()

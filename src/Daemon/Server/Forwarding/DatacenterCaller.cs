@@ -16,9 +16,6 @@ namespace Consul.Fast.Daemon.Server.Forwarding;
 internal sealed class DatacenterCaller(
     IDatacenterRoutes routes, RpcPool pool, TimeSpan hold, Func<string, bool> isLocalToken, TimeProvider time, ILogger logger)
 {
-    /// <summary>The wait time of a blocking query that does not specify one.</summary>
-    private static readonly TimeSpan DefaultWait = TimeSpan.FromMinutes(5);
-
     private readonly LogPause _logPause = new(time);
 
     public IDatacenterRoutes Routes => routes;
@@ -30,50 +27,34 @@ internal sealed class DatacenterCaller(
     public async ValueTask<RpcResult<TReply>> CallAsync<TRequest, TReply>(
         ServiceMethod<TRequest, TReply> method, TRequest request, string datacenter)
     {
-        QueryRequest? read = method.AsRead(request);
-        CancellationToken cancellation = read?.Cancellation ?? CancellationToken.None;
+        CancellationToken cancellation = method.AsRead(request)?.Cancellation ?? CancellationToken.None;
         // Strip local tokens: the remote datacenter would reject an unknown token, but treats a request without a token as anonymous.
         var asked = (IDatacenterRequest)request!;
         if (isLocalToken(asked.Token)) request = (TRequest)asked.WithoutToken();
-        long start = time.GetTimestamp();
-        HoldTimer? held = null;
+        HoldTimer held = default;
         string? error = null;
         for (int tried = 1; ; tried++)
         {
             RouteChoice choice = routes.Next(datacenter);
             // If the last server has just failed, its error is more informative than the error that no servers are left.
             if (choice.Server is not { } server) return RpcResult<TReply>.Fail(error ?? choice.Error!);
+            long sentAt = time.GetTimestamp();
             RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(server, method.Call, request, cancellation);
             if (response.IsSuccess) return response.Value;
             error = response.Error!;
             if (response.Outcome == RpcOutcome.Canceled) return RpcResult<TReply>.Fail(error);
             bool isReached = response.Outcome == RpcOutcome.Refused;
             Note(server, method.Name, isReached, error);
-            held ??= new HoldTimer(hold, time);
-            if (held.Value.IsOver || !RetryRule.AllowsAcrossDatacenters(response.Outcome, method.IsRepeatable(request), error))
+            if (tried == 1) held = new HoldTimer(hold, time);
+            if (held.IsOver || !RetryRule.AllowsAcrossDatacenters(response.Outcome, method.IsRepeatable(request), error))
                 return RpcResult<TReply>.Fail(error);
             // A server that replied has lost its route to the leader. Back off to give it time to recover.
-            if (isReached) await held.Value.PauseAsync(cancellation);
+            if (isReached) await held.PauseAsync(cancellation);
             else if (tried >= choice.Servers) return RpcResult<TReply>.Fail(error);
             if (cancellation.IsCancellationRequested) return RpcResult<TReply>.Fail(error);
-            if (read is { MinQueryIndex: > 0 }) read.MaxQueryTime = LeftOf(read.MaxQueryTime, ref start);
+            request = HoldTimer.WithRemainingWait(request, time.GetElapsedTime(sentAt));
         }
     }
-
-    /// <summary>
-    /// Returns the remaining wait time for a retried blocking query, because the caller's timeout runs from the first attempt.
-    /// </summary>
-    private TimeSpan LeftOf(TimeSpan wait, ref long start)
-    {
-        long now = time.GetTimestamp();
-        TimeSpan left = (wait > TimeSpan.Zero ? wait : DefaultWait) - time.GetElapsedTime(start, now);
-        start = now;
-        return left > TimeSpan.FromMilliseconds(1) ? left : TimeSpan.FromMilliseconds(1);
-    }
-
-    /// <summary>Returns whether the error means that the server has no route to its leader. Other servers may still have one.</summary>
-    private static bool IsWithoutLeader(string error) =>
-        RpcErrors.IsNoLeader(error) || RpcErrors.NeverArrived(error) || RpcErrors.IsEofLike(error);
 
     private void Note(RpcServerAddress server, string method, bool isReached, string error)
     {
@@ -82,7 +63,7 @@ internal sealed class DatacenterCaller(
             routes.NotifyFailed(server);
             if (_logPause.TryTake()) ForwardingLog.DatacenterCallFailed(logger, server.EndPoint, server.Datacenter, method, error);
         }
-        else if (IsWithoutLeader(error))
+        else if (RetryRule.IsServerSpecific(error))
         {
             routes.NotifyUnable(server);
         }

@@ -33,10 +33,12 @@ internal sealed class LeaderCaller(LeaderRoute route, RpcPool pool, TimeSpan hol
             string? error = step.Error;
             if (step.Leader is { } leader)
             {
+                long sentAt = time.GetTimestamp();
                 RpcResponse<RpcResult<TReply>> response = await pool.CallAsync(leader, method.Call, request, cancellation);
                 if (response.IsSuccess) return response.Value;
                 error = response.Error!;
                 if (!RetryRule.AllowsInDatacenter(response.Outcome, isRepeatable, error)) return RpcResult<TReply>.Fail(error);
+                if (RetryRule.IsInterrupted(response.Outcome, error)) request = held.Resume(request, sentAt);
             }
 
             if (step.IsFinal || held.IsOver || !await PauseAsync(held, cancellation)) return RpcResult<TReply>.Fail(error!);

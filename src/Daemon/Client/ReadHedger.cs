@@ -1,0 +1,149 @@
+using System.Runtime.CompilerServices;
+using Consul.Fast.Daemon.Rpc;
+using Consul.Fast.Net.Timers;
+using Microsoft.Extensions.ObjectPool;
+
+namespace Consul.Fast.Daemon.Client;
+
+/// <summary>
+/// Hedges reads: if a server has not replied in time, the read is also sent to the next server, and the first reply wins. A server that
+/// loses moves to the end of the server list. A read that gets a prompt reply allocates nothing here. Thread safe.
+/// </summary>
+/// <param name="limiter">Rate-limits this agent's RPCs, including hedges.</param>
+internal sealed class ReadHedger(RpcPool pool, ServerList servers, RpcLimiter limiter, TimerWheel timers)
+{
+    internal static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The delay for a read of another datacenter, which includes a WAN round trip.</summary>
+    internal static readonly TimeSpan RemoteDelay = TimeSpan.FromMilliseconds(600);
+
+    /// <summary>Hedges per second against the preferred server. Unlimited hedging would double the load on overloaded servers.</summary>
+    internal const int Budget = 10;
+
+    private const int PooledMax = 256;
+
+    // Reads that wait for an unresponsive leader are slow on every server, and must not use up the budget of stale reads.
+    private readonly RateLimiter _staleBudget = new(Budget, Budget, timers.Time);
+    private readonly RateLimiter _leaderBudget = new(Budget, Budget, timers.Time);
+
+    /// <summary>Sends a read that is safe to run twice and does not block.</summary>
+    public ValueTask<RpcResponse<RpcResult<TReply>>> CallAsync<TRequest, TReply>(
+        RpcServerAddress server, ServiceMethod<TRequest, TReply> method, TRequest request, CancellationToken cancellation) =>
+        CallAsync(new Attempt<TRequest, TReply>(method, request, server, servers.All, Untried: servers.Count - 1), cancellation);
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    private async ValueTask<RpcResponse<RpcResult<TReply>>> CallAsync<TRequest, TReply>(
+        Attempt<TRequest, TReply> attempt, CancellationToken cancellation)
+    {
+        if (attempt.Untried <= 0 || cancellation.IsCancellationRequested) return await SendAsync(attempt, cancellation);
+        Hedge<TRequest, TReply> hedge = Hedge<TRequest, TReply>.Pool.Get();
+        hedge.Arm(this, attempt);
+        timers.Schedule(hedge, attempt.Delay);
+        RpcResponse<RpcResult<TReply>> response;
+        using (cancellation.UnsafeRegister(static source => ((CancellationTokenSource)source!).Cancel(), hedge.Stop))
+        {
+            response = await SendAsync(attempt, hedge.Stop.Token);
+        }
+
+        if (timers.Cancel(hedge) && hedge.TryReset())
+        {
+            Hedge<TRequest, TReply>.Pool.Return(hedge);
+            return response;
+        }
+
+        // The caller may reuse the request, so the hedge must end first.
+        return await hedge.EndAsync() ?? response;
+    }
+
+    private ValueTask<RpcResponse<RpcResult<TReply>>> SendAsync<TRequest, TReply>(
+        in Attempt<TRequest, TReply> attempt, CancellationToken cancellation) =>
+        pool.CallAsync(attempt.Server, attempt.Method.Call, attempt.Request, cancellation);
+
+    /// <summary>Tries the remaining servers. Returns the first conclusive reply, or null if there is none.</summary>
+    private async Task<RpcResponse<RpcResult<TReply>>?> OvertakeAsync<TRequest, TReply>(
+        Attempt<TRequest, TReply> slow, CancellationToken cancellation)
+    {
+        RateLimiter budget = slow.Read.AllowStale ? _staleBudget : _leaderBudget;
+        // Reads that still wait for a server that has been passed over need no budget: they must all move.
+        while (servers.Head == slow.Server && !budget.TryTake() && !cancellation.IsCancellationRequested)
+            await Task.Delay(Delay / 2, timers.Time, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        for (Attempt<TRequest, TReply> next = slow.Next(); next.Untried >= 0; next = next.Next())
+        {
+            if (cancellation.IsCancellationRequested || !limiter.TryStart()) break;
+            limiter.NoteHedged();
+            RpcResponse<RpcResult<TReply>> response = await CallAsync(next, cancellation);
+            if (response.Error is { } error && (response.Outcome != RpcOutcome.Refused || RetryRule.IsServerSpecific(error))) continue;
+            servers.Demote(slow.Server);
+            if (slow.Read.Affinity is { } affinity) affinity.Server = next.Server;
+            return response;
+        }
+
+        return null;
+    }
+
+    /// <param name="Order">The server list when the read started.</param>
+    /// <param name="Untried">The number of servers left after <paramref name="Server"/>.</param>
+    private readonly record struct Attempt<TRequest, TReply>(
+        ServiceMethod<TRequest, TReply> Method, TRequest Request, RpcServerAddress Server, IReadOnlyList<RpcServerAddress> Order,
+        int Untried)
+    {
+        public QueryRequest Read => Method.AsRead(Request)!;
+
+        public TimeSpan Delay => Read.Datacenter.Length == 0 || Read.Datacenter == Server.Datacenter ? ReadHedger.Delay : RemoteDelay;
+
+        public Attempt<TRequest, TReply> Next()
+        {
+            RpcServerAddress current = Server;
+            RpcServerAddress next = Order.SkipWhile(server => server != current).Skip(1).Concat(Order).FirstOrDefault(current);
+            return this with { Server = next, Untried = Untried - 1 };
+        }
+    }
+
+    /// <summary>The timer and cancellation of one attempt. Reused only if the timer has not fired.</summary>
+    private sealed class Hedge<TRequest, TReply> : TimerEntry, IThreadPoolWorkItem
+    {
+        public static readonly DefaultObjectPool<Hedge<TRequest, TReply>> Pool =
+            new(new DefaultPooledObjectPolicy<Hedge<TRequest, TReply>>(), PooledMax);
+
+        private readonly TaskCompletionSource<RpcResponse<RpcResult<TReply>>?> _ended =
+            new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        private ReadHedger? _hedger;
+        private Attempt<TRequest, TReply> _attempt;
+
+        /// <summary>Canceled by whichever ends first: the caller, the attempt or its hedge.</summary>
+        public CancellationTokenSource Stop { get; } = new();
+
+        public void Arm(ReadHedger hedger, in Attempt<TRequest, TReply> attempt) => (_hedger, _attempt) = (hedger, attempt);
+
+        public bool TryReset()
+        {
+            if (!Stop.TryReset()) return false;
+            (_hedger, _attempt) = (null, default);
+            return true;
+        }
+
+        /// <summary>Ends the hedge and returns its reply, if it got one.</summary>
+        public async ValueTask<RpcResponse<RpcResult<TReply>>?> EndAsync()
+        {
+            if (Interlocked.Exchange(ref _hedger, null) is not null) return null;
+            await Stop.CancelAsync();
+            return await _ended.Task;
+        }
+
+        public void Execute()
+        {
+            if (Interlocked.Exchange(ref _hedger, null) is { } hedger) _ = RunAsync(hedger);
+        }
+
+        protected override void OnTimer() => ThreadPool.UnsafeQueueUserWorkItem(this, preferLocal: false);
+
+        private async Task RunAsync(ReadHedger hedger)
+        {
+            Task<RpcResponse<RpcResult<TReply>>?> overtaking = hedger.OvertakeAsync(_attempt, Stop.Token);
+            await ((Task)overtaking).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _ended.SetFromTask(overtaking);
+            if (overtaking.IsCompletedSuccessfully && await overtaking is not null) await Stop.CancelAsync();
+        }
+    }
+}
